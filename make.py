@@ -150,7 +150,7 @@ def check_wheels() -> None:
         check_python(WHEELS[system], system)
 
 
-def check_place(environment: Path) -> None:
+def check_venv_location(environment: Path) -> None:
     """Exit with an error if a virtual environment was moved or copied, or its Python is gone."""
     config = environment / "pyvenv.cfg"
     text = config.read_text(encoding="utf-8") if config.exists() else ""
@@ -214,7 +214,7 @@ def has_node() -> bool:
 def installed() -> None:
     """Create or update `.venv`, and install Node.js into it if the system has no recent version."""
     pins, node = "requirements.txt", "frontend/node-requirements.txt"
-    check_place(VENV)
+    check_venv_location(VENV)
     if is_stale(VENV / "installed", ROOT / pins, ROOT / node, ROOT / "pyproject.toml"):
         print("Creating the environment in .venv ...", flush=True)
         create(VENV, pins)
@@ -236,7 +236,7 @@ def test_installed() -> None:
 def docs_installed() -> None:
     """Create or update the virtual environment that builds the documentation."""
     environment, pins = ROOT / "build/docs-env", "docs/requirements.txt"
-    check_place(environment)
+    check_venv_location(environment)
     if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
         print("Installing what the documentation needs ...", flush=True)
         create(environment, pins)
@@ -300,7 +300,7 @@ def test_page() -> None:
         (VENV / "page-tested").touch()
 
 
-def as_in_a_shell(text: str) -> "list[str]":
+def split_like_shell(text: str) -> "list[str]":
     """Split `text` into arguments like a shell, with quotes and glob patterns.
 
     A backslash is not an escape character, so that Windows paths work.
@@ -333,7 +333,7 @@ def pytest(markers: str, *options: str, spare_workers: int = 1) -> None:
     parallel = "-n", min(count_cores() + spare_workers, MAX_WORKERS), "--dist", "worksteal"
     # By default, pytest would also load the plugins of other packages and rewrite their modules.
     plugins = "--disable-plugin-autoload", "-pxdist", "-ppytest_cov", "-phypothesispytest"
-    chosen = as_in_a_shell(SETTINGS["PYTEST"])
+    chosen = split_like_shell(SETTINGS["PYTEST"])
     # "-rfEs" names each failure and the reason of each skip.
     call("pytest", *plugins, *parallel, "-rfEs", "-m", markers, *options, *chosen, env=settings)
     if lacks_browser:

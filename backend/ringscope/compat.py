@@ -69,6 +69,7 @@ MOVED = {
     "ringscope.nodes.places": "ringscope.nodes.inspection.places",
     "ringscope.nodes.shared": "ringscope.nodes.inspection.shared",
     "ringscope.nodes.sources": "ringscope.nodes.loading.sources",
+    "ringscope.nodes.stakes": "ringscope.nodes.vacuity",
     "ringscope.nodes.tracing": "ringscope.nodes.inspection.tracing",
     "ringscope.notebook.live": "ringscope.notebook.dashboard",
     "ringscope.protocol.buggy_stores": "ringscope.protocol.store.buggy_stores",

@@ -295,8 +295,9 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
         transaction: The number of the operation, counted from 1 over the whole run.
         value: The value to write. For a read or delete by the course's driver, the expected value.
         operands: Any further arguments on the operation's scenario line.
-        request: For a node with a workload, the operation's line in lower case, such as `write x
-            3`. Such an operation has no `value` here. Its `OperationEnded` has the answer as JSON.
+        request: For a node with a workload, the operation's line in lower case, such as
+            `write x 3`. Such an operation has no `value` here. Its `OperationEnded` has the answer
+            as JSON.
         reads: Whether this is an operation of a workload that changes nothing.
     """
 

@@ -20,7 +20,7 @@ from ringscope.system.files import move_over
 
 #: For each kind of output, a pattern that matches the start or end of a file written by any
 #: release.
-_SIGNS: dict[str, bytes] = {
+_OUTPUT_PATTERNS: dict[str, bytes] = {
     "autograder": rb"(?s)\APK.*ringscope autograder\Z",
     "canvas": rb'\AStudent,ID,Section,[^\n]*(MP[12]|\(\d+\)"?)\n(?!\s*Points Possible|,)',
     "conf": rb"\A# \w+ is violated at tick \d",
@@ -81,7 +81,7 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
         if len(ends) == _END:
             stream.seek(max(_END, file.stat().st_size - _END))
             ends += stream.read()
-    if not ends or (kind != "log" and re.search(_SIGNS[kind], ends)):
+    if not ends or (kind != "log" and re.search(_OUTPUT_PATTERNS[kind], ends)):
         return
     if text and _scenario_lines(file.read_text("utf-8", "replace")) == _scenario_lines(text):
         return

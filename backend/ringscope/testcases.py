@@ -154,7 +154,7 @@ def look_up(given: PathLike[str] | str) -> Named:
         return found
     word = given if isinstance(given, str) and not given.startswith("-") else _word_for(path)
     if word == path.name and (shipped_file := (shipped_nodes() | shipped()).get(word)):
-        return _own_or_ours(word, shipped_file)
+        return _prefer_users_file(word, shipped_file)
     if (path.suffix in _CPP_ENDINGS or path.name == "Makefile") and path.is_file():
         folders = path.absolute().parents[:2]  # A header may be in a subfolder.
         path = next((folder.resolve() for folder in folders if _has_sources(folder)), path)
@@ -186,12 +186,12 @@ def _find_shipped_for_path(path: Path) -> Named | None:
         return None
     if path.is_dir() and is_node_file(shipped_file):
         return None  # A student's unfinished folder must not get the points of our example.
-    found = _own_or_ours(word, shipped_file)
+    found = _prefer_users_file(word, shipped_file)
     remark = f"There is no file {word}, so the one that comes with Ringscope is used."
     return found._replace(remark=found.remark or remark)
 
 
-def _own_or_ours(word: str, shipped_file: Path) -> Named:
+def _prefer_users_file(word: str, shipped_file: Path) -> Named:
     """Resolve `word` to the user's own file or solution if there is one, or else to `shipped_file`.
 
     For example, a student's folder `store` must not be mistaken for the shipped example.

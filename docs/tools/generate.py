@@ -253,7 +253,7 @@ def limits() -> str:
     return _LIMITS.format(
         **asdict(ServerLimits()),
         conf=scenario.MAX_FILE,
-        lesson=lesson_file.MAX_FILE,
+        lesson=lesson_file.MAX_LESSON_BYTES,
         log_mib=log_file.MAX_BYTES >> 20,
         lines=log_file.MAX_LINES,
         cells=saved.MAX_CELLS,

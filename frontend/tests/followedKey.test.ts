@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { keyCaption, operationCaption } from "../src/ring/caption";
-import { type FollowedKey, followKey, keyOfOperation, keyOnSide, usualKey } from "../src/run/followedKey";
+import { type FollowedKey, followKey, keyOfOperation, keyOnSide, defaultFollowedKey } from "../src/run/followedKey";
 import { regroup, sidesOf } from "../src/run/split";
 import type { OperationView } from "../src/wire";
 import { fault, key, operation, peer, snapshot } from "./fixtures";
@@ -26,8 +26,11 @@ const words = ({ main, details, tone }: ReturnType<typeof keyCaption>) => [tone,
 it("the ring follows the key that was used last, but neither a batch nor a key that never existed", () => {
   const batch = Array.from({ length: 9 }, (_, n) => done(n + 1, "create", { key: `k${n}`, started: 1 }));
   const read = (key: string) => done(30, "read", { key });
-  expect([usualKey([], "k0"), usualKey(batch, "k0")]).toEqual(["k0", "k0"]);
-  expect([usualKey([...batch, read("k3")], "k0"), usualKey([...batch, read("typo")], "k0")]).toEqual(["k3", "k0"]);
+  expect([defaultFollowedKey([], "k0"), defaultFollowedKey(batch, "k0")]).toEqual(["k0", "k0"]);
+  expect([
+    defaultFollowedKey([...batch, read("k3")], "k0"),
+    defaultFollowedKey([...batch, read("typo")], "k0"),
+  ]).toEqual(["k3", "k0"]);
 });
 
 describe("the followed key", () => {

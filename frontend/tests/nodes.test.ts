@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { formatUrl, parseUrl, runRoute } from "../src/routing/routes";
-import { attributeAt, tellingNames, tracksOf } from "../src/run/attributes";
+import { attributeAt, defaultRingAttributes, tracksOf } from "../src/run/attributes";
 import { type HeadlineInput, headlines } from "../src/run/headline";
 import { roleNames, roleOf } from "../src/run/messages";
 import { cellTable } from "../src/run/node";
@@ -82,11 +82,10 @@ describe("the headline of a node", () => {
 describe("attributes", () => {
   it("on the ring are role and term, else those that vary", () => {
     const plain = [...changes("limit", 5), ...changes("len(log)", 0, 1), ...changes("count", 0, 1)];
-    expect(tellingNames(tracksOf(plain, {}))).toEqual(["count"]);
-    expect(tellingNames(tracksOf([...plain, ...changes("term", 0), ...changes("role", "follower")], {}))).toEqual([
-      "role",
-      "term",
-    ]);
+    expect(defaultRingAttributes(tracksOf(plain, {}))).toEqual(["count"]);
+    expect(
+      defaultRingAttributes(tracksOf([...plain, ...changes("term", 0), ...changes("role", "follower")], {})),
+    ).toEqual(["role", "term"]);
   });
 
   it("have a size only as long as it is recorded", () => {

@@ -1,6 +1,6 @@
 import { readOnlyReason } from "../src/run/peerActions";
 import { describe, expect, it } from "vitest";
-import { ageOf, observedAppearance, blockOf, peerAppearances, peersOf, actualAppearance } from "../src/run/peers";
+import { ageOf, observedAppearance, blockSizeOf, peerAppearances, peersOf, actualAppearance } from "../src/run/peers";
 import { describeAbsence, describeKey, describePeer, explainAge, explainBlock, announce } from "../src/run/phrasing";
 import { NOT_LISTED } from "../src/wire";
 import { info, key, mark, operation, peer, snapshot } from "./fixtures";
@@ -57,7 +57,7 @@ describe("the local view of an observer", () => {
   it("of a large cluster is the oldest heartbeat of a block", () => {
     const peers = [1, 2, 3, 4, 5].map((number) => peer(number));
     const now = snapshot(5, { peers, ages: btoa("\x00\x01\xff\x0f\x02\x03\x04\x05\x06"), ages_side: 3 });
-    expect(blockOf(now)).toBe(2);
+    expect(blockSizeOf(now)).toBe(2);
     expect([ageOf(now, 1, 4), ageOf(now, 2, 5), ageOf(now, 4, 1), ageOf(now, 5, 5)]).toEqual([1, NOT_LISTED, 15, 6]);
     expect([peersOf(now, 1), peersOf(now, 2)]).toEqual([
       [3, 4],

@@ -7,7 +7,7 @@ import {
   type Situation,
   stopsAfterAction,
   transition,
-  UNTOUCHED,
+  INITIAL_PLAYBACK,
 } from "../src/run/playback";
 import { action } from "./fixtures";
 
@@ -96,8 +96,8 @@ const CASES: [PlaybackEvent, Where, before: Partial<Playback>, after: Partial<Pl
 
 describe("the playback of a run", () => {
   it.each(CASES)("%j in %s with %j", (event, where, before, after, commands) => {
-    const result = transition({ ...UNTOUCHED, ...before }, event, SITUATIONS[where]);
-    expect(result).toEqual([{ ...UNTOUCHED, ...after }, ...commands]);
+    const result = transition({ ...INITIAL_PLAYBACK, ...before }, event, SITUATIONS[where]);
+    expect(result).toEqual([{ ...INITIAL_PLAYBACK, ...after }, ...commands]);
   });
 
   it.each<[Where, Partial<Playback>, stops: boolean, inBranch: boolean]>([
@@ -111,7 +111,7 @@ describe("the playback of a run", () => {
     ["replaying", {}, false, true],
     ["finished", {}, true, true],
   ])("an action in %s with %j: pauses again %s, goes into a branch %s", (where, some, stops, inBranch) => {
-    const [playback, situation] = [{ ...UNTOUCHED, ...some }, SITUATIONS[where]];
+    const [playback, situation] = [{ ...INITIAL_PLAYBACK, ...some }, SITUATIONS[where]];
     expect([stopsAfterAction(playback, situation), actsInBranch(playback, situation)]).toEqual([stops, inBranch]);
   });
 });

@@ -14,7 +14,7 @@ import {
   hitAt,
   lineAt,
   linesOf,
-  linesOfSlice,
+  linesOfExplanation,
   nextMessageLine,
   explainedMessages,
 } from "../src/views/messages/messageScene";
@@ -351,7 +351,7 @@ it("an explanation shows its messages even if the filter hides them", () => {
     lanes,
     axis,
   );
-  expect(linesOfSlice(slice, listed, lanes, axis).map((line) => [line.id, line.fate])).toEqual([
+  expect(linesOfExplanation(slice, listed, lanes, axis).map((line) => [line.id, line.fate])).toEqual([
     ["102s1", "lost"],
     ["105s1", "lost"],
   ]);

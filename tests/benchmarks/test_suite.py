@@ -197,7 +197,7 @@ def test_campaign_is_compared_sequentially_and_in_parallel(
         assert isinstance(bench.clock, FakeClock)
         bench.clock.now += 1
 
-    monkeypatch.setattr(whole_runs, "_command", command)
+    monkeypatch.setattr(whole_runs, "_run_command", command)
     bench.reference = Scripted(Path("app"), base=2.0)
     whole_runs.campaign(bench)
     figures = by_name(bench)
@@ -241,7 +241,7 @@ def test_a_key_is_created_then_read_then_updated() -> None:
 
 @pytest.mark.slow
 def test_lost_operations_are_reported(bench: Bench, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(whole_runs, "_operate", lambda bench, scenario: (5, 1.0))
+    monkeypatch.setattr(whole_runs, "_time_operations", lambda bench, scenario: (5, 1.0))
     bench.scale = replace(TINY, operations=(6,))
     whole_runs.operations(bench)
     figures = by_name(bench)

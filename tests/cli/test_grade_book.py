@@ -19,7 +19,7 @@ from tests.grader.programs.test_classes import CANVAS, MOODLE
 from tests.intake.forms import written
 
 from ringscope.grader import BookFolder
-from ringscope.grader.reports.formats import csv_cell
+from ringscope.grader.reports.formats import escape_csv_cell
 from ringscope.testcases import NODES_DIR
 
 pytestmark = NEEDS_MAKE
@@ -128,7 +128,7 @@ def test_dated_log_names_are_not_mistaken_for_canvas_names(invoke):
 
 
 def test_csv_cell_escapes_a_formula_after_a_semicolon():
-    assert csv_cell("cy;=2+2; -1") == "cy;'=2+2; -1"
+    assert escape_csv_cell("cy;=2+2; -1") == "cy;'=2+2; -1"
 
 
 @pytest.mark.slow

@@ -16,7 +16,7 @@ def test_story_is_the_same_if_only_its_scenes_are_traced(
 ) -> None:
     scenario, stories = rs.load(name), []
     for traced in (10**6, 0):
-        monkeypatch.setattr(build, "_ALL_TRACED", traced)
+        monkeypatch.setattr(build, "_MAX_TRACED_AT_ONCE", traced)
         stories.append([*build.build_story(RunInputs.of(scenario).rerun(300))])
     assert stories[0] == stories[1]
 

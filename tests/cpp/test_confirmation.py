@@ -161,7 +161,9 @@ def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path)
 def test_official_runs_with_a_changed_application_cannot_overrule_lost_points(
     invoke: Invoke, mp1: Path, monkeypatch
 ) -> None:
-    monkeypatch.setattr(hand_in, "_OF_THE_RUN", ["Application"])  # The rest is not the course's.
+    monkeypatch.setattr(
+        hand_in, "_RUN_CONTROL_FILES", ["Application"]
+    )  # The rest is not the course's.
     (mp1 / "stdincludes.h").touch()
     edited(mp1, "Framework.h", "using namespace", '#include "stdincludes.h"\nusing namespace')
     line = line_of(edited(edited(mp1, *REMOVES_LATE), *RUNS_LONGER), "TIME 900", "Application.cpp")
@@ -184,7 +186,7 @@ def test_only_framework_changes_that_affect_the_run_are_reported(
     file: str, text: str, changes: list
 ) -> None:
     sources = NodeSources("MP1Node.cpp", {"stdincludes.h": "", file: text})
-    assert [*hand_in.changes_of_the_run(sources)] == changes
+    assert [*hand_in.changes_to_run_control(sources)] == changes
 
 
 def test_easier_scenario_in_the_folder_is_not_used(invoke: Invoke, mp1: Path) -> None:

@@ -20,7 +20,7 @@ class Log:
         self.number += 1
         started = OperationStarted(0, self.number, kind, "k", None, 1, (2, 3, 4), 2)
         self.clients.start(started, "v")
-        self.clients.learn_id(self.number, self.number)
+        self.clients.record_student_id(self.number, self.number)
         return self.number
 
     def end(self, number: int, ok: bool, replicas: tuple[bool, ...] = (), key: str = "k"):

@@ -9,7 +9,7 @@ from ringscope.events import NodeFailed, NodePrinted, PeerFailed
 from ringscope.grader import standing_of
 from ringscope.runs.cpp_replay import Recording
 from ringscope.scenario.with_node import node_code
-from ringscope.simulation.determinism import find_luck
+from ringscope.simulation.determinism import find_memory_dependence
 from ringscope.simulation.inputs import RunInputs
 
 pytestmark = pytest.mark.slow
@@ -69,7 +69,7 @@ def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:
     assert first == again
     crashes = [(event.tick, event.peer) for event in first if isinstance(event, PeerFailed)]
     assert sorted(crashes) == [*((6, peer) for peer in range(1, 11)), (40, 1)]
-    assert find_luck(scenario) is None
+    assert find_memory_dependence(scenario) is None
     stop = Recording(RunInputs.of(scenario), None).stop_at_crash()
     assert stop.location == f"MP1Node.cpp:{first[0].line}"
 

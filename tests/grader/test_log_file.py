@@ -74,7 +74,7 @@ def test_the_kept_lines_get_the_grade_of_the_whole_text(
     data = damaged(perfect[name], random.Random(seed), changes)
     whole = read_log(data.decode(errors="surrogateescape"))
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(log_file, "BLOCK", block)
+        patch.setattr(log_file, "BLOCK_BYTES", block)
         text = read(data)
     assert text.total == len(whole)
     assert set(text.lines) <= set(whole)
@@ -140,7 +140,7 @@ def test_an_ordinary_log_has_no_notes(perfect: dict[str, Lines]) -> None:
 
 
 def test_a_very_long_line_is_cut(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(log_file, "BLOCK", 10)
+    monkeypatch.setattr(log_file, "BLOCK_BYTES", 10)
     monkeypatch.setattr(log_file, "MAX_LINE", 32)
     text = read(b"joined " + b"x" * 1000 + b"\n 1.0.0.0:0 [4] removed\n" + b"y" * 50 + b" joined")
     assert [(line.number, line.tick, len(line.text)) for line in text.lines] == [

@@ -3,10 +3,13 @@
 from hashlib import sha256
 from inspect import getdoc, isfunction
 
+import pytest
+
 import ringscope as rs
 from ringscope.workloads.shipped import WORKLOADS
 
 
+@pytest.mark.slow
 def test_a_property_of_a_node_keeps_its_deleter():
     class Forgetful(rs.Node):
         @property

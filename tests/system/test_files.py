@@ -32,7 +32,7 @@ def test_a_file_that_stays_open_is_kept_and_named(tmp_path, monkeypatch):
     with file.open("rb"), pytest.raises(PermissionError) as refusal:
         replace_file(file, b"new")
     assert refusal.value.filename == str(file)
-    assert files.reason_of(refusal.value).endswith("has the file open, close it")
+    assert files.describe_os_error(refusal.value).endswith("has the file open, close it")
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {"grades.csv": b"old"}
 
 

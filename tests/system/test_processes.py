@@ -10,7 +10,7 @@ from concurrent.futures import Future
 import pytest
 
 from ringscope.system import signals
-from ringscope.system.processes import ending_of, start, start_connected
+from ringscope.system.processes import describe_exit, start, start_connected
 from ringscope.system.signals import result_of
 
 ECHO = """
@@ -69,5 +69,5 @@ def test_timeout_raised_by_a_task_is_propagated(monkeypatch):
 
 
 def test_exit_code_and_windows_crash_status_are_described():
-    assert ending_of(3) == "ended with exit code 3"
-    assert ending_of(3221225477) == "crashed with status 0xC0000005"
+    assert describe_exit(3) == "ended with exit code 3"
+    assert describe_exit(3221225477) == "crashed with status 0xC0000005"

@@ -14,7 +14,7 @@ from typing import Any, ClassVar, NamedTuple, Self, dataclass_transform, get_arg
 from ringscope.actions.line_parser import LineParser
 from ringscope.actions.param_types import ParamType
 
-_NEEDED = object()
+_REQUIRED = object()
 
 
 class Parameter(NamedTuple):
@@ -41,7 +41,7 @@ class Parameter(NamedTuple):
     @property
     def is_optional(self) -> bool:
         """Whether the parameter has a default, so that a line may omit it."""
-        return self.default is not _NEEDED
+        return self.default is not _REQUIRED
 
     def format(self, value: str) -> str:
         """Return the text `value`, preceded by the parameter's keyword if it has one."""
@@ -209,7 +209,7 @@ def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
         raise TypeError(f"{cls.__name__}.{name} needs a kind of value, as in actions.param_types")
     meaning = next((extra for extra in extras if isinstance(extra, str)), kind.meaning)
     keyword = kind.keyword_for(name)
-    return Parameter(name, kind, cls._defaults.get(name, _NEEDED), keyword, meaning)
+    return Parameter(name, kind, cls._defaults.get(name, _REQUIRED), keyword, meaning)
 
 
 def _extras(hint: Any) -> Iterator[Any]:

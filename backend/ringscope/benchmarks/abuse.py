@@ -28,12 +28,12 @@ from ringscope.benchmarks.measure import Bench
 
 T = TypeVar("T")
 
-_ELSEWHERE, _FURTHER = "127.0.0.2", "127.0.0.3"
+_FLOOD_ADDRESS, _SECOND_FLOOD_ADDRESS = "127.0.0.2", "127.0.0.3"
 #: The number of threads for each of the two kinds of HTTP flood.
-_HASTY = 20
+_FLOOD_THREADS = 20
 #: The average time between two clicks of a user, in seconds.
 PAUSE = 1.0
-_FULL = 507
+_DISK_FULL_STATUS = 507
 
 
 # --- ordinary users -------------------------------------------------------------------------------
@@ -65,16 +65,16 @@ class User:
             with self._refusable():
                 self.run = self._timed(start_run, self.address, 10, 10_000, seed=self.number)
         viewer = Viewer(self.address)
-        self._timed(_answer, viewer, "watch", run=self.run)
+        self._timed(_send_and_wait, viewer, "watch", run=self.run)
         for _ in range(clicks):
-            _look_on(viewer, rng.uniform(0, 2 * pause))
+            _drain_messages(viewer, rng.uniform(0, 2 * pause))
             line = f"CREATE mine{len(self.saved) + self.refused} {self.number}"
-            info = self._timed(_answer, viewer, "act", run=self.run, line=line)
-            if info.get("status") == _FULL:
+            info = self._timed(_send_and_wait, viewer, "act", run=self.run, line=line)
+            if info.get("status") == _DISK_FULL_STATUS:
                 self.refused += 1
             else:
                 self.saved.append(info["actions"][-1])
-            self._timed(_answer, viewer, "seek", run=self.run, tick=1)
+            self._timed(_send_and_wait, viewer, "seek", run=self.run, tick=1)
             self._timed(ask, f"{self.address}/api/runs/{self.run}")
         viewer.socket.close()
         return self
@@ -91,19 +91,19 @@ class User:
         try:
             yield
         except HTTPError as error:
-            if error.code != _FULL:
+            if error.code != _DISK_FULL_STATUS:
                 raise
             self.refused += 1
             time.sleep(PAUSE / 4)
 
 
-def _answer(viewer: Viewer, event: str, **payload: Any) -> dict[str, Any]:
+def _send_and_wait(viewer: Viewer, event: str, **payload: Any) -> dict[str, Any]:
     viewer.send(event, **payload)
     answer: dict[str, Any] = json.loads(viewer.receive("430")[3:])[0]
     return answer
 
 
-def _look_on(viewer: Viewer, seconds: float) -> None:
+def _drain_messages(viewer: Viewer, seconds: float) -> None:
     """Read and discard the server's messages for `seconds` seconds."""
     until = time.perf_counter() + seconds
     while (left := until - time.perf_counter()) > 0:
@@ -115,7 +115,7 @@ def _look_on(viewer: Viewer, seconds: float) -> None:
 
 
 @contextmanager
-def misused(address: str, idle: int, hasty: int = _HASTY) -> Iterator[IO[bytes]]:
+def misused(address: str, idle: int, hasty: int = _FLOOD_THREADS) -> Iterator[IO[bytes]]:
     """Flood the server at `address` from a child process while the `with` block runs.
 
     Args:
@@ -156,7 +156,7 @@ def misuse(address: str, idle: int, hasty: int) -> None:
 
 
 def _connect(port: int) -> socket.socket:
-    return socket.create_connection(("127.0.0.1", port), 60, (_ELSEWHERE, 0))
+    return socket.create_connection(("127.0.0.1", port), 60, (_FLOOD_ADDRESS, 0))
 
 
 def _flood_socket(address: str, port: int) -> None:
@@ -175,7 +175,7 @@ def _flood_requests(_: str, port: int) -> None:
     """Request the list of scenarios forever, without pausing."""
     while True:
         with suppress(Exception):
-            connection = HTTPConnection("127.0.0.1", port, source_address=(_ELSEWHERE, 0))
+            connection = HTTPConnection("127.0.0.1", port, source_address=(_FLOOD_ADDRESS, 0))
             while True:
                 connection.request("GET", "/api/scenarios")
                 connection.getresponse().read()
@@ -186,7 +186,9 @@ def _flood_texts(_: str, port: int) -> None:
     lines = "".join(f"AT {tick} DROP 0.1 FROM 1-24 TO 25-48\n" for tick in range(1, 1990))
     while True:
         with suppress(Exception):
-            connection = HTTPConnection("127.0.0.1", port, source_address=(_FURTHER, 0))
+            connection = HTTPConnection(
+                "127.0.0.1", port, source_address=(_SECOND_FLOOD_ADDRESS, 0)
+            )
             while True:
                 text = f"MAX_NNB: 5000\nTICKS: 2000\nSEED: {random.randrange(10**9)}\n{lines}"
                 body, kind = json.dumps({"text": text}), {"Content-Type": "application/json"}

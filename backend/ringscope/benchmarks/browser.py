@@ -22,7 +22,7 @@ from typing import Any
 
 import msgspec
 
-from ringscope.benchmarks.measure import Bench, in_turns, nothing_collected
+from ringscope.benchmarks.measure import Bench, frozen_gc, in_turns
 from ringscope.benchmarks.whole_runs import SEED, create
 from ringscope.history.run_history import HistoryBuilder
 from ringscope.parallel.start import python_command
@@ -31,7 +31,7 @@ from ringscope.server.runs.frames import FrameBuilder
 from ringscope.simulation.cluster import Cluster
 
 #: The timeout for a response from the server, in seconds.
-_PATIENCE = 60
+_TIMEOUT_SECONDS = 60
 
 
 class CannotMeasureError(Exception):
@@ -53,7 +53,7 @@ def frames(bench: Bench) -> None:
         frame_builder = FrameBuilder("bench", cluster, history)
         encode = msgspec.json.Encoder().encode
         rates, size = [], 0
-        with nothing_collected():
+        with frozen_gc():
             for sample in range(bench.scale.repeats + 1):
                 seconds = 0.0
                 for tick in range(ticks):
@@ -130,7 +130,7 @@ def ask(
     data = None if body is None else json.dumps(body).encode()
     headers = {"Content-Type": "application/json", **(headers or {})}
     request = urllib.request.Request(address, data, headers)
-    with urllib.request.urlopen(request, timeout=_PATIENCE) as answer:
+    with urllib.request.urlopen(request, timeout=_TIMEOUT_SECONDS) as answer:
         return bytes(answer.read())
 
 
@@ -155,7 +155,7 @@ def rewind(bench: Bench) -> None:
                 f"{address}/api/runs/{start_run(address, peers, ticks, tick=ticks, paused=True)}"
                 for address in addresses
             ]
-            waited = in_turns([_jumper(bench, run) for run in runs], 30)
+            waited = in_turns([_seek_timer(bench, run) for run in runs], 30)
             note = f"from asking for the state of any of {ticks} ticks to having it, {peers} peers"
             bench.add_sides(f"rewind.{peers}", "ms", waited, note)
             if peers == min(bench.scale.drawn):
@@ -164,7 +164,7 @@ def rewind(bench: Bench) -> None:
                 bench.add(f"rewind.{peers}.saved", "kB", [size], note)
 
 
-def _jumper(bench: Bench, run: str) -> Callable[[], float]:
+def _seek_timer(bench: Bench, run: str) -> Callable[[], float]:
     """Return a function that fetches the state at a random tick and returns the time in ms."""
     ticks, order = bench.scale.ticks, random.Random(7)
     ask(f"{run}/snapshot?tick={ticks - 1}")  # The first request may have to start a process.
@@ -188,7 +188,7 @@ class Viewer:
         url = address.replace("http", "ws", 1) + "/socket.io/?EIO=4&transport=websocket"
         # The library's UTF-8 validation is written in Python, and would take most of the time.
         self.socket = create_connection(
-            url, timeout=_PATIENCE, skip_utf8_validation=True, socket=connected
+            url, timeout=_TIMEOUT_SECONDS, skip_utf8_validation=True, socket=connected
         )
         self.receive("0")
         self.socket.send("40")
@@ -233,7 +233,7 @@ def viewers(bench: Bench) -> None:
         for viewer in watching:
             viewer.send("watch", run=run)
             viewer.receive("430")
-        delays = _watched(bench.clock, driver, watching, run, seconds)
+        delays = _measure_delays(bench.clock, driver, watching, run, seconds)
         for viewer in (driver, *watching):
             viewer.socket.close()
     report(
@@ -241,7 +241,7 @@ def viewers(bench: Bench) -> None:
     )
 
 
-def _watched(
+def _measure_delays(
     clock: Callable[[], float], driver: Viewer, watching: list[Viewer], run: str, seconds: float
 ) -> dict[int, list[float]]:
     """Step the run at a constant rate, and return each viewer's delay in seconds, by tick."""
@@ -296,7 +296,7 @@ FLAGS = (
     "AvoidUnnecessaryBeforeUnloadCheckSync,DestroyProfileOnBrowserClose,HttpsUpgrades,MediaRouter,OptimizationHints,PaintHolding,"
     "ThirdPartyStoragePartitioning",
 )
-_NAMES = (
+_CHROMIUM_NAMES = (
     "chromium-headless-shell",  # It has no browser window, and takes 25% less time.
     "chromium",
     "chromium-browser",
@@ -326,7 +326,7 @@ def find_chromium() -> str | None:
         return shutil.which(chosen)
     folders = [os.environ[name] for name in _WINDOWS_FOLDERS if name in os.environ]
     windows_paths = [str(Path(folder, file)) for file in _WINDOWS_BROWSERS for folder in folders]
-    if found := next(filter(None, map(shutil.which, [*_NAMES, *windows_paths])), None):
+    if found := next(filter(None, map(shutil.which, [*_CHROMIUM_NAMES, *windows_paths])), None):
         return found
     with sync_playwright() as playwright:
         bundled: str = playwright.chromium.executable_path
@@ -353,7 +353,7 @@ def browsing(*flags: str) -> Iterator[Any]:
 
 #: JavaScript that measures the browser's frames per second, and the distinct ticks shown per
 #: second.
-_COUNT = """milliseconds => new Promise(done => {
+_COUNT_FRAMES_JS = """milliseconds => new Promise(done => {
   const began = performance.now(), ticks = new Set();
   let frames = 0;
   const look = () => {
@@ -369,7 +369,7 @@ _COUNT = """milliseconds => new Promise(done => {
 
 def frame_rates(window: Any, seconds: float) -> list[float]:
     """Watch a Playwright page for `seconds`, and return its frames and ticks shown per second."""
-    return list(window.evaluate(_COUNT, 1000 * seconds))
+    return list(window.evaluate(_COUNT_FRAMES_JS, 1000 * seconds))
 
 
 def check_built() -> None:

@@ -102,7 +102,7 @@ def rewritten(text: str, results: BenchmarkResults) -> str:
     return _BLOCK.sub(renew, text)
 
 
-def _figures(results: BenchmarkResults) -> str:
+def _figures_table(results: BenchmarkResults) -> str:
     """Return the Markdown table of `HEADLINES`, plus every measurement that misses its target."""
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [
@@ -114,7 +114,7 @@ def _figures(results: BenchmarkResults) -> str:
     return _table(results, headlines, _COLUMNS[: 4 if _has_ratios(results) else 3])
 
 
-def _versus(results: BenchmarkResults) -> str:
+def _versus_table(results: BenchmarkResults) -> str:
     """Return a description of the machine, and a table of the speed relative to the C++ program.
 
     Returns "" if the C++ program was not measured, so that the document keeps its old table.
@@ -164,7 +164,7 @@ def _machine(results: BenchmarkResults) -> str:
     )
 
 
-_WRITERS = {"figures": _figures, "machine": _machine, "versus": _versus}
+_WRITERS = {"figures": _figures_table, "machine": _machine, "versus": _versus_table}
 
 # --- Plots ----------------------------------------------------------------------------------------
 
@@ -259,7 +259,8 @@ def _plot(title: str, axes: tuple[str, str], *traces: go.Scatter) -> go.Figure:
     return plot
 
 
-_DRAW = """figure => Plotly.toImage(JSON.parse(figure), {format: 'svg', width: 760, height: 440})
+_RENDER_SVG_JS = """figure =>
+  Plotly.toImage(JSON.parse(figure), {format: 'svg', width: 760, height: 440})
   .then(address => decodeURIComponent(address.slice(address.indexOf(',') + 1)))"""
 
 
@@ -280,7 +281,7 @@ def draw(results: BenchmarkResults, folder: Path) -> list[Path]:
             page = browser.new_page()
             page.add_script_tag(content=get_plotlyjs())
             for path, plot in plots.items():
-                svg = page.evaluate(_DRAW, plot.to_json())
+                svg = page.evaluate(_RENDER_SVG_JS, plot.to_json())
                 path.with_suffix(".svg").write_text(svg, encoding="utf-8")
         return [path.with_suffix(".svg") for path in plots]
     except CannotMeasureError:

@@ -73,7 +73,9 @@ def lecture(bench: Bench) -> None:
         browsing() as browser,
         serving(folder / "instance", "--token-file", str(folder / "token")) as address,
     ):
-        _hold(bench, pool, browser.new_page(viewport={"width": 1920, "height": 1080}), address)
+        _run_lecture(
+            bench, pool, browser.new_page(viewport={"width": 1920, "height": 1080}), address
+        )
 
 
 def press_until(wall: Any, selector: str) -> None:
@@ -89,7 +91,7 @@ def press_until(wall: Any, selector: str) -> None:
     raise CannotMeasureError(f"the presenting page never showed {selector}")
 
 
-def _hold(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
+def _run_lecture(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
     phone_count, seconds = bench.scale.phones, bench.scale.seconds
     lesson = json.loads(ask(f"{address}/api/lessons"))[0]["name"]
     wall.goto(f"{address}/learn/{lesson}#token={_TOKEN}")

@@ -253,7 +253,7 @@ def number(value: float, digits: int = 4) -> str:
 
 
 @contextmanager
-def nothing_collected() -> Iterator[None]:
+def frozen_gc() -> Iterator[None]:
     """Make the garbage collector ignore all existing objects during the `with` block.
 
     This keeps the objects left by earlier benchmarks from slowing down the current one.
@@ -264,3 +264,6 @@ def nothing_collected() -> Iterator[None]:
         yield
     finally:
         gc.unfreeze()
+
+
+nothing_collected = frozen_gc  # its name in release 0.11

@@ -41,7 +41,7 @@ from ringscope.simulation.member_lists import memory_needed
 
 DEFAULT_FANOUT = 3
 #: The tick at which a settled cluster starts.
-_START = 100
+_START_TICK = 100
 _WARM_UP_TICKS = 3
 #: The target duration of a sample, in seconds. A sample has at least one tick.
 _SAMPLE_SECONDS = 0.05
@@ -70,23 +70,23 @@ def membership(bench: Bench) -> None:
     """
     settled = []
     for peers in bench.scale.groups:
-        settled.append(_point(bench, peers, DEFAULT_FANOUT, bench.scale.repeats))
-        _point(bench, peers, 1, bench.scale.repeats)
+        settled.append(_measure_size(bench, peers, DEFAULT_FANOUT, bench.scale.repeats))
+        _measure_size(bench, peers, 1, bench.scale.repeats)
     if peers := bench.scale.huge:  # Not every machine has enough memory for this size.
         needed, free = memory_needed(peers, 20_000) * 5 / 4, free_memory()
         if needed <= free:
-            _point(bench, peers, DEFAULT_FANOUT, 2)
+            _measure_size(bench, peers, DEFAULT_FANOUT, 2)
         else:
             why = f"needs {needed / 1e9:.1f} GB of memory; {free / 1e9:.1f} are free"
             bench.miss(f"membership.{peers}.default", why)
     points = [point for point in settled if point is not None]
     # From 100 peers on, moving the table rows dominates the time.
-    _growth(bench, [point for point in points if point.peers >= 100])
+    _report_growth(bench, [point for point in points if point.peers >= 100])
     if points:
-        _bound(bench, points[-1])
+        _report_bound(bench, points[-1])
 
 
-def _point(bench: Bench, peers: int, fanout: int, samples: int) -> Settled | None:
+def _measure_size(bench: Bench, peers: int, fanout: int, samples: int) -> Settled | None:
     name = f"membership.{peers}.{'default' if fanout == DEFAULT_FANOUT else f'fanout{fanout}'}"
     point = in_a_process(peers, fanout, samples)
     if point is None:
@@ -102,7 +102,7 @@ def _point(bench: Bench, peers: int, fanout: int, samples: int) -> Settled | Non
     return point
 
 
-def _growth(bench: Bench, points: list[Settled]) -> None:
+def _report_growth(bench: Bench, points: list[Settled]) -> None:
     """Report the exponent with which the time per tick grows with size, from a log-log fit."""
     if len(points) < 2:
         bench.miss("membership.growth", "needs at least two sizes of 100 peers and more")
@@ -116,7 +116,7 @@ def _growth(bench: Bench, points: list[Settled]) -> None:
     bench.add("membership.growth", "exponent", slopes, note)
 
 
-def _bound(bench: Bench, point: Settled) -> None:
+def _report_bound(bench: Bench, point: Settled) -> None:
     """Report the time per tick as a multiple of the minimum that memory bandwidth allows."""
     if not COMPILED:
         bench.miss("memory.bandwidth", "without a compiler it would be Python's speed")
@@ -211,8 +211,8 @@ def settled_cluster(peers: int, fanout: int) -> Cluster:
         "T_FAIL: 100\nT_CLEANUP: 200\nTICKS: 20000\n"
     )
     cluster = Cluster(parse_scenario(text, "settled"), seed=425, trace=False)
-    cluster.tick = _START
-    cluster.group.settle(_START - 1)
+    cluster.tick = _START_TICK
+    cluster.group.settle(_START_TICK - 1)
     return cluster
 
 
@@ -227,14 +227,14 @@ def peak_memory() -> int:
 
     On Linux this reads /proc, because `getrusage` would include the parent process's peak.
     """
-    kilobytes = _field("/proc/self/status", "VmHWM")
+    kilobytes = _read_proc_kilobytes("/proc/self/status", "VmHWM")
     peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss  # On macOS, this is in bytes.
     return peak if kilobytes is None else kilobytes * 1024
 
 
 def free_memory() -> int:
     """Return the bytes of memory available without swapping, or half of the total if unknown."""
-    kilobytes = _field("/proc/meminfo", "MemAvailable")
+    kilobytes = _read_proc_kilobytes("/proc/meminfo", "MemAvailable")
     return total_memory() // 2 if kilobytes is None else kilobytes * 1024
 
 
@@ -243,7 +243,7 @@ def total_memory() -> int:
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
 
 
-def _field(file: str, name: str) -> int | None:
+def _read_proc_kilobytes(file: str, name: str) -> int | None:
     try:
         found = re.search(rf"^{name}:\s+(\d+) kB", Path(file).read_text(), re.MULTILINE)
     except OSError:

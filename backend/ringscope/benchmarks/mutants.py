@@ -14,7 +14,7 @@ _FLIPS: Mapping[type[ast.cmpop], Sequence[str]] = {
     ast.Eq: ("!=", ">=", "<="), ast.NotEq: ("==",), ast.In: ("not in",), ast.NotIn: ("in",),
 }  # fmt: skip
 #: Name prefixes of the methods that check or display a protocol. They are not mutated.
-_SPARED = "invariant", "eventually", "always_eventually", "_look_"
+_UNMUTATED_PREFIXES = "invariant", "eventually", "always_eventually", "_look_"
 
 
 class Mutant(NamedTuple):
@@ -45,7 +45,9 @@ def _methods(module: ast.Module) -> Iterator[ast.FunctionDef]:
             methods = (
                 statement for statement in cls.body if isinstance(statement, ast.FunctionDef)
             )
-            yield from (method for method in methods if not method.name.startswith(_SPARED))
+            yield from (
+                method for method in methods if not method.name.startswith(_UNMUTATED_PREFIXES)
+            )
 
 
 def _edits(

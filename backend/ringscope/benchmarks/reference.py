@@ -20,7 +20,7 @@ from threading import Event, Timer
 INSERTS = 100
 _CONSTANT = re.compile(r"^([ \t]*#define[ \t]+NUMBER_OF_INSERTS[ \t]+)\d+", re.MULTILINE)
 #: The timeout for one call of the compiler, in seconds.
-_COMPILING = 180
+_COMPILE_TIMEOUT_SECONDS = 180
 
 
 class ReferenceFailedError(Exception):
@@ -168,7 +168,12 @@ def rebuild(program: Path, inserts: Sequence[int], folder: Path) -> list[Referen
 def _call(folder: Path, command: Sequence[str]) -> None:
     try:
         done = subprocess.run(
-            command, cwd=folder, capture_output=True, text=True, check=False, timeout=_COMPILING
+            command,
+            cwd=folder,
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=_COMPILE_TIMEOUT_SECONDS,
         )
     except subprocess.TimeoutExpired:
         raise ReferenceFailedError("the reference took too long to compile") from None

@@ -23,15 +23,15 @@ from ringscope.simulation.inputs import RunInputs
 def search(bench: Bench) -> None:
     """Measure how many schedules per second the failure search runs, on one core and on all."""
     count, repeats, cores = bench.scale.schedules, bench.scale.repeats, os.cpu_count() or 1
-    sent = _messages(count)
-    _searched(count, None)
-    seconds = [_processor_time(partial(_searched, count, None)) for _ in range(repeats)]
+    sent = _count_messages(count)
+    _run_search(count, None)
+    seconds = [_processor_time(partial(_run_search, count, None)) for _ in range(repeats)]
     note = f"all properties judged; one process, {sent / count:,.0f} messages each"
     bench.add("search", "schedule/s", [count / duration for duration in seconds], note)
     bench.add("search.messages", "message/s", [sent / duration for duration in seconds])
     with ProcessPool(cores) as pool:
-        _searched(20 * cores, pool)  # Make sure that all workers have started.
-        seconds = bench.times(partial(_searched, 4 * count, pool), repeats)
+        _run_search(20 * cores, pool)  # Make sure that all workers have started.
+        seconds = bench.times(partial(_run_search, 4 * count, pool), repeats)
     rates = [4 * count / duration for duration in seconds]
     bench.add("search.cores", "schedule/s", rates, f"the same in {cores} processes")
 
@@ -46,25 +46,25 @@ def nodes(bench: Bench) -> None:
         rates = [scenario.ticks / _processor_time(play) for _ in repeats]
         bench.add(f"node.{name}", "tick/s", rates, "10 peers, processor time")
     plan = RandomSchedules(quiet_scenario().with_(node="store"))
-    rates = [count / _processor_time(partial(_searched, count, None, plan)) for _ in repeats]
+    rates = [count / _processor_time(partial(_run_search, count, None, plan)) for _ in repeats]
     bench.add("node.search", "schedule/s", rates, "in the example store; one process")
 
 
-def _searched(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:
+def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:
     for _ in hunt(plan, schedules=count, findings=0, executor=executor):
         pass
 
 
-def _messages(count: int) -> int:
+def _count_messages(count: int) -> int:
     """Return the total number of messages that peers send in the first `count` schedules."""
-    listener, plan = _Listener(), RandomSchedules(quiet_scenario())
+    listener, plan = _MessageCounter(), RandomSchedules(quiet_scenario())
     for number in range(count):
         schedule = plan.schedule(number)
         RunInputs.of(schedule.scenario, schedule.seed).play([listener])
     return listener.sent
 
 
-class _Listener:
+class _MessageCounter:
     """Counts the messages that are sent in a run, including lost ones."""
 
     def __init__(self) -> None:

@@ -24,8 +24,8 @@ from ringscope.scenario import parse_scenario
 from ringscope.site.prepared import empty_server
 
 READY = "[data-engine=ready]"
-_COMPARED = ("dbg.log", "grade", "hash")
-_ASK = """async ([path, body]) => {
+_COMPARED_TOPICS = ("dbg.log", "grade", "hash")
+_FETCH_JS = """async ([path, body]) => {
   const headers = { "Content-Type": "application/json" };
   const init = body ? { method: "POST", headers, body: JSON.stringify(body) } : {};
   const answer = await ringscope.fetch(path, init);
@@ -34,7 +34,7 @@ _ASK = """async ([path, body]) => {
 }"""
 #: JavaScript that resumes the open run until its end. It returns the total time and the gaps
 #: between frames, in milliseconds.
-_PLAY = """async ([run, last]) => {
+_PLAY_JS = """async ([run, last]) => {
   const began = performance.now(), gaps = [];
   await ringscope.fetch(`/api/runs/${run}/resume`, { method: "POST" });
   let before = await new Promise(requestAnimationFrame);
@@ -76,7 +76,7 @@ def ask_engine(page: Any, path: str, body: dict[str, Any] | None = None) -> str:
 
     The request is a POST if there is a `body`, and a GET otherwise.
     """
-    return str(page.evaluate(_ASK, [path, body]))
+    return str(page.evaluate(_FETCH_JS, [path, body]))
 
 
 def random_scenario(number: int) -> str:
@@ -95,7 +95,7 @@ def random_scenario(number: int) -> str:
 
 
 def differences(
-    page: Any, server: Flask, text: str, topics: Sequence[str] = _COMPARED
+    page: Any, server: Flask, text: str, topics: Sequence[str] = _COMPARED_TOPICS
 ) -> list[str]:
     """Run the scenario `text` both in the browser and on `server`, and return what differs.
 
@@ -128,7 +128,9 @@ def _compare(page: Any, address: str, count: int) -> None:
             if found := differences(page, server, random_scenario(number)):
                 click.echo(f"random_scenario({number}) differs in {', '.join(found)}")
             equal += not found
-    click.echo(f"{equal} of {count} scenarios have the server's run id, {', '.join(_COMPARED)}")
+    click.echo(
+        f"{equal} of {count} scenarios have the server's run id, {', '.join(_COMPARED_TOPICS)}"
+    )
     raise SystemExit(equal < count)
 
 
@@ -151,7 +153,7 @@ def _measure(page: Any, address: str, megabits: float) -> None:
         run = json.loads(ask_engine(page, "/api/runs", {"text": text, "paused": True, "speed": 0}))
         page.goto(f"{address}?at=runs/{run['id']}")
         page.wait_for_selector("[data-tick]")
-        milliseconds, gaps = page.evaluate(_PLAY, [run["id"], ticks - 1])
+        milliseconds, gaps = page.evaluate(_PLAY_JS, [run["id"], ticks - 1])
         click.echo(
             f"{peers} peers, {ticks} ticks, watched: {ticks / milliseconds * 1000:.0f} ticks and "
             f"{len(gaps) / milliseconds * 1000:.0f} frames a second, the longest "

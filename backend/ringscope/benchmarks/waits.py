@@ -139,10 +139,12 @@ def waits(bench: Bench) -> None:
             bench.add_sides(f"wait.{name}", "s", seconds, f"{wait.note}; processor time")
     if bench.reference is not None:
         for peers in bench.scale.versus:
-            _versus(bench, sides[0], bench.reference, peers)
+            _compare_with_reference(bench, sides[0], bench.reference, peers)
 
 
-def _versus(bench: Bench, ours: Installation, reference: Reference, peers: int) -> None:
+def _compare_with_reference(
+    bench: Bench, ours: Installation, reference: Reference, peers: int
+) -> None:
     """Compare `ringscope run create.conf` with the course's C++ program, as whole processes."""
     (ours.folder / "create.conf").write_text(f"{conf(peers)}FANOUT: 1\n")
     run = partial(ours.seconds, Wait("", "run create.conf --no-recording"))

@@ -20,7 +20,7 @@ from pathlib import Path
 
 import ringscope
 from ringscope.actions.operations import ClientOperation, Create, Read, Update
-from ringscope.benchmarks.measure import Bench, nothing_collected
+from ringscope.benchmarks.measure import Bench, frozen_gc
 from ringscope.benchmarks.reference import (
     INSERTS,
     Reference,
@@ -48,7 +48,7 @@ def create(peers: int, extra: str = "FANOUT: 1\n") -> Scenario:
     return parse_scenario(conf(peers) + extra, "create")
 
 
-def _ours(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
+def _ringscope_timer(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
     """Return a function that runs `scenario` with the next seed and returns the seconds taken."""
     log_folder, seeds = bench.folder(folder), count(SEED)
     return lambda: bench.time(partial(write_run, scenario, next(seeds), log_folder, recorded=False))
@@ -56,36 +56,36 @@ def _ours(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
 
 def _reference_timer(bench: Bench, reference: Reference, peers: int) -> Callable[[], float]:
     """Return a function that runs the course's C++ program, and returns the time in seconds."""
-    return partial(reference.run, peers, _log_of(bench, reference, peers), bench.clock)
+    return partial(reference.run, peers, _reference_folder(bench, reference, peers), bench.clock)
 
 
-def _log_of(bench: Bench, reference: Reference, peers: int) -> Path:
+def _reference_folder(bench: Bench, reference: Reference, peers: int) -> Path:
     return bench.scratch / f"reference-{reference.inserts}-{peers}"
 
 
 def scenario(bench: Bench) -> None:
     """Time complete runs of create.conf for several cluster sizes, including writing the logs."""
     for peers in bench.scale.versus:
-        _versus(bench, peers)
+        _compare_with_reference(bench, peers)
     ticks = bench.scale.ticks
     for peers in dict.fromkeys((*bench.scale.versus, bench.scale.whole_run)):
         folder = bench.folder(f"scenario-{peers}-default")
         work = partial(write_run, create(peers, ""), SEED, folder, recorded=False, until=ticks)
         work()
-        with nothing_collected():
+        with frozen_gc():
             seconds = bench.times(work, max(2, bench.scale.repeats // 2))
         note = f"default fan-out, {ticks} ticks, logs written"
         bench.add(f"scenario.{peers}.default", "s", seconds, note)
 
 
-def _versus(bench: Bench, peers: int) -> None:
+def _compare_with_reference(bench: Bench, peers: int) -> None:
     name = f"scenario.{peers}"
-    ours = _ours(bench, create(peers), name)
+    ours = _ringscope_timer(bench, create(peers), name)
     # Small runs are very short, so they need more samples.
     turns = bench.scale.turns * (3 if peers <= 50 else 1)
     pairs: list[tuple[float, float]] = []
     ours()
-    with nothing_collected():
+    with frozen_gc():
         if bench.reference is not None:
             theirs = _reference_timer(bench, bench.reference, peers)
             try:
@@ -123,14 +123,17 @@ def store(bench: Bench) -> None:
             else (bench.reference, bench.reference_9000)
         )
         ours = [
-            _ours(bench, create(peers, f"FANOUT: 1\nKEYS: {n}\n"), f"store-{n}") for n in numbers
+            _ringscope_timer(bench, create(peers, f"FANOUT: 1\nKEYS: {n}\n"), f"store-{n}")
+            for n in numbers
         ]
         theirs = [_reference_timer(bench, build, peers) for build in (few, large)]
         for warm_up in (*ours, *theirs):
             warm_up()
-        done = large.created(_log_of(bench, large, peers))
-        with nothing_collected():
-            turns = [(_more(ours), _more(theirs)) for _ in range(bench.scale.turns)]
+        done = large.created(_reference_folder(bench, large, peers))
+        with frozen_gc():
+            turns = [
+                (_time_difference(ours), _time_difference(theirs)) for _ in range(bench.scale.turns)
+            ]
     except ReferenceFailedError as failure:
         bench.miss(f"ratio.{name}", str(failure))
         return
@@ -150,7 +153,7 @@ def store(bench: Bench) -> None:
     )
 
 
-def _more(few_and_many: Sequence[Callable[[], float]]) -> float:
+def _time_difference(few_and_many: Sequence[Callable[[], float]]) -> float:
     """Call two timing functions, and return the second time minus the first."""
     few, many = (run() for run in few_and_many)
     return many - few
@@ -163,19 +166,21 @@ def campaign(bench: Bench) -> None:
     sequentially, as in a shell loop, and once with one process per core.
     """
     runs, cores = bench.scale.campaign, os.cpu_count() or 1
-    ours = bench.time(partial(_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
+    ours = bench.time(partial(_run_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
     note = f"{runs} runs of create.conf, graded, on {cores} cores, whole command"
     bench.add("campaign", "run/s", [runs / ours], note)
     if bench.reference is None:
         return
-    in_a_row, at_once = (_processes(bench, bench.reference, runs, lanes) for lanes in (1, cores))
+    in_a_row, at_once = (
+        _time_reference_runs(bench, bench.reference, runs, lanes) for lanes in (1, cores)
+    )
     bench.add("reference.campaign", "run/s", [runs / in_a_row], "one after another")
     bench.add("ratio.campaign", "times", [in_a_row / ours], "its processes in a row")
     note = f"{cores} of its processes at a time"
     bench.add("ratio.campaign.parallel", "times", [at_once / ours], note)
 
 
-def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> float:
+def _time_reference_runs(bench: Bench, reference: Reference, runs: int, lanes: int) -> float:
     """Return the seconds needed for `runs` runs of the C++ program, `lanes` at a time."""
 
     def run_lane(lane: int) -> None:
@@ -186,7 +191,7 @@ def _processes(bench: Bench, reference: Reference, runs: int, lanes: int) -> flo
         return bench.time(lambda: list(pool.map(run_lane, range(lanes))))
 
 
-def _command(*arguments: str) -> None:
+def _run_command(*arguments: str) -> None:
     command = python_command("ringscope.cli", *arguments)
     subprocess.run(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False)
 
@@ -204,8 +209,8 @@ def cold(bench: Bench) -> None:
     Each command runs once beforehand, so that files are cached and kernels are compiled.
     """
     for name, (argument, note) in COLD.items():
-        _command(argument)
-        seconds = bench.times(partial(_command, argument), bench.scale.repeats)
+        _run_command(argument)
+        seconds = bench.times(partial(_run_command, argument), bench.scale.repeats)
         bench.add(name, "s", seconds, note)
 
 
@@ -239,9 +244,9 @@ def operations(bench: Bench) -> None:
     rates, lost, numbers = [], 0, bench.scale.operations
     for number in numbers:
         scenario = operations_of(number)
-        with nothing_collected():
+        with frozen_gc():
             timed = [
-                _operate(bench, scenario)
+                _time_operations(bench, scenario)
                 for _ in range(bench.scale.repeats if number <= 100_000 else 1)
             ]
         worst = min(done for done, _ in timed)
@@ -254,7 +259,7 @@ def operations(bench: Bench) -> None:
     bench.add("store.linear", "times", [rates[-1] / rates[0]], note)
 
 
-def _operate(bench: Bench, scenario: Scenario) -> tuple[int, float]:
+def _time_operations(bench: Bench, scenario: Scenario) -> tuple[int, float]:
     """Run `scenario`. Return the number of successes, and the seconds from the first operation."""
     successes = Successes(bench.clock)
     with open(os.devnull, "w", encoding="utf-8") as nowhere:

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from ringscope.simulation.run_name import RunName
 
 #: This file marks an output folder as written by Ringscope, so it may be overwritten.
-_MARK = "RINGSCOPE_SEED"
+_MARKER_FILE = "RINGSCOPE_SEED"
 
 
 @main.command()
@@ -75,7 +75,7 @@ def debug(
     debugger = debugger or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
         raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")
-    if out.exists() and any(out.iterdir()) and not (out / _MARK).exists():
+    if out.exists() and any(out.iterdir()) and not (out / _MARKER_FILE).exists():
         raise BadInput(f"{out} has files that Ringscope did not write; name another with --out")
     [scenario] = load([name], examined=False)
     try:
@@ -89,8 +89,8 @@ def debug(
     code = cast(CppCode, scenario.code)
     sources = cast("NodeSources", code.sources)
     out.mkdir(parents=True, exist_ok=True)
-    (out / _MARK).touch()
-    home = _home_of(sources, name.files[-1].path, out)
+    (out / _MARKER_FILE).touch()
+    home = _source_folder(sources, name.files[-1].path, out)
     write_replay(recording.replay(stop), build(code.name, sources, home).program, out)
     click.echo(_describe(stop))
     if at:
@@ -113,7 +113,7 @@ def _describe(stop: "Stop") -> str:
     )
 
 
-def _home_of(sources: "NodeSources", named: Path, out: Path) -> Path:
+def _source_folder(sources: "NodeSources", named: Path, out: Path) -> Path:
     """Return the student's folder that contains `sources`.
 
     For a zip file or an older version of the code, the sources are copied into `out` instead.

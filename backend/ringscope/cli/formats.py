@@ -54,7 +54,7 @@ def _print_set(console: Console, grade: GradedLogSet) -> None:
     console.print(f"[bold]{_safe(grade.path)}[/]", soft_wrap=True)
     for rubric, causes in grade.to_mend.items():
         which = f" for the {rubric} rubric" if len(grade.sections) > 1 else ""
-        print_what_to_mend(console, causes, which)
+        print_fixes(console, causes, which)
     for rubric, section in grade.sections.items():
         title = f"{kind_title(grade)}, {rubric} rubric"
         console.print(checks_table(title, section, _safe))
@@ -69,7 +69,7 @@ def _print_set(console: Console, grade: GradedLogSet) -> None:
     console.print()
 
 
-def print_what_to_mend(console: Console, causes: Sequence[ToMend], scope: str = "") -> None:
+def print_fixes(console: Console, causes: Sequence[ToMend], scope: str = "") -> None:
     """Print a numbered list of the causes of lost points, or nothing if there are none.
 
     `scope` is appended to the heading, as in " for the strict rubric".
@@ -132,3 +132,6 @@ FORMATS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
     "markdown": write_markdown,
     "html": write_html,
 }
+
+
+print_what_to_mend = print_fixes  # its name in release 0.11

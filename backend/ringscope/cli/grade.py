@@ -22,7 +22,7 @@ from ringscope.cli.grade_report import (
 )
 from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
-from ringscope.cli.scenarios import announce, load, print_remarks, takes_runs
+from ringscope.cli.scenarios import announce, load, print_code_warnings, takes_runs
 from ringscope.course.report import Check, Report
 from ringscope.course.verdict import verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
@@ -90,7 +90,7 @@ def grade(
                 reports.append(report)
                 if as_json and not has_cpp:
                     click.echo(report_json(report, run_ids(scenarios, report.seed)))
-        decided, standings = _decide(runs, reports, jobs, explains=not as_json)
+        decided, standings = _confirm_with_official_runs(runs, reports, jobs, explains=not as_json)
     except KeyboardInterrupt:
         _print_interrupted(scenarios, reports, as_json, has_cpp)
         raise
@@ -102,7 +102,7 @@ def grade(
     context.exit(exit_code_of(verdict_of(decided)))
 
 
-def _decide(
+def _confirm_with_official_runs(
     runs: "Sequence[RunName]", reports: list[Report], jobs: int | None, explains: bool
 ) -> "tuple[list[Report], list[Standing]]":
     """Confirm the grades of C++ solutions with official runs, which use the course's own driver.
@@ -116,17 +116,17 @@ def _decide(
 
     from ringscope.course.campaign import needs_confirmation
     from ringscope.grader import decide_grading, folders_of
-    from ringscope.simulation.determinism import find_luck
+    from ringscope.simulation.determinism import find_memory_dependence
 
     unexamined = [*{s.code: s for s in reversed(scenarios) if needs_confirmation(s)}.values()]
     with confirmation_progress() as show, ThreadPoolExecutor(1) as examiner:
 
         def on_progress(standing: "Standing") -> None:
             show(standing)
-            # The build leaves a core idle, so we use it for the memory check. `print_remarks` later
-            # finds the results in the cache.
+            # The build leaves a core idle, so we use it for the memory check. `print_code_warnings`
+            # later finds the results in the cache.
             while unexamined:
-                examiner.submit(find_luck, unexamined.pop())
+                examiner.submit(find_memory_dependence, unexamined.pop())
 
         return decide_grading(
             scenarios,
@@ -169,7 +169,7 @@ def _print_json(
     for report in reports:
         click.echo(report_json(report, run_ids(scenarios, report.seed)))
     for scenario in {scenario.code: scenario for scenario in reversed(scenarios)}.values():
-        print_remarks(scenario)
+        print_code_warnings(scenario)
     for standing in standings:
         if standing.confirmation and standing.confirmation.summary:
             click.echo(escape_unprintable(standing.confirmation.summary), err=True)
@@ -368,14 +368,14 @@ def lesson(files: tuple[Path, ...]) -> None:
             for warning in step.warnings:
                 click.secho(f"{path.name}, step {number}: {warning}", fg="yellow", err=True)
             if step.hunt:
-                click.echo(f"              hunt: {_failure_of(step.hunt, path.name, number)}")
+                click.echo(f"              hunt: {_describe_search(step.hunt, path.name, number)}")
             if step.question:
                 right = next(choice.text for choice in step.question.choices if choice.right)
                 click.echo(f"               asks: {step.question.ask}")
                 click.echo(f"              right: {right}")
 
 
-def _failure_of(conf: str, file: str, step: int) -> str:
+def _describe_search(conf: str, file: str, step: int) -> str:
     """Run a failure search on `conf`, and return a sentence that says how many schedules it took.
 
     Raises `BadInput` if no failure is found.

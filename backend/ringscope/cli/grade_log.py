@@ -14,7 +14,12 @@ from ringscope.cli.group import BadInput, edition_option, jobs_option, main
 from ringscope.cli.option_types import NOT_EMPTY, NotEmptyPath
 from ringscope.cli.parallel import open_executor, progress
 from ringscope.cli.scenarios import load
-from ringscope.cli.staff_options import finish_grading, print_account, staff_choices, staff_options
+from ringscope.cli.staff_options import (
+    finish_grading,
+    print_notes_and_errors,
+    staff_choices,
+    staff_options,
+)
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.official import TESTS
 from ringscope.output import check_output
@@ -132,7 +137,7 @@ def _grade_all(
     from ringscope.grader import grade_log_set
 
     work, graded = partial(grade_log_set, rubric=rubric, edition=edition), []
-    processes, batch = shares(sets, jobs or usable_cores())
+    processes, batch = plan_parallelism(sets, jobs or usable_cores())
     with (
         progress("grading", len(sets), shown=len(sets) > 1) as advance,
         open_executor(processes) as executor,
@@ -161,7 +166,7 @@ def _report(
                 raise IntakeError(table.problem)
             remarks, problems = remarks + table.account, problems + table.problems
     # Describe the effect of an import before writing the table that would be imported.
-    print_account(remarks, [])
+    print_notes_and_errors(remarks, [])
     if form == "gradescope" and sheet.choices.assignments:
         sets = [shown for shown in sets if shown.kind in (None, *sheet.choices.assignments)]
     if all(shown.problem for shown in sets):
@@ -173,7 +178,7 @@ def _report(
     return problems
 
 
-def shares(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
+def plan_parallelism(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
     """Return the number of processes (at most `jobs`) and the batch size for grading these logs."""
     size = sum(log_set.size for log_set in found)
     if len(found) < 2 or (len(found) < WORTH_PROCESSES and size < WORTH_PROCESSES_BYTES):
@@ -220,3 +225,6 @@ def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
             move_over(target, file)
 
     return write_file
+
+
+shares = plan_parallelism  # its name in release 0.11

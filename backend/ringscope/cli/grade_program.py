@@ -25,7 +25,12 @@ from ringscope.cli.group import (
 from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
-from ringscope.cli.staff_options import finish_grading, print_account, staff_choices, staff_options
+from ringscope.cli.staff_options import (
+    finish_grading,
+    print_notes_and_errors,
+    staff_choices,
+    staff_options,
+)
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
@@ -44,8 +49,8 @@ if TYPE_CHECKING:
     )
 
 #: Output formats that can hold the grade of only one student.
-_OF_ONE = ("gradescope", "prairielearn", "github")
-_RULES = (
+_SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
+_GRADING_OPTIONS = (
     click.option(
         "--kind",
         type=click.Choice(["mp1", "mp2", "both", "auto"]),
@@ -103,9 +108,9 @@ _RULES = (
 )
 
 
-def _rules_options(command: Callable[..., None]) -> Callable[..., None]:
+def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
     """Decorate a command with the options that affect the points, such as --runs and --time."""
-    for option in reversed(_RULES):
+    for option in reversed(_GRADING_OPTIONS):
         command = option(command)
     return command
 
@@ -147,7 +152,7 @@ def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
 
 
 @contextmanager
-def _refusing() -> Iterator[None]:
+def _errors_as_bad_input() -> Iterator[None]:
     from ringscope.grader import GraderError, IntakeError
 
     try:
@@ -164,7 +169,7 @@ def _refusing() -> Iterator[None]:
     required=True,
     type=click.Path(exists=True, path_type=Path),
 )
-@_rules_options
+@_grading_options
 @jobs_option
 @click.option(
     "--rubric",
@@ -195,7 +200,18 @@ def _refusing() -> Iterator[None]:
     "--format",
     "form",
     type=click.Choice(
-        ["text", "json", "csv", "excel", "canvas", "moodle", "html", "junit", "markdown", *_OF_ONE]
+        [
+            "text",
+            "json",
+            "csv",
+            "excel",
+            "canvas",
+            "moodle",
+            "html",
+            "junit",
+            "markdown",
+            *_SINGLE_STUDENT_FORMATS,
+        ]
     ),
     help="Output format; default: text.",
 )
@@ -235,7 +251,7 @@ def grade_program(
         raise click.UsageError("there is no make on this machine; install make and a C++ compiler")
     from ringscope.grader import IMPORTERS, BookFolder, check_importable, find_class
 
-    with _refusing():
+    with _errors_as_bad_input():
         options = _batch_options(**rules)
         language = options.tests.language if language == "auto" else language
         found = find_class(folders, options.skeleton, student, language, roster)
@@ -243,7 +259,7 @@ def grade_program(
         if form in IMPORTERS:
             people = (who for submission in submissions for who in submission.student.people)
             check_importable(people, form, found.roster)
-        if form in _OF_ONE and students > 1:
+        if form in _SINGLE_STUDENT_FORMATS and students > 1:
             raise BadInput(
                 f"--format {form} is for one student, and these are {students}; use --book FOLDER "
                 "for a class, or --student NAME if all is the work of one"
@@ -269,7 +285,7 @@ def grade_program(
             choices = staff_choices(kinds, columns, found.roster, *tables)
             if folder and regrade:
                 folder.forget()
-            file = stack.enter_context(_opened(out, form))
+            file = stack.enter_context(_open_output(out, form))
             jobs = jobs or usable_cores()
             graded = _grade(found, options, choices, logs, jobs, folder, form, file)
     finish_grading(context, graded.sets, graded.problems)
@@ -307,7 +323,7 @@ def _grade(
 
     submissions = found.submissions
     batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
-    if not batch.is_isolated and (exposed := _exposed(options)):
+    if not batch.is_isolated and (exposed := _exposed_secrets(options)):
         click.echo(
             f"Without bubblewrap, programs can read {join_words(exposed, 5)}; install it, or grade "
             "as root with these in a folder of mode 700.",
@@ -335,7 +351,7 @@ def _grade(
     is_notable = found.roster or choices.corrections or found.inventory.is_notable
     if is_notable or form in ("text", *IMPORTERS):
         # Describe the effect of an import before writing the table that would be imported.
-        print_account(book.account, [])
+        print_notes_and_errors(book.account, [])
     if folder:
         folder.write(book)
         kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
@@ -345,7 +361,7 @@ def _grade(
     return book
 
 
-def _exposed(options: "BatchOptions") -> list[Path]:
+def _exposed_secrets(options: "BatchOptions") -> list[Path]:
     """Return the secret files that students' programs could read, or [] if no test is hidden."""
     from ringscope.grader import is_readable_by_programs
 
@@ -354,7 +370,7 @@ def _exposed(options: "BatchOptions") -> list[Path]:
 
 
 @contextmanager
-def _opened(out: Path | None, form: str) -> Iterator[TextIO]:
+def _open_output(out: Path | None, form: str) -> Iterator[TextIO]:
     if out is None:
         yield sys.stdout
         return
@@ -370,7 +386,7 @@ def _opened(out: Path | None, form: str) -> Iterator[TextIO]:
     type=click.Choice(["gradescope", "github", "classroom50", "gitlab", "prairielearn"]),
     default="gradescope",
 )
-@_rules_options
+@_grading_options
 @click.option(
     "--out",
     type=click.Path(dir_okay=False, path_type=Path),
@@ -388,7 +404,7 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
     check_output(out, "autograder")
     target = PLATFORMS[platform]
     passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
-    with _refusing():
+    with _errors_as_bad_input():
         options = _batch_options(**{name: rules[name] for name in rules.keys() - {"language"}})
         kinds = _assignments(rules["kind"], options.skeleton)
         if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:

@@ -11,7 +11,7 @@ import click
 
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
-from ringscope.cli.scenarios import print_remarks
+from ringscope.cli.scenarios import print_code_warnings
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.course.verdict import all_checks, headline_of, verdict_of, worst_of
 from ringscope.phrasing import escape_unprintable, join_words
@@ -68,7 +68,9 @@ def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None
     from `standing` follow.
     """
     causes = (*standing.warnings, standing.next) if standing else ()
-    print_remarks(runs[0].scenario, {cause.place for cause in causes if cause and cause.place})
+    print_code_warnings(
+        runs[0].scenario, {cause.place for cause in causes if cause and cause.place}
+    )
     if standing is None:
         return
     lines = [*standing.advice()]

@@ -18,7 +18,7 @@ from ringscope import __version__
 from ringscope.cli.node_output import ResultStream
 from ringscope.cli.option_types import NOT_EMPTY, ReadingCommand
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
-from ringscope.system.files import is_closed_pipe, reason_of
+from ringscope.system.files import describe_os_error, is_closed_pipe
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -210,7 +210,7 @@ class LazyGroup(click.Group):
 
     def invoke(self, ctx: click.Context) -> Any:
         """Run the chosen command, and convert its exceptions to a message and an exit code."""
-        sys.stdout, sys.stderr = _prepared(sys.stdout), _prepared(sys.stderr)
+        sys.stdout, sys.stderr = _configure_stream(sys.stdout), _configure_stream(sys.stderr)
         try:
             with redirect_stdout(ResultStream(sys.stdout)):
                 try:
@@ -250,7 +250,7 @@ class LazyGroup(click.Group):
             ) from None
 
 
-def _prepared(stream: TextIO | None) -> TextIO:
+def _configure_stream(stream: TextIO | None) -> TextIO:
     """Configure stdout or stderr for any Unicode text, and return the stream.
 
     A terminal replaces characters that it cannot show. Files and pipes get UTF-8 and LF on every
@@ -268,7 +268,7 @@ def _prepared(stream: TextIO | None) -> TextIO:
 
 def _describe(error: OSError) -> str:
     reason = f"{error.filename}: " if error.filename else ""
-    reason += reason_of(error)
+    reason += describe_os_error(error)
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
         return f"{reason}; make room on the disk that is written to, and try again"
     return reason

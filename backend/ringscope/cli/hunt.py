@@ -148,13 +148,13 @@ def hunt(
             click.echo("stopped by Ctrl-C", err=True)
         except ScenarioError:
             if tried.broken:  # Show the violations found so far, despite the error.
-                console_on(sys.stderr).print(_table(tried))
+                console_on(sys.stderr).print(_violations_by_fault_class(tried))
             raise
     played = tried.schedules.total()
     noun = verb(played, "schedule", "schedules")
     click.echo(f"{played:,} {noun} in {tried.seconds:.0f} s", err=as_json)
     if count or coverage:
-        console_on(sys.stderr if as_json else sys.stdout).print(_table(tried))
+        console_on(sys.stderr if as_json else sys.stdout).print(_violations_by_fault_class(tried))
     _report_coverage(tried, coverage, as_json)
     has_failed = tried.broken or tried.coverage.lacking
     context.exit(Interrupted.exit_code if is_stopped else FAILED if has_failed else PASSED)
@@ -194,7 +194,7 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
 
     name = f"{finding.broken.property}-{finding.schedule}"
     out.mkdir(parents=True, exist_ok=True)
-    path = _writable(out, name, finding.conf)
+    path = _finding_path(out, name, finding.conf)
     path.write_text(finding.conf, encoding="utf-8", newline="\n")
     if as_json:
         link = SERVER + run_link(name, finding.conf, finding.broken.tick, finding.run)
@@ -233,7 +233,7 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
         click.echo(msgspec.json.encode({"coverage": coverage}))
 
 
-def _writable(folder: Path, name: str, conf: str) -> Path:
+def _finding_path(folder: Path, name: str, conf: str) -> Path:
     """Return the path for a finding, adding a number if `name.conf` exists with other content."""
     path, number = folder / f"{name}.conf", 1
     while path.exists() and not (path.is_file() and path.read_text("utf-8", "replace") == conf):
@@ -258,7 +258,7 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
         yield show
 
 
-def _table(tried: "SearchProgress") -> Table:
+def _violations_by_fault_class(tried: "SearchProgress") -> Table:
     properties = dict.fromkeys(name for _, name in tried.broken)
     table = Table(expand=False, show_footer=True)
     table.add_column("Faults", footer="all", no_wrap=True)

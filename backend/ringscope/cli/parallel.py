@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     from concurrent.futures import Executor
 
 #: Seconds until `late_progress` shows its bar.
-_UNNOTICED = 0.4
+_BAR_DELAY_SECONDS = 0.4
 
 dask_option = click.option(
     "--dask",
@@ -107,7 +107,7 @@ def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
     This keeps short commands fast, because importing Rich takes as long as one of the course's
     runs.
     """
-    due, steps = monotonic() + _UNNOTICED, 0
+    due, steps = monotonic() + _BAR_DELAY_SECONDS, 0
     advance_bar: Callable[[], object] | None = None
 
     def advance() -> None:

@@ -9,7 +9,7 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
-from ringscope.cli.formats import print_what_to_mend
+from ringscope.cli.formats import print_fixes
 from ringscope.cli.grade_report import Rate
 from ringscope.cli.group import console_on
 from ringscope.grader import what_to_mend
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 COLOURS = {"pass": "green", "fail": "red", "lucky": "yellow"}
 #: The maximum number of pairs of similar submissions to print. The grade book lists all of them.
-_PAIRS = 10
+_MAX_SIMILAR_PAIRS = 10
 
 
 def _console(file: TextIO) -> Console:
@@ -38,9 +38,9 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     console = _console(file)
     if len(book.grades) > 1:
         _show_class(console, book.lines)
-    for pair in book.similar[:_PAIRS]:
+    for pair in book.similar[:_MAX_SIMILAR_PAIRS]:
         console.print(escape(f"Similar ({pair.share:.0%}): {pair.first} and {pair.second}"))
-    if more := book.similar[_PAIRS:]:
+    if more := book.similar[_MAX_SIMILAR_PAIRS:]:
         console.print(f"The HTML report has {pluralize(len(more), 'more similar pair')}.")
     console.print(book.rules)
     words = "; ".join(
@@ -66,7 +66,7 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
             console.print(f"    {escape(line)}", soft_wrap=True)
         console.print()
         return
-    print_what_to_mend(console, what_to_mend(grade.checks))
+    print_fixes(console, what_to_mend(grade.checks))
     if grade.scenarios:  # There are no scenarios if the student handed in logs.
         console.print(_scenario_table(grade.scenarios))
         console.print(

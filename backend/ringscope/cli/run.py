@@ -30,7 +30,7 @@ from ringscope.cli.group import (
     main,
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
-from ringscope.cli.scenarios import announce, load, say_what_was_taken, takes_runs
+from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
 from ringscope.course.verdict import GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
@@ -142,7 +142,7 @@ def run(
         monitor, judges = None, list["EventObserver"]()
         # Import the properties only if needed, because that takes a tenth of the time of a short
         # run.
-        if properties or scenario.code or _may_need_remark(scenario, seed):
+        if properties or scenario.code or _may_need_warning(scenario, seed):
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
@@ -188,16 +188,16 @@ def run(
         click.echo(msgspec.json.format(msgspec.json.encode(judged)))
     elif judged:
         for result in judged:
-            console_on(sys.stdout).print(_table(result))
+            console_on(sys.stdout).print(_properties_table(result))
             click.echo(result.verdict.summary)
-            _say_if_points_decide([result])
+            _explain_exit_code([result])
     if has_errors:
         context.exit(FAILED)
     if judged:
-        context.exit(exit_code_of(_of_properties(judged)))
+        context.exit(exit_code_of(_worst_property_outcome(judged)))
 
 
-def _may_need_remark(scenario: "Scenario", seed: int) -> bool:
+def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
     """Return whether the run may need a warning that only the property monitor can produce.
 
     That is the case if a line of the scenario may have no effect, or if the operation timeout may
@@ -217,19 +217,17 @@ def _may_need_remark(scenario: "Scenario", seed: int) -> bool:
     )
 
 
-def _of_properties(runs: Sequence[JudgedRun]) -> GradingVerdict:
+def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
     return worst_outcome(run.verdict.of_properties for run in runs)
 
 
-def _say_if_points_decide(runs: Sequence[JudgedRun]) -> None:
+def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     """Print a note if the course's test makes the verdict differ from that of the properties.
 
     The exit code depends only on the properties, which would otherwise be surprising.
     """
-    overall, of_properties = (
-        worst_outcome(run.verdict.outcome for run in runs),
-        _of_properties(runs),
-    )
+    overall = worst_outcome(run.verdict.outcome for run in runs)
+    of_properties = _worst_property_outcome(runs)
     if overall != of_properties:
         click.echo(
             f"By the course's test the verdict is {overall}. The exit code of --properties is that "
@@ -266,8 +264,8 @@ def judge_seeds(
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
                     _print_worst(name, runs)
-                    _say_if_points_decide(runs)
-            outcomes.append(_of_properties(runs))
+                    _explain_exit_code(runs)
+            outcomes.append(_worst_property_outcome(runs))
     return worst_outcome(outcomes)
 
 
@@ -327,7 +325,7 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
 
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
     """Print the seed with the worst outcome and a command to repeat it, unless all runs passed."""
-    if (outcome := _of_properties(runs)) == "passed":
+    if (outcome := _worst_property_outcome(runs)) == "passed":
         return
     alike = (run for run in runs if run.verdict.of_properties == outcome)
     worst = max(alike, key=lambda run: len(violated(run)))
@@ -355,7 +353,7 @@ class TickCounter:
         self._advance()
 
 
-def _table(judged: JudgedRun) -> "Table":
+def _properties_table(judged: JudgedRun) -> "Table":
     """Return a table with each property's final status and the tick of its first violation."""
     from rich.markup import escape
     from rich.table import Table
@@ -390,7 +388,7 @@ def verify(context: click.Context, name: "RunName") -> None:
     from ringscope.simulation.determinism import THOROUGH_TURNS, find_nondeterminism
     from ringscope.simulation.examination import ADVICE
 
-    say_what_was_taken(name.files)
+    print_chosen_files(name.files)
     scenario, seed = name.scenario, name.inputs.seed
     announce([scenario], at_once=2)
     difference = find_nondeterminism(scenario, THOROUGH_TURNS)

@@ -101,7 +101,7 @@ def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]
     ]
 
 
-def say_what_was_taken(files: Iterable[Named]) -> None:
+def print_chosen_files(files: Iterable[Named]) -> None:
     """Print a note for each ambiguous argument, which says what file or folder was chosen."""
     for named in dict.fromkeys(files):
         if named.remark:
@@ -119,7 +119,7 @@ def load(
         examined: Whether to review a student's C++ in the background, and print the warnings after
             the command's output.
         reviewed: Whether to start that review even if `examined` is false. Use this if the command
-            calls `print_remarks` itself.
+            calls `print_code_warnings` itself.
 
     Raises:
         ScenarioError: If a scenario is invalid, or if its node is not deterministic.
@@ -130,7 +130,7 @@ def load(
 
     context = click.get_current_context(silent=True)
     runs = [RunName.parse(name) if isinstance(name, str) else name for name in names]
-    say_what_was_taken(file for run in runs for file in run.files)
+    print_chosen_files(file for run in runs for file in run.files)
     scenarios = [run.scenario for run in runs]
     for scenario in scenarios:
         for sentence in NotedText(scenario.text, scenario.notes).sentences(scenario.name):
@@ -153,23 +153,23 @@ def load(
                 if examined or reviewed:
                     context.with_resource(ThreadPoolExecutor(1)).submit(code.obstacles)
                 if examined:
-                    context.call_on_close(partial(_print_remarks_unless_failed, scenario))
+                    context.call_on_close(partial(_print_code_warnings_unless_failed, scenario))
     return scenarios
 
 
-def _print_remarks_unless_failed(scenario: "Scenario") -> None:
+def _print_code_warnings_unless_failed(scenario: "Scenario") -> None:
     if isinstance(sys.exception(), click.exceptions.Exit | None):
-        print_remarks(scenario)
+        print_code_warnings(scenario)
 
 
-def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
+def print_code_warnings(scenario: "Scenario", told: Collection[str] = ()) -> None:
     """Print compiler warnings and memory check results for a scenario's C++, if it has any.
 
     `told` has locations, as "file:line", that were already reported. Warnings about these locations
     are left out.
     """
     from ringscope.scenario import ScenarioError
-    from ringscope.simulation.determinism import find_luck
+    from ringscope.simulation.determinism import find_memory_dependence
 
     if (code := scenario.code) is None or not code.describe_build():
         return
@@ -177,7 +177,7 @@ def print_remarks(scenario: "Scenario", told: Collection[str] = ()) -> None:
         if not any(f"{location}: " in warning for location in told):
             click.secho(warning, fg="yellow", err=True)
     with suppress(ScenarioError):  # Skip the check if this machine cannot repeat the run.
-        if finding := find_luck(scenario):
+        if finding := find_memory_dependence(scenario):
             click.secho(finding, fg="yellow", err=True)
 
 
@@ -219,3 +219,6 @@ def memory_of(scenario: "Scenario", graded: bool) -> int:
 
     log = GRADED_LOG_BYTES * scenario.peers**2 if graded else 0
     return memory_needed(scenario.peers, scenario.ticks) + log
+
+
+say_what_was_taken = print_chosen_files  # its name in release 0.11

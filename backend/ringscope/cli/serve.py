@@ -8,7 +8,7 @@ import click
 
 from ringscope.cli.group import BadInput, main, membership_option
 from ringscope.cli.option_types import NOT_EMPTY
-from ringscope.cli.scenarios import each_assignment, say_what_was_taken
+from ringscope.cli.scenarios import each_assignment, print_chosen_files
 from ringscope.testcases import shipped
 
 
@@ -130,7 +130,7 @@ def serve(
         raise BadInput("--membership applies to your files; name a folder of C++ or a scenario")
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
-    say_what_was_taken(named := each_assignment(files, membership))
+    print_chosen_files(named := each_assignment(files, membership))
     from ringscope.server.web import app  # Import late, because the server is slow to load.
 
     app.serve(

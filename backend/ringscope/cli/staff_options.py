@@ -54,7 +54,7 @@ def staff_choices(
     return choices
 
 
-def print_account(remarks: Iterable[str], problems: Iterable[str]) -> None:
+def print_notes_and_errors(remarks: Iterable[str], problems: Iterable[str]) -> None:
     """Print notes and errors about a class's files and students to stderr, one per line."""
     for line in (*remarks, *(f"Error: {problem}" for problem in problems)):
         click.echo(escape_unprintable(line), err=True)
@@ -68,7 +68,10 @@ def finish_grading(
     The exit code is 2 if there are problems, 1 if any of the graded sets has failed, and 0
     otherwise.
     """
-    print_account([], problems)
+    print_notes_and_errors([], problems)
     if problems:
         context.exit(BadInput.exit_code)
     context.exit(FAILED if any(graded.has_failed for graded in sets) else PASSED)
+
+
+print_account = print_notes_and_errors  # its name in release 0.11

@@ -95,7 +95,7 @@ def sweep(
     announce([scenario], jobs)
     chosen: list[type[Measure]] = [getattr(known, measure) for measure in measures]
     values: dict[str, list[str]] = {}
-    for field, choices in (_values(text, scenario.settings) for text in varied):
+    for field, choices in (_parse_vary(text, scenario.settings) for text in varied):
         values.setdefault(field, []).extend(choices)
     for field in ("node", "membership"):
         if field in values:
@@ -114,7 +114,7 @@ def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
     csv.writer(getwriter("utf-8")(out), lineterminator="\n").writerows([columns, *rows])
 
 
-def _values(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:
+def _parse_vary(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list[str]]:
     """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
     from ringscope.scenario.settings import OTHER_NAMES, word_of
 

@@ -13,7 +13,7 @@ from ringscope.course.official import EMPTY, combine, course_test, grade_run
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import counts_properties, run_report
-from ringscope.course.verdict import never_at_stake
+from ringscope.course.verdict import unexercised_invariants
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
 from ringscope.scenario import Scenario, ScenarioError
@@ -53,7 +53,7 @@ def grade_seed(
     unchecked = [name for report in reports for name in report.unchecked]
     report = combine(seed, grades)
     return replace(
-        report, properties=checks, unchecked=unchecked, unchanged=never_at_stake(reports)
+        report, properties=checks, unchecked=unchecked, unchanged=unexercised_invariants(reports)
     )
 
 
@@ -96,7 +96,7 @@ def runs_to_grade(name: RunName) -> list[RunName]:
     If `name` refers to a user's code instead of a scenario, and that code implements an assignment,
     these are the course's tests for the code. Otherwise the result is just `name`.
     """
-    is_replaced = name.is_node and _in_place_of(name.scenario) != [name.scenario]
+    is_replaced = name.is_node and _expand_to_course_tests(name.scenario) != [name.scenario]
     return name.course_tests() if is_replaced else [name]
 
 
@@ -106,10 +106,10 @@ def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
     A scenario is replaced only if its node implements an assignment. Settings that the user changed
     in the default scenario are carried over to the test scenarios.
     """
-    return [graded for scenario in given for graded in _in_place_of(scenario)]
+    return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
 
 
-def _in_place_of(scenario: Scenario) -> list[Scenario]:
+def _expand_to_course_tests(scenario: Scenario) -> list[Scenario]:
     code = scenario.code
     if code and not has_test(scenario) and scenario.name == code.name:
         from ringscope.scenario.with_node import course_scenarios, scenario_of
@@ -118,11 +118,14 @@ def _in_place_of(scenario: Scenario) -> list[Scenario]:
         with suppress(ScenarioError):
             default = scenario_of(code)
             if scenario.timeline == default.timeline:
-                return [test.with_(**_varied(scenario, default)) for test in course_scenarios(code)]
+                return [
+                    test.with_(**_changed_settings(scenario, default))
+                    for test in course_scenarios(code)
+                ]
     return [scenario]
 
 
-def _varied(scenario: Scenario, default: Scenario) -> dict[str, Any]:
+def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
     values = {field.name: getattr(scenario, field.name) for field in fields(ScenarioSettings)}
     varied = {name: value for name, value in values.items() if value != getattr(default, name)}
     given = (pair for pair in scenario.constants if pair not in default.constants)

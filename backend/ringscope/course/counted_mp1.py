@@ -58,8 +58,8 @@ class CountedLog:
         """Return the results of the checks of `test`, based on the events so far."""
         join = self._join(test)
         if test == "multi":
-            return [join, *self._of_half()]
-        completeness, accuracy = self._of_one(test)
+            return [join, *self._multi_failure_results()]
+        completeness, accuracy = self._single_failure_results(test)
         if test == "single":
             return [join, completeness, accuracy]
         points = EDITIONS[NEWEST_EDITION].drop_points
@@ -72,7 +72,9 @@ class CountedLog:
         reason = f"{peers**2} different pairs of a peer and a member that joined", str(pairs)
         return official_result(f"{test}.join", passed, reason, decided=None)
 
-    def _of_one(self, test: MembershipTest) -> tuple[OfficialResult, OfficialResult]:
+    def _single_failure_results(
+        self, test: MembershipTest
+    ) -> tuple[OfficialResult, OfficialResult]:
         """Return (completeness, accuracy) for a test in which one peer fails."""
         is_one = len(self._failed) == 1
         seen = int(self._named[self._failed[0]]) if is_one else 0
@@ -85,7 +87,7 @@ class CountedLog:
             official_result("single.accuracy", 0 < seen == self._removals, false, decided=None),
         )
 
-    def _of_half(self) -> tuple[OfficialResult, OfficialResult]:
+    def _multi_failure_results(self) -> tuple[OfficialResult, OfficialResult]:
         """Return (completeness, accuracy) for the test in which half of the peers fail."""
         expected, survivors = self._peers // 2, self._peers - self._peers // 2
         named = self._named[sorted(self._failed, key=address)]

@@ -98,10 +98,12 @@ def evaluate_rules(
         )
     else:
         results = grade_store(cast(OperationKind, test), lines, scenario.operation_timeout)
-    return if_repeatable(scenario, results)
+    return void_if_not_repeatable(scenario, results)
 
 
-def if_repeatable(scenario: Scenario, results: list[OfficialResult]) -> list[OfficialResult]:
+def void_if_not_repeatable(
+    scenario: Scenario, results: list[OfficialResult]
+) -> list[OfficialResult]:
     """Return `results`, or zero points for each if the user's node breaks the simulation's rules.
 
     The node breaks them if, for example, its peers share state or behave nondeterministically.
@@ -182,3 +184,6 @@ def tick_in(line: str) -> int | None:
     """Return the first number in brackets, such as `[42]`, near the start of `line`, or None."""
     found = _TICK.search(line[:200])
     return int(found[1]) if found else None
+
+
+if_repeatable = void_if_not_repeatable  # its name in release 0.11

@@ -20,12 +20,12 @@ class OfficialRule(NamedTuple):
     wants: str = ""
 
 
-def _wanting(points: int, title: str, wants: str) -> OfficialRule:
+def _simple_rule(points: int, title: str, wants: str) -> OfficialRule:
     return OfficialRule(points, title, f"The grader wants {wants}", wants)
 
 
 def _join(points: int, scenario: str) -> OfficialRule:
-    return _wanting(
+    return _simple_rule(
         points,
         f"{scenario}: all peers join",
         "exactly 100 different pairs of a peer and a member that it logged as "
@@ -34,7 +34,7 @@ def _join(points: int, scenario: str) -> OfficialRule:
 
 
 def _completeness(points: int, scenario: str) -> OfficialRule:
-    return _wanting(
+    return _simple_rule(
         points,
         f"{scenario}: the other peers notice it",
         "at least nine different lines with the word 'removed' and the address of the failed peer.",
@@ -42,7 +42,7 @@ def _completeness(points: int, scenario: str) -> OfficialRule:
 
 
 def _all_written(test: str, more: str = "") -> OfficialRule:
-    return _wanting(
+    return _simple_rule(
         3,
         f"{test.capitalize()} three replicas of every key",
         f"four {test} success lines for each {test} operation, three of replicas "
@@ -97,7 +97,7 @@ def _steps(test: str) -> dict[str, OfficialRule]:
 RULES: Mapping[str, OfficialRule] = {
     "single.join": _join(10, "One failure"),
     "single.completeness": _completeness(10, "One failure"),
-    "single.accuracy": _wanting(
+    "single.accuracy": _simple_rule(
         10,
         "One failure: no other peer is removed",
         "no line with the word 'removed' that does not name the failed peer, and "
@@ -120,7 +120,7 @@ RULES: Mapping[str, OfficialRule] = {
     "drop.completeness": _completeness(15, "One failure under message loss"),
     "create.1": _all_written("create"),
     "delete.1": _all_written("delete", " The delete of invalidKey is left out."),
-    "delete.2": _wanting(
+    "delete.2": _simple_rule(
         4,
         "Delete a key that does not exist",
         "exactly four delete fail lines about invalidKey, three of replicas and "
@@ -129,7 +129,7 @@ RULES: Mapping[str, OfficialRule] = {
     **_steps("read"),
     **_steps("update"),
 }
-_OF_ANY_EDITION = {
+_RULES_OF_ALL_EDITIONS = {
     **RULES,
     "drop.accuracy": RULES["single.accuracy"]._replace(
         title="One failure under message loss: no other peer is removed"
@@ -161,7 +161,9 @@ class OfficialResult(NamedTuple):
         """
         if self.check.passed:
             return self.check
-        explanation = LostPoints(_OF_ANY_EDITION[self.check.id].text, self.expected, self.seen)
+        explanation = LostPoints(
+            _RULES_OF_ALL_EDITIONS[self.check.id].text, self.expected, self.seen
+        )
         return replace(self.check, explanation=explanation)
 
 
@@ -182,7 +184,7 @@ def official_result(
             last one kept.
         decided: The tick whose log lines decide the check, or None if the end of the run does.
     """
-    max_points, title, text, wants = _OF_ANY_EDITION[check_id]
+    max_points, title, text, wants = _RULES_OF_ALL_EDITIONS[check_id]
     points = max_points * points if isinstance(points, bool) else points
     if isinstance(reason, str):
         expected, seen = wants or text, reason

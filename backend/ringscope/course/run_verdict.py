@@ -16,8 +16,8 @@ from ringscope.course.official import (
     GRADED_PEERS,
     course_test,
     evaluate_rules,
-    if_repeatable,
     sections_after,
+    void_if_not_repeatable,
 )
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
@@ -87,11 +87,9 @@ def run_report(
     `points` is the pair of sections (MP1, MP2). `properties` is used only if `counts_properties` is
     true for the run, and `errors` only if it is false.
     """
-    scenario, capabilities, is_test = (
-        run.scenario,
-        run.scenario.capabilities,
-        course_test(run.scenario),
-    )
+    scenario = run.scenario
+    capabilities = run.scenario.capabilities
+    is_test = course_test(run.scenario)
     checks = []
     if error := is_test and capabilities.make_error():
         reason = f"`make` fails, so the course gives no points. {error}"
@@ -157,7 +155,9 @@ class RunJudge:
         """Return the results of the course's rules. Call this only after the run has ended."""
         scenario = self._run.scenario
         if self._counted and self._test:
-            return if_repeatable(scenario, self._counted.results(MEMBERSHIP_TESTS[self._test]))
+            return void_if_not_repeatable(
+                scenario, self._counted.results(MEMBERSHIP_TESTS[self._test])
+            )
         return evaluate_rules(scenario, self.log.lines)
 
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:

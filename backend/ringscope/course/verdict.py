@@ -20,7 +20,7 @@ def all_checks(report: Report) -> list[Check]:
     return [*report.mp1.checks, *report.mp2.checks, *report.properties]
 
 
-def _deciding(report: Report) -> list[Check]:
+def _deciding_checks(report: Report) -> list[Check]:
     return [check for check in all_checks(report) if check.id not in report.unchecked]
 
 
@@ -29,7 +29,7 @@ def verdict_of(reports: Sequence[Report]) -> GradingVerdict:
 
     Checks that a report lists in `unchecked` are ignored.
     """
-    results = {check.passed for report in reports for check in _deciding(report)}
+    results = {check.passed for report in reports for check in _deciding_checks(report)}
     return worst_outcome(_OUTCOMES[passed] for passed in results)
 
 
@@ -43,22 +43,22 @@ def deciding_check(report: Report) -> Check | None:
 
     Checks that the report lists in `unchecked` are ignored.
     """
-    checks = _deciding(report)
+    checks = _deciding_checks(report)
     found = (check for wanted in (False, None) for check in checks if check.passed is wanted)
     return next(found, None)
 
 
-def _alike(reports: Sequence[Report]) -> list[Report]:
+def _with_worst_verdict(reports: Sequence[Report]) -> list[Report]:
     verdict = verdict_of(reports)
     return [report for report in reports if verdict_of([report]) == verdict]
 
 
 def worst_of(reports: Sequence[Report]) -> Report:
     """Return the report with the worst verdict. Ties go to the report with the fewest points."""
-    return min(_alike(reports), key=lambda report: report.mp1.total + report.mp2.total)
+    return min(_with_worst_verdict(reports), key=lambda report: report.mp1.total + report.mp2.total)
 
 
-def never_at_stake(reports: Sequence[Report]) -> list[str]:
+def unexercised_invariants(reports: Sequence[Report]) -> list[str]:
     """Return the descriptions of the user's invariants that were exercised in none of the reports.
 
     Reports without property checks are ignored.
@@ -79,7 +79,7 @@ def headline_of(reports: Sequence[Report]) -> str:
 
     If the verdict is "passed", the text also names the properties that were not checked.
     """
-    verdict, alike, worst = verdict_of(reports), _alike(reports), worst_of(reports)
+    verdict, alike, worst = verdict_of(reports), _with_worst_verdict(reports), worst_of(reports)
     head = verdict.capitalize()
     if len(reports) > 1:
         head += f" with {len(alike)} of {pluralize(len(reports), 'seed')}"
@@ -90,7 +90,7 @@ def headline_of(reports: Sequence[Report]) -> str:
         head += f" ({earned} of {maximum} points)"
     if deciding_check(worst):
         return f"{head}."
-    if unchanged := never_at_stake(reports):
+    if unchanged := unexercised_invariants(reports):
         head += f", but {quoted(unchanged)} {verb(len(unchanged), 'was', 'were')} never at stake"
     missed = [check for check in worst.properties if check.id.endswith(".faults")]
     unchecked = [name for name in worst.unchecked if all(name != check.id for check in missed)]
@@ -98,3 +98,6 @@ def headline_of(reports: Sequence[Report]) -> str:
     notes = [f"Not checked: {join_words(unchecked, 6)}."] if unchecked else []
     notes += [f"{check.title}: {check.reason}" for check in missed[:1]]
     return " ".join([f"{head}.", *notes])
+
+
+never_at_stake = unexercised_invariants  # its name in release 0.11

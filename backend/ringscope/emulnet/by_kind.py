@@ -94,7 +94,7 @@ class KindEffects:
             for fault, key, effect in self.by_kind[kind]:
                 if effect.links and not effect.links.connects(source, target):
                     continue
-                if effect.only and not self._is_the_one(fault, effect.only):
+                if effect.only and not self._count_and_match(fault, effect.only):
                     continue
                 chance = effect.probability * _CERTAIN
                 if chance < _CERTAIN and draw_below(_CERTAIN, key, now, link, draw_index) >= chance:
@@ -105,7 +105,7 @@ class KindEffects:
                 found.setdefault(number, []).append(Hit(fault, effect, ticks))
         return found
 
-    def _is_the_one(self, fault: Hashable, only: int) -> bool:
+    def _count_and_match(self, fault: Hashable, only: int) -> bool:
         """Count another matching message for `fault`, and return whether it is number `only`."""
         self.counted[fault] += 1
         if self.counted[fault] == only:

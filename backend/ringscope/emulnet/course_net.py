@@ -52,7 +52,7 @@ class CourseNet(EmulNet):
         if self.tap:
             self.tap(envelopes)
         hits = self.hits["membership"] = self.kind_effects.hits_on(now, envelopes)
-        self.membership.send(now, _ends(envelopes), self.rules, hits)
+        self.membership.send(now, _endpoint_codes(envelopes), self.rules, hits)
 
     def deliver_gossip(
         self, now: int, resting: PeerMask | None
@@ -75,21 +75,23 @@ class CourseNet(EmulNet):
         self._gossip = {tick: self._gossip[tick] for tick in sorted({*queue.held[SENT].tolist()})}
         return arrival, envelopes
 
-    def with_early(self, now: int, arriving: Envelopes, resting: PeerMask | None) -> Envelopes:
+    def add_same_tick_messages(
+        self, now: int, arriving: Envelopes, resting: PeerMask | None
+    ) -> Envelopes:
         """Return `arriving` plus the store messages that arrive in the tick of their sending.
 
         Messages that already arrived early in the last tick are removed from `arriving`. The result
         is ordered by `as_fetched`. `resting` marks the peers that skip this tick.
         """
         if self._delivered:
-            arriving = [envelope for envelope in arriving if not self._is_delivered(envelope)]
+            arriving = [envelope for envelope in arriving if not self._pop_delivered(envelope)]
         self._early = []
         if not (posted := self._posted):
             return self.as_fetched(arriving)
         # Send on a scratch queue to preview the outcomes. Later messages cannot change them.
         trial, effects = LayerQueue(1), copy(self.kind_effects)
         effects.counted, effects.spent = {**effects.counted}, []
-        trial.send(now, _ends(posted), self.rules, effects.hits_on(now, posted))
+        trial.send(now, _endpoint_codes(posted), self.rules, effects.hits_on(now, posted))
         self._early = [
             number
             for number, ((source, target, _), fate) in enumerate(
@@ -124,7 +126,7 @@ class CourseNet(EmulNet):
                 array.pop()
         return [arriving[number] for number in reversed(fetched + array)]
 
-    def _is_delivered(self, envelope: Envelope[Any]) -> bool:
+    def _pop_delivered(self, envelope: Envelope[Any]) -> bool:
         """Return whether `envelope` has arrived early.
 
         The envelope is then forgotten, so that a duplicate of it is still delivered.
@@ -151,6 +153,6 @@ class CourseNet(EmulNet):
         return columns
 
 
-def _ends(envelopes: Sequence[Envelope[Any]]) -> Codes:
+def _endpoint_codes(envelopes: Sequence[Envelope[Any]]) -> Codes:
     ends = [((source - 1) << PEER_BITS) | (target - 1) for source, target, _ in envelopes]
     return np.array(ends, np.int64)

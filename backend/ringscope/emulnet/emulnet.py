@@ -134,7 +134,7 @@ class EmulNet:
         """
         return self.membership.deliver(now, resting, self.rules)
 
-    def with_early(
+    def add_same_tick_messages(
         self, now: int, arriving: list[Envelope[Any]], resting: PeerMask | None
     ) -> list[Envelope[Any]]:
         """Return `arriving` plus the store messages that arrive in the tick of their sending.

@@ -97,7 +97,7 @@ class LayerQueue:
         self._sent_in, self.codes = now, codes
         self._holds = rules is not None and rules.may_delay and len(codes) > 0
         if hits:
-            self._send_hit(now, rules or _NO_EFFECTS, hits)
+            self._send_with_hits(now, rules or _NO_EFFECTS, hits)
         elif not len(codes):
             self.fates, self.in_flight = _NO_FATES, codes
         elif rules is None:
@@ -114,7 +114,7 @@ class LayerQueue:
         self.sent = len(self.in_flight)
         self.lost = len(codes) - self.sent
 
-    def _send_hit(self, now: int, rules: CompiledEffects, hits: Hits) -> None:
+    def _send_with_hits(self, now: int, rules: CompiledEffects, hits: Hits) -> None:
         codes, self._holds = self.codes, True
         fates, sent, _, _ = delay_messages(
             codes, now, self._number, rules.rows, rules.ends, _NO_MESSAGES

@@ -81,7 +81,7 @@ class DebugLog:
         self._left_out = Counter[int]()  # The number of omitted lines before each index.
         self._lines: list[str] = []
         self._ticks: list[int] = []  # The tick of each line, for finished ticks only.
-        self._keeper_lives = self._peers_log = False
+        self._is_time_keeper_up = self._peers_log = False
         self._end: int | None = None  # The number of lines to keep after a C++ crash or a stop.
         self._time_line_due: int | None = None
         self.handlers: dict[type, Callable[..., None]] = {
@@ -153,7 +153,7 @@ class DebugLog:
 
     def _peer_started(self, event: PeerStarted) -> None:
         peer, tick = event.peer, event.tick
-        self._keeper_lives |= peer == TIME_KEEPER
+        self._is_time_keeper_up |= peer == TIME_KEEPER
         if self._peers_log:
             return
         self._record(peer, tick, f"Node {address(peer)} joined at time {tick}")
@@ -162,7 +162,7 @@ class DebugLog:
         )
 
     def _peer_failed(self, event: PeerFailed) -> None:
-        self._keeper_lives &= event.peer != TIME_KEEPER
+        self._is_time_keeper_up &= event.peer != TIME_KEEPER
         equals = " = " if event.group_failure else "="
         self._record(event.peer, event.tick, f"Node failed at time{equals}{event.tick}")
 
@@ -170,7 +170,7 @@ class DebugLog:
         self._record(event.peer, event.tick, "Leaving the group...")
 
     def _peer_left(self, event: PeerLeft) -> None:
-        self._keeper_lives &= event.peer != TIME_KEEPER
+        self._is_time_keeper_up &= event.peer != TIME_KEEPER
 
     def _members_joined(self, event: MembersJoined) -> None:
         self._members_changed(event, "joined")
@@ -186,8 +186,8 @@ class DebugLog:
             self._left_out[len(self._lines)] += int(np.count_nonzero(others))
             return
         middle, end = f" [{event.tick}] Node ", f" {verb} at time {event.tick}"
-        observers = map(address, _plain(event.observers))
-        members = map(address, _plain(event.members))
+        observers = map(address, _as_int_list(event.observers))
+        members = map(address, _as_int_list(event.members))
         self._lines += [
             f" {observer}{middle}{member}{end}"
             for observer, member in zip(observers, members, strict=True)
@@ -197,7 +197,7 @@ class DebugLog:
     def _operation_started(self, event: OperationStarted) -> None:
         tick = event.tick
         if tick % TIME_LINE_INTERVAL == 0:
-            self._keep_time(tick)
+            self._log_time(tick)
         value = "" if event.value is None else f" VALUE: {event.value}"
         if event.request and event.operands:
             value = f" VALUE: {' '.join(event.operands)}"
@@ -208,20 +208,20 @@ class DebugLog:
 
     def _replica_answered(self, event: ReplicaAnswered) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:
-            self._keep_time(event.tick)
+            self._log_time(event.tick)
         if not self._peers_log:
             self._lines.append(format_result(event.peer, "server", event, event.ok))
 
     def _operation_ended(self, event: OperationEnded) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:
-            self._keep_time(event.tick)
+            self._log_time(event.tick)
         if not self._peers_log and event.outcome != "lost":
             ok = event.outcome == "success"
             self._lines.append(format_result(event.coordinator, "coordinator", event, ok))
 
     def _tick_ended(self, event: TickEnded) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:
-            self._keep_time(event.tick)
+            self._log_time(event.tick)
         if self._end is not None:
             del self._lines[self._end :]
             self._end = 0 if self._file else self._end
@@ -231,14 +231,14 @@ class DebugLog:
             self._file.write("\n" + "\n".join(self._lines))
             self._lines.clear()
 
-    def _keep_time(self, tick: int) -> None:
+    def _log_time(self, tick: int) -> None:
         """Log peer 1's `@@time` line, at most once per tick.
 
         The course's program writes it between the membership turns and the store turns.
         """
         if 0 < tick != self._time_line_due:
             self._time_line_due = tick
-            if self._keeper_lives:
+            if self._is_time_keeper_up:
                 self._record(TIME_KEEPER, tick, f"@@time={tick}")
 
 
@@ -262,7 +262,7 @@ def _tick(line: str) -> int:
     return int(line[line.index("[") + 1 : line.index("]")])
 
 
-def _plain(column: object) -> list[int]:
+def _as_int_list(column: object) -> list[int]:
     """Return a column as a list of Python integers, which are the fastest to format."""
     tolist = getattr(column, "tolist", None)
     return cast(list[int], column if tolist is None else tolist())

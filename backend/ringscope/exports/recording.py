@@ -41,7 +41,7 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
     Raises `RecordingError` if the file does not begin with `RunStarted`, contains a line that is
     not an event, or ends in the middle of a line.
     """
-    decoder = msgspec.json.Decoder(AnyEvent, dec_hook=_action)
+    decoder = msgspec.json.Decoder(AnyEvent, dec_hook=_decode_action)
     number = 0
     with open(path, "rb") as file:
         for number, line in enumerate(file, start=1):
@@ -66,7 +66,7 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
         raise RecordingError(f"{path}: is empty; a recording begins with RunStarted")
 
 
-def _action(_: type, line: str) -> Action:
+def _decode_action(_: type, line: str) -> Action:
     try:
         return parse_line(line)
     # The line may be a workload's operation, and the workload's code may not be available.

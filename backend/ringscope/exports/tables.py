@@ -13,7 +13,7 @@ from ringscope.history.run_history import HistoryBuilder
 from ringscope.simulation.rerun import Rerun
 
 #: A spreadsheet treats a cell as a formula if it starts with one of these characters.
-_FORMULA = ("=", "+", "-", "@", "\t", "\r")
+_FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r")
 
 TableRow: TypeAlias = tuple[object, ...]
 
@@ -138,4 +138,4 @@ def _cell(value: object) -> object:
     if isinstance(value, tuple):
         numbers = all(isinstance(item, int) for item in value)
         return " ".join(map(str, value)) if numbers else _line(value).rstrip("\n")
-    return f"'{value}" if isinstance(value, str) and value.startswith(_FORMULA) else value
+    return f"'{value}" if isinstance(value, str) and value.startswith(_FORMULA_PREFIXES) else value

@@ -17,12 +17,12 @@ from ringscope.nodes.assumptions import Assumptions
 
 #: Four peers are enough for every shape of partition. Their numbers do not matter, because we only
 #: look at what an effect does and not at whom it hits.
-_SOME_PEERS = Peers(np.arange(1, 5), np.arange(1, 5))
+_SAMPLE_PEERS = Peers(np.arange(1, 5), np.arange(1, 5))
 
 
 def effect_of(fault: Fault) -> Effect:
     """Return what `fault` does to messages, or an empty `Effect` if it is not a network fault."""
-    return fault.effect(_SOME_PEERS) if isinstance(fault, NetworkFault) else Effect()
+    return fault.effect(_SAMPLE_PEERS) if isinstance(fault, NetworkFault) else Effect()
 
 
 def lateness(fault: Fault) -> float:
@@ -51,13 +51,13 @@ def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
     peers = [*sorted(named), max(named, default=0) + 1, max(named, default=0) + 2]
     kinds = sorted({effect_of(other).kind for other in faults})
     return max(
-        sum(lateness(other) for other in faults if _meets(other, *message))
+        sum(lateness(other) for other in faults if _affects_message(other, *message))
         for message in product(kinds, peers, peers)
-        if _meets(fault, *message)
+        if _affects_message(fault, *message)
     )
 
 
-def _meets(fault: Fault, kind: str, source: int, target: int) -> bool:
+def _affects_message(fault: Fault, kind: str, source: int, target: int) -> bool:
     if isinstance(fault, SpeedFault):
         return fault.peer in (source, target)
     links, fault_kind = vars(fault).get("links"), vars(fault).get("message")

@@ -57,7 +57,7 @@ class MessageFault(NetworkFault):
             raise ScenarioError(problem)
         super().validate(timeline)
 
-    def _affect(self, effect: Effect) -> Effect:
+    def _restrict(self, effect: Effect) -> Effect:
         """Return `effect` restricted to this fault's message kind, links, chance and number."""
         fields = vars(self)
         return effect._replace(
@@ -82,7 +82,7 @@ class DropMessage(MessageFault):
     ended = "No further '{message}'{links} is lost."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(fate=LOST))
+        return self._restrict(Effect(fate=LOST))
 
 
 class DelayMessage(MessageFault):
@@ -101,7 +101,7 @@ class DelayMessage(MessageFault):
     ended = "No further '{message}'{links} takes longer."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(late=self.by))
+        return self._restrict(Effect(late=self.by))
 
 
 class DuplicateMessage(MessageFault):
@@ -119,7 +119,7 @@ class DuplicateMessage(MessageFault):
     ended = "No further '{message}'{links} arrives twice."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(copies=1, late=self.after))
+        return self._restrict(Effect(copies=1, late=self.after))
 
 
 class DropMessages(MessageFault):
@@ -138,7 +138,7 @@ class DropMessages(MessageFault):
     ended = "No more messages '{message}'{links} are lost."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(fate=LOST))
+        return self._restrict(Effect(fate=LOST))
 
 
 class DelayMessages(MessageFault):
@@ -157,7 +157,7 @@ class DelayMessages(MessageFault):
     ended = "Messages '{message}'{links} take no longer than usual again."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(late=self.by))
+        return self._restrict(Effect(late=self.by))
 
 
 class DuplicateMessages(MessageFault):
@@ -176,10 +176,10 @@ class DuplicateMessages(MessageFault):
     ended = "No more messages '{message}'{links} arrive twice."
 
     def effect(self, peers: Peers) -> Effect:
-        return self._affect(Effect(copies=1, late=self.after))
+        return self._restrict(Effect(copies=1, late=self.after))
 
 
-def faults_of_one(
+def single_message_faults(
     tick: int, kind: str, source: int, target: int, number: int, late: int = 10
 ) -> tuple[DropMessage, DelayMessage, DuplicateMessage]:
     """Return three faults that lose, delay and duplicate one particular message.
@@ -193,3 +193,6 @@ def faults_of_one(
         DelayMessage(tick, kind, (late, late), number, link),
         DuplicateMessage(tick, kind, (late, late), number, link),
     )
+
+
+faults_of_one = single_message_faults  # its name in release 0.11

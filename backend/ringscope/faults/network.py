@@ -356,7 +356,7 @@ class HealDrop(HealOnly):
     heals, title, deed = Drop, "Stop the loss", "stopped the loss"
 
 
-def healing_alone(fault: Action, active: Sequence[Action]) -> str | None:
+def find_selective_heal(fault: Action, active: Sequence[Action]) -> str | None:
     """Return a command, such as "HEAL DROP", that ends `fault` but no other `active` fault.
 
     Returns None if there is no such command, or if `fault` is the only active fault, in which case
@@ -367,3 +367,6 @@ def healing_alone(fault: Action, active: Sequence[Action]) -> str | None:
         if len(active) > 1 and healed == [fault]:
             return healer.verb()
     return None
+
+
+healing_alone = find_selective_heal  # its name in release 0.11

@@ -16,7 +16,7 @@ from ringscope.faults.registry import VERBS, all_faults, parse_action, usage
 
 #: A form's name is normally derived from its title. These forms were released under other titles,
 #: and keep their original names.
-_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
+_RELEASED_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "restart-memory-lost"}
 
 
 class FaultForm(msgspec.Struct, frozen=True):
@@ -67,8 +67,8 @@ def palette() -> list[FaultForm]:
 
 
 def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
-    first = FaultVariant(fault.title, fault.usage()[0], fault.demo, _text(fault))
-    lines = [_read(variant) for variant in fault.variants]
+    first = FaultVariant(fault.title, fault.usage()[0], fault.demo, _docstring_as_line(fault))
+    lines = [_parse_example(variant) for variant in fault.variants]
     # An optional field that a variant sets is left out of the other forms.
     variant_fields = {
         field.name
@@ -78,7 +78,7 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
     # A search for a verb should find the form of that name first.
     variants = sorted((first, *fault.variants), key=lambda entry: entry.title != fault.__name__)
     for variant in variants:
-        line = _read(variant)
+        line = _parse_example(variant)
         fields: list[FaultField] = []
         last_words = []
         for field in fault.parameters():
@@ -88,26 +88,26 @@ def _forms(fault: type[Fault]) -> Iterator[FaultForm]:
                 fields += field.kind.form_fields(field.name, value if is_set else None, not is_set)
             if is_set and field.kind.input_kind is None and field.keyword:
                 last_words.append(field.keyword)
-        name = _NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
+        name = _RELEASED_NAMES.get(variant.title) or re.sub("[^a-z]+", "-", variant.title.lower())
         yield FaultForm(
             name, variant.title, fault.on, fault.verb(),
-            fields, variant.paragraph, variant.demo, _does(line), fault.ended_by,
+            fields, variant.paragraph, variant.demo, _impact(line), fault.ended_by,
             " ".join(last_words), variant.paragraph.partition(" Watch ")[0],
         )  # fmt: skip
 
 
-def _read(variant: FaultVariant) -> Fault:
+def _parse_example(variant: FaultVariant) -> Fault:
     return cast(Fault, parse_action(variant.line, 0))
 
 
-def _does(fault: Fault) -> FaultImpact:
+def _impact(fault: Fault) -> FaultImpact:
     if not isinstance(fault, NetworkFault):
         return fault.does
     peers = np.arange(1, 11)
     return fault.effect(Peers(peers, peers)).does
 
 
-def _text(action: type[Action]) -> str:
+def _docstring_as_line(action: type[Action]) -> str:
     return " ".join((getdoc(action) or "").split())
 
 
@@ -129,7 +129,7 @@ def timeline_words() -> list[ConfWord]:
     at = "Something happens at this tick, before any peer takes its turn."
     keywords = {"AT": ConfWord("AT", "keyword", "AT 120 FAIL 3", at)}
     for action in VERBS.values():
-        meaning = re.split(r"(?<=\.) ", _text(action))[0]
+        meaning = re.split(r"(?<=\.) ", _docstring_as_line(action))[0]
         verb, *rest = action.verb().split()
         verbs.setdefault(verb, ConfWord(verb, "verb", usage(verb), meaning))
         for word in rest:

@@ -285,19 +285,19 @@ class Resume(Fault):
     deed, offer = "resumed", "Resume peer {peer}"
 
     def apply(self, cluster: FaultContext) -> str | None:
-        if cluster.active_faults.end(self._holds_up):
+        if cluster.active_faults.end(self._slows_peer):
             return None
         return f"Peer {self.peer} cannot go on: it is neither paused nor slow."
 
     def validate(self, timeline: TimelineValidator) -> None:
         timeline.require_running(self.peer)
-        if not timeline.end_faults(self._holds_up):
+        if not timeline.end_faults(self._slows_peer):
             raise ScenarioError(
                 f"peer {self.peer} is neither paused nor slow at tick {self.tick}, so it cannot go "
                 f"on; write AT <tick> PAUSE {self.peer} before"
             )
 
-    def _holds_up(self, fault: Action) -> bool:
+    def _slows_peer(self, fault: Action) -> bool:
         return isinstance(fault, SpeedFault) and fault.peer == self.peer
 
 

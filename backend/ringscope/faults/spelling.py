@@ -18,7 +18,7 @@ from ringscope.lazy import lazy_pattern
 
 _VERB = lazy_pattern(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
 #: The verb of a workload's operation. It is a method name, so digits and underscores are allowed.
-_OWN_VERB = lazy_pattern(rf"\s*([A-Za-z][\w{ZERO_WIDTH}]*)([:,;.]?)")
+_WORKLOAD_VERB = lazy_pattern(rf"\s*([A-Za-z][\w{ZERO_WIDTH}]*)([:,;.]?)")
 _QUOTED = "|".join(
     rf"{opening}(?:[^{closing}{opening}]|(?<=\w)['’](?=\w))*[{closing}]"
     for opening, closing in QUOTES.items()
@@ -33,7 +33,7 @@ _NOUN = lazy_pattern(
 #: At the end of a key, these characters are normally punctuation and not part of the key.
 _PUNCTUATION = ",;:"
 #: Separators that people type between a key and its value.
-_SIGNS = ("=", ":", "->", "=>", "→")
+_KEY_VALUE_SEPARATORS = ("=", ":", "->", "=>", "→")
 #: Fault verbs that a workload may also use as the name of an operation. These faults are newer than
 #: workloads, so the operation takes precedence.
 SHARED_VERBS = frozenset({"KILL"})
@@ -94,7 +94,7 @@ def respell_action(
     """
     found = _VERB.match(line)
     if found and (normalize(found[1]).upper() not in verbs or line.startswith("_", found.end(1))):
-        found = _OWN_VERB.match(line)
+        found = _WORKLOAD_VERB.match(line)
     if found is None:
         return line
     verb, rest = normalize(found[1]), line[found.end() :]
@@ -151,7 +151,9 @@ def _respell_texts(
     words = list(_WORD.finditer(text))
     key, plain, end = min(texts), "", 0
     following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
-    has_sign = len(following) == 2 and following[0] in _SIGNS and following[1] != "VIA"
+    has_sign = (
+        len(following) == 2 and following[0] in _KEY_VALUE_SEPARATORS and following[1] != "VIA"
+    )
     sign = words.pop(key + 1) if has_sign else None
     for index, word in enumerate(words[: max(texts) + 1]):
         is_comment = word[0] == "//" and texts.get(index) and words[index + 1 :]

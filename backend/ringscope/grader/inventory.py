@@ -9,7 +9,7 @@ from ringscope.intake import FileTree, Roster, Student, call_roll, parent_of, up
 from ringscope.phrasing import blank_unprintable, join_words, verb
 
 #: Files that Windows may create in any folder. They are ignored.
-_OF_THE_SYSTEM = ("thumbs.db", "desktop.ini")
+_SYSTEM_FILES = ("thumbs.db", "desktop.ini")
 
 
 class Inventory(msgspec.Struct, frozen=True):
@@ -38,7 +38,7 @@ class Inventory(msgspec.Struct, frozen=True):
         All files outside of these paths are listed as unassigned.
         """
         platforms = [*dict.fromkeys(tree.downloads.values())]
-        return cls(platforms, [*map(blank_unprintable, _outside(tree, {*rows}))])
+        return cls(platforms, [*map(blank_unprintable, _unassigned_paths(tree, {*rows}))])
 
     def plus(self, other: "Inventory") -> "Inventory":
         """Return a new inventory with the platforms and unassigned files of both inventories."""
@@ -98,7 +98,7 @@ class Inventory(msgspec.Struct, frozen=True):
         return problems
 
 
-def _outside(tree: FileTree, rows: set[str]) -> Iterator[str]:
+def _unassigned_paths(tree: FileTree, rows: set[str]) -> Iterator[str]:
     """Yield the files and unopened archives that are not inside any of the paths in `rows`.
 
     If a folder contains none of `rows`, the folder is yielded instead of its files.
@@ -106,7 +106,7 @@ def _outside(tree: FileTree, rows: set[str]) -> Iterator[str]:
     above_rows = {"", *(above for row in rows for above in upwards(parent_of(row)))}
     found = set()
     for path in (*tree.files, *tree.problems):
-        if rows.isdisjoint(upwards(path)) and path.lower().rpartition("/")[2] not in _OF_THE_SYSTEM:
+        if rows.isdisjoint(upwards(path)) and path.lower().rpartition("/")[2] not in _SYSTEM_FILES:
             found.add([above for above in upwards(path) if above not in above_rows][-1])
     for path in sorted(found):
         yield f"{path}/" if path in tree.folders and path not in tree.problems else path

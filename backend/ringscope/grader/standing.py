@@ -27,7 +27,7 @@ from ringscope.grader.at_once import grade_at_once
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
-from ringscope.grader.causes.summary import in_mending_order, scenario_of_check, what_to_mend
+from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
 from ringscope.nodes.loading.code import NodeCode
@@ -43,8 +43,8 @@ if TYPE_CHECKING:
     from ringscope.nodes.cpp.review import Review
 
 #: The maximum number of warnings shown. More would distract from the advice.
-_WARNINGS = 3
-_MP1 = "MP1Node."
+_MAX_WARNINGS = 3
+_MP1_FILE_PREFIX = "MP1Node."
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
@@ -160,8 +160,8 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
         # The review takes as long as the runs, so it is computed and cached at the same time.
         with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
-            played = _remembered(scenarios) if remembers else _played(scenarios)
-        return replace(_reviewed(played, code), confirmation=Confirmation("pending"))
+            played = _grade_with_cache(scenarios) if remembers else _run_and_grade(scenarios)
+        return replace(_with_review(played, code), confirmation=Confirmation("pending"))
     with redirect_stdout(None):  # Hide whatever the student's code prints.
         report, flaw = grade_seed(scenarios, seed), find_nondeterminism(first)
     standing = standing_in(scenarios, report)
@@ -172,7 +172,7 @@ def standing_of(code: NodeCode, membership: str | None = None, remembers: bool =
 
 def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
     """Return the grade and advice for a student's code, given its `report` for `scenarios`."""
-    return _reviewed(_by_runs(scenarios, report), scenarios[0].code)
+    return _with_review(_grade_from_report(scenarios, report), scenarios[0].code)
 
 
 def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
@@ -184,44 +184,46 @@ def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Stan
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
         return standing
-    run = _play(RunInputs.of(shown, standing.seed))
+    run = _record_run(RunInputs.of(shown, standing.seed))
     return replace(standing, next=run.with_branch(standing.next))
 
 
-def _played(scenarios: Sequence[Scenario]) -> Standing:
-    return _by_runs(scenarios, grade_at_once(scenarios, scenarios[0].seed))
+def _run_and_grade(scenarios: Sequence[Scenario]) -> Standing:
+    return _grade_from_report(scenarios, grade_at_once(scenarios, scenarios[0].seed))
 
 
-def _remembered(scenarios: Sequence[Scenario]) -> Standing:
-    """Return the result of `_played`, from the cache if this program was graded before."""
+def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
+    """Return the result of `_run_and_grade`, from the cache if this program was graded before."""
     from ringscope.nodes.cpp import cache
 
     program = cast("CppCode", scenarios[0].code).program()
     inputs = Standing.__name__, program, [scenario.text for scenario in scenarios]
     if known := cache.recall(*inputs):
         return msgspec.json.decode(known, type=Standing)
-    standing = _played(scenarios)
+    standing = _run_and_grade(scenarios)
     # A crash or an exceeded limit is not cached, because a slow machine may have caused it.
     if not (standing.next and standing.next.kind in ("crash", "stop")):
         cache.remember(msgspec.json.encode(standing).decode(), *inputs)
     return standing
 
 
-def _reviewed(standing: Standing, code: NodeCode | None) -> Standing:
+def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
     """Return a copy of the grade with the build errors and compiler warnings of C++ code."""
     if (review := _review(code)) is None:
         return standing
     if review.errors:
-        return replace(standing, next=_of_compiler(defects.MAKE_FAILS, review.errors), scenario="")
+        return replace(
+            standing, next=_first_build_error(defects.MAKE_FAILS, review.errors), scenario=""
+        )
     if standing.next and standing.next.kind != "start":
         return replace(standing, warnings=_warnings(review, standing))
     # This build problem only arises if a course replaces the framework's files, and some courses
     # take the whole folder. So it must not hide another defect.
-    last = _of_compiler(defects.MAY_NOT_BUILD, review.hand_in)
+    last = _first_build_error(defects.MAY_NOT_BUILD, review.hand_in)
     return replace(standing, next=standing.next or last)
 
 
-def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
+def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standing:
     """Return the points in `report`, with advice on the first error or failed check.
 
     To find the cause, the run with that error or check may be repeated.
@@ -242,15 +244,15 @@ def _by_runs(scenarios: Sequence[Scenario], report: Report) -> Standing:
                     standing, next=broken.explanation.defects[0], scenario=candidate.name
                 )
             with redirect_stdout(None):
-                run = _play(RunInputs.of(candidate, report.seed))
+                run = _record_run(RunInputs.of(candidate, report.seed))
             if run.errors:
                 return replace(standing, next=_causes(run)[0], scenario=candidate.name)
-    lost = [check for check in in_mending_order(checks) if check.points < check.max]
+    lost = [check for check in in_fixing_order(checks) if check.points < check.max]
     if not lost:
         return standing
     scenario = tests[scenario_of_check(lost[0])]
     with redirect_stdout(None):
-        causes = _causes(_play(RunInputs.of(scenario, report.seed)))
+        causes = _causes(_record_run(RunInputs.of(scenario, report.seed)))
     if not causes:  # The code is nondeterministic: the repeated run lost no points.
         causes = [defects.ENDS_DIFFERENTLY.cause("Played again, it lost no points.")]
     return replace(standing, next=causes[0], scenario=scenario.name)
@@ -265,12 +267,12 @@ def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
     if inputs.scenario.code is None or course_test(inputs.scenario) is None:
         return []
     with redirect_stdout(None):
-        run = _play(inputs)
+        run = _record_run(inputs)
         causes = _causes(run, check)
         return [*map(run.with_branch, causes[:1]), *causes[1:]]
 
 
-def _play(inputs: RunInputs) -> LiveRun:
+def _record_run(inputs: RunInputs) -> LiveRun:
     if not inputs.scenario.capabilities.is_remote:
         return LiveRun(inputs)
     # The import is local because logs must also be graded on systems that cannot run C++.
@@ -285,8 +287,8 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     If the student's code raised an error, only that error is returned.
     """
     if run.errors:
-        return [explain_crash(_error(run.errors[0]), run)]
-    checks = in_mending_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
+        return [explain_crash(_cause_of_error(run.errors[0]), run)]
+    checks = in_fixing_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
     failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
     lost: list[Check] = failed[:1]
     if len(run.log.lines) <= MAX_EXPLAINED:
@@ -308,18 +310,20 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
     omitted.
     """
     is_of_store = standing.scenario in STORE_TESTS and not (
-        standing.next and _MP1 in standing.next.place
+        standing.next and _MP1_FILE_PREFIX in standing.next.place
     )
     suspects = [
-        warning for warning in review.suspects if not (is_of_store and _MP1 in warning.file)
+        warning
+        for warning in review.suspects
+        if not (is_of_store and _MP1_FILE_PREFIX in warning.file)
     ]
     return [
         defects.WARNED.cause(warning.text, place=f"{warning.file}:{warning.line}")
-        for warning in suspects[:_WARNINGS]
+        for warning in suspects[:_MAX_WARNINGS]
     ]
 
 
-def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:
+def _first_build_error(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:
     causes = (
         defect.cause(error.text, place=f"{error.file}:{error.line}", kind="build")
         for error in errors
@@ -327,7 +331,7 @@ def _of_compiler(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Caus
     return next(causes, None)
 
 
-def _error(error: NodeFailed | InvariantViolated) -> Cause:
+def _cause_of_error(error: NodeFailed | InvariantViolated) -> Cause:
     if isinstance(error, InvariantViolated):
         return defects.INVARIANT.cause(error.text, tick=error.tick, kind="crash")
     if error.limit:

@@ -139,7 +139,7 @@ def compare(
         settings: The differing settings, as returned by `changed_settings`.
     """
     lines_a, lines_b = ([(action.tick, str(action)) for action in side.actions] for side in (a, b))
-    only_a, only_b = _only(lines_a, lines_b), _only(lines_b, lines_a)
+    only_a, only_b = _multiset_difference(lines_a, lines_b), _multiset_difference(lines_b, lines_a)
     marks_a, marks_b = (
         [replace(mark, why="") for mark in side.history.marks if mark.tick < until]
         for side in (a, b)
@@ -157,8 +157,8 @@ def compare(
             for check, (points, most) in a.points.items()
             if check in b.points and b.points[check][0] != points
         ],
-        _only(marks_a, marks_b, _as_shown),
-        _only(marks_b, marks_a, _as_shown),
+        _multiset_difference(marks_a, marks_b, _as_shown),
+        _multiset_difference(marks_b, marks_a, _as_shown),
         settings,
         [NumberDifference(name, value, b.numbers.get(name)) for name, value in a.numbers.items()],
         [tick for tick, _ in only_a],
@@ -186,7 +186,7 @@ def _by_tick(actions: Sequence[Action]) -> dict[int, list[str]]:
     return {tick: [str(action) for action in group] for tick, group in grouped}
 
 
-def _only(
+def _multiset_difference(
     here: Sequence[HashableValue],
     there: Sequence[HashableValue],
     key: Callable[[HashableValue], Hashable] = lambda value: value,

@@ -35,7 +35,7 @@ class CopyTracker:
         self._holders: dict[str, int] = {}
         #: Entry n is the number of keys with n holders. The last entry includes keys with more.
         self._keys_with = [0] * (self._replicas + 1)
-        self._around: list[tuple[int, int]] = []  # The ring as sorted (position, peer) pairs.
+        self._ring: list[tuple[int, int]] = []  # The ring as sorted (position, peer) pairs.
         self._replica_sets: dict[str, tuple[int, ...]] = {}  # A cache for the current ring.
         self._members: Sequence[int] = ()  # Zero-based peer indexes.
         self._seen = -1
@@ -64,11 +64,11 @@ class CopyTracker:
         """
         self._update_ring()
         if key not in self._replica_sets:
-            self._replica_sets[key] = self._walk(key)
+            self._replica_sets[key] = self._walk_ring(key)
         return self._replica_sets[key]
 
-    def _walk(self, key: str) -> tuple[int, ...]:
-        ring, found = self._around, dict[int, None]()
+    def _walk_ring(self, key: str) -> tuple[int, ...]:
+        ring, found = self._ring, dict[int, None]()
         first = bisect_left(ring, (self._placement.positions.of_key(key), 0))
         for index in range(first, first + len(ring)):
             found[ring[index % len(ring)][1]] = None
@@ -108,7 +108,7 @@ class CopyTracker:
         before, self._members = self._members, self._membership.rings().members
         if self._members != before:
             count, positions = self._placement.virtual_nodes, self._placement.positions
-            self._around = sorted(
+            self._ring = sorted(
                 (position, member + 1)
                 for member in self._members
                 for position in positions.of_peer(member + 1, count)

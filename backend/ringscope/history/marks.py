@@ -46,7 +46,7 @@ from ringscope.scenario.capabilities.store import STORE_CAPABILITIES
 FEW = 3
 #: If more peers than this are suspected or removed in one tick, they share a mark. This limit is
 #: higher because each peer matters.
-_MANY = 100
+_MAX_PEER_MARKS = 100
 
 
 class Mark(msgspec.Struct, frozen=True, gc=False):
@@ -148,8 +148,10 @@ class MarkBuilder:
         self._operations: dict[tuple[str, MarkKind], list[OperationStarted | OperationEnded]]
         self._operations = defaultdict(list)
         self._requests: dict[int, str] = {}  # The lines of running requests, by transaction.
-        self._over: list[int] = []  # The transactions that ended in this tick.
-        self._of_peers: dict[int, Incident] = {}  # This tick's incidents, by index of their mark.
+        self._ended_transactions: list[int] = []  # The transactions that ended in this tick.
+        self._peer_incidents: dict[
+            int, Incident
+        ] = {}  # This tick's incidents, by index of their mark.
         self._ended: tuple[Mark, LastingFault] | None = None  # The fault that ended last.
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             RunStarted: self._run_started,
@@ -181,7 +183,7 @@ class MarkBuilder:
     # --- peers -----------------------------------------------------------------------------------
 
     def _peer_changed(self, tick: int, kind: MarkKind, peer: int) -> None:
-        self._of_peers[len(self.marks)] = self._incidents.all[-1]
+        self._peer_incidents[len(self.marks)] = self._incidents.all[-1]
         why = f"incident={tick}"
         self.marks.append(new_mark(tick, kind, peer, words=self._words, why=why))
 
@@ -221,20 +223,20 @@ class MarkBuilder:
         if isinstance(action := event.action, Forget):
             mark = new_mark(event.tick, "forgotten", action.peer, injected=event.injected)
             self.marks.append(mark)
-        for index, incident in self._of_peers.items() if event.injected else ():
+        for index, incident in self._peer_incidents.items() if event.injected else ():
             if incident.action is action:
                 self.marks[index] = replace(self.marks[index], injected=True)
-        self._of_peers.clear()
+        self._peer_incidents.clear()
 
     # --- detection -------------------------------------------------------------------------------
 
     def _members_suspected(self, event: MembersSuspected) -> None:
         members = np.asarray(event.members, np.int64)
-        new = np.flatnonzero(~self._suspected.of(members))
+        new = np.flatnonzero(~self._suspected.contains(members))
         _, first = np.unique(members[new], return_index=True)
         indexes = new[np.sort(first)].tolist()
         self._suspected.add(members[new])
-        if len(indexes) > _MANY:
+        if len(indexes) > _MAX_PEER_MARKS:
             why = _why_detected(event, indexes[0])
             self.marks.append(new_mark(event.tick, "suspected", count=len(indexes), why=why))
             return
@@ -244,13 +246,13 @@ class MarkBuilder:
 
     def _members_removed(self, event: MembersRemoved) -> None:
         removed, indexes = np.unique(np.asarray(event.members, np.int64), return_index=True)
-        members = removed[~self._gone.of(removed)]
+        members = removed[~self._gone.contains(removed)]
         if not len(members):
             return
         gone = members[self._membership.unlisted_members()[members - 1]]
         self._gone.add(gone)
         first = indexes[np.searchsorted(removed, gone)].tolist()
-        if len(gone) > _MANY:
+        if len(gone) > _MAX_PEER_MARKS:
             why = _why_detected(event, first[0])
             self.marks.append(new_mark(event.tick, "removed", count=len(gone), why=why))
             return
@@ -299,7 +301,7 @@ class MarkBuilder:
     def _operation_ended(self, event: OperationEnded) -> None:
         if event.outcome != "success" and event.outcome in self._words.outcomes:
             self._operations[event.kind, event.outcome].append(event)
-        self._over.append(event.transaction)
+        self._ended_transactions.append(event.transaction)
 
     def _action_rejected(self, event: ActionRejected) -> None:
         line = str(event.action)
@@ -311,11 +313,11 @@ class MarkBuilder:
                 self.marks.append(new_mark(event.tick, kind, detail=detail, count=len(events)))
             else:
                 self.marks += (self._operation_mark(kind, operation) for operation in events)
-        for transaction in self._over:
+        for transaction in self._ended_transactions:
             self._requests.pop(transaction, None)
         self._operations.clear()
-        self._of_peers.clear()
-        self._over.clear()
+        self._peer_incidents.clear()
+        self._ended_transactions.clear()
 
     def _operation_mark(self, kind: MarkKind, event: OperationStarted | OperationEnded) -> Mark:
         return new_mark(
@@ -339,18 +341,18 @@ class _PeerSet:
     def __init__(self) -> None:
         self._bits = np.zeros(0, bool)
 
-    def of(self, peers: NDArray[np.int64]) -> NDArray[np.bool_]:
+    def contains(self, peers: NDArray[np.int64]) -> NDArray[np.bool_]:
         """Return a boolean array that shows which of `peers` are in the set."""
-        self._make_room(peers)
+        self._grow(peers)
         return self._bits[peers]
 
     def add(self, peers: NDArray[np.int64]) -> None:
-        self._make_room(peers)
+        self._grow(peers)
         self._bits[peers] = True
 
     def discard(self, peer: int) -> None:
         self._bits[peer : peer + 1] = False
 
-    def _make_room(self, peers: NDArray[np.int64]) -> None:
+    def _grow(self, peers: NDArray[np.int64]) -> None:
         most = int(peers.max(initial=0))
         self._bits = np.pad(self._bits, (0, max(0, most + 1 - len(self._bits))))

@@ -95,7 +95,7 @@ def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
     return measure
 
 
-def _because(reason: str, *columns: str) -> tuple[tuple[str, str], ...]:
+def _empty_because(reason: str, *columns: str) -> tuple[tuple[str, str], ...]:
     return tuple((column, reason) for column in columns)
 
 
@@ -117,10 +117,10 @@ class detection(Measure):
     """
 
     why_empty = (
-        _because("no peer has suspected a crashed one", "suspected")
-        + _because("no peer has removed a crashed one", "first_seconds")
-        + _because("no crashed peer was removed from all lists", "removed", "all_seconds")
-        + _because(_NO_LISTS, "missed")
+        _empty_because("no peer has suspected a crashed one", "suspected")
+        + _empty_because("no peer has removed a crashed one", "first_seconds")
+        + _empty_because("no crashed peer was removed from all lists", "removed", "all_seconds")
+        + _empty_because(_NO_LISTS, "missed")
     )
 
     def __init__(self, scenario: Scenario) -> None:
@@ -146,9 +146,10 @@ class detection(Measure):
             case PeerFailed(peer=peer):
                 self._crashed[peer] = event.tick
                 self._last_removal.pop(peer, None)
-                self._close()  # It may have been the last peer that listed another crashed peer.
+                # It may have been the last peer that listed another crashed peer.
+                self._finish_detected()
             case PeerLeft():
-                self._close()
+                self._finish_detected()
             case MembersSuspected():
                 for peer in map(int, event.members):
                     if (since := self._crashed.get(peer)) is not None:
@@ -159,11 +160,11 @@ class detection(Measure):
                         took = event.tick - self._crashed[peer]
                         self._first_removed += [] if peer in self._last_removal else [took]
                         self._last_removal[peer] = took
-                self._close()
+                self._finish_detected()
             case _:
                 pass
 
-    def _close(self) -> None:
+    def _finish_detected(self) -> None:
         """Finish the measurement of each crashed peer that no live peer lists any more."""
         unlisted = self._membership.unlisted_members()
         for peer in [peer for peer in self._crashed if unlisted[peer - 1]]:
@@ -194,7 +195,7 @@ class false_alarms(Measure):
     false_removals: The number of times that a peer removed a live member.
     """
 
-    why_empty = _because(_NO_LISTS, "false_suspicions", "false_removals")
+    why_empty = _empty_because(_NO_LISTS, "false_suspicions", "false_removals")
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -263,10 +264,10 @@ class traffic(Measure):
     """
 
     needs_messages = True
-    why_empty = _because(
+    why_empty = _empty_because(
         "only the messages of the built-in store, and of a program under rules 10 or later, have a "
         "known size", "membership_bytes", "store_bytes",
-    ) + _because("the run ends before its group has formed", "bytes_per_second")  # fmt: skip
+    ) + _empty_because("the run ends before its group has formed", "bytes_per_second")  # fmt: skip
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -316,7 +317,7 @@ class balance(Measure):
     least: The smallest number of copies at one member, divided by the mean.
     """
 
-    why_empty = _because("no live member has a copy of a key", "most", "least")
+    why_empty = _empty_because("no live member has a copy of a key", "most", "least")
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -354,7 +355,7 @@ class outcomes(Measure):
     latency: The mean duration of successful operations, in ticks.
     """
 
-    why_empty = _because("no operation has succeeded", "latency")
+    why_empty = _empty_because("no operation has succeeded", "latency")
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -392,7 +393,7 @@ class hops(Measure):
     """
 
     needs_messages = True
-    why_empty = _because(
+    why_empty = _empty_because(
         "no operation was answered, or no message belonged to one", "hops", "most_hops"
     )
 
@@ -469,7 +470,7 @@ class staleness(Measure):
     stale: The number of those reads that returned an older value.
     """
 
-    why_empty = _because("the workload is not lin-kv", "reads", "stale")
+    why_empty = _empty_because("the workload is not lin-kv", "reads", "stale")
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)

@@ -22,7 +22,7 @@ from ringscope.events import (
 from ringscope.history.attributes import ROLE_ATTRIBUTES
 
 #: An attribute that has more different values than this in a run is not treated as a state.
-_FEW_VALUES = 6
+_MAX_STATE_VALUES = 6
 #: A value that lasts fewer ticks than this is transient, like `candidate` before `leader`.
 _LASTING_TICKS = 8
 #: The maximum number of attributes that are treated as states.
@@ -100,7 +100,7 @@ class NodeStateTracker:
         }
         if self.said:  # The node's own sentences describe everything except its role.
             values = {name: values[name] for name in ROLE_ATTRIBUTES if name in values}
-        few = [name for name, seen in values.items() if 1 < len(seen) <= _FEW_VALUES]
+        few = [name for name, seen in values.items() if 1 < len(seen) <= _MAX_STATE_VALUES]
         words = [name for name in few if any(isinstance(value, str) for value in values[name])]
         return (words or [*filter(self._mostly_lasts, few)])[:_MAX_STATES]
 
@@ -145,11 +145,11 @@ class NodeStateTracker:
             change
             for name in self.states
             for peer in self._values[name]
-            for change in self._of(name, peer)
+            for change in self._changes_of(name, peer)
         )
         return sorted(found, key=lambda change: change[:3])
 
-    def _of(self, name: str, peer: int) -> Iterator[StateChange]:
+    def _changes_of(self, name: str, peer: int) -> Iterator[StateChange]:
         values, settled = self._values[name][peer], 0
         for index, (new, after) in enumerate(zip(values, [*values[1:], None], strict=True)):
             if new.started != values[settled].started:

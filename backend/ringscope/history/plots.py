@@ -14,7 +14,7 @@ from ringscope.history.run_history import History
 PlotlyFigure = dict[str, Any]
 
 BLUE, TEAL, AMBER, RED, GREY = "#3a86d4", "#12a08f", "#d18b00", "#d6493f", "#808890"
-_LOOKS = {
+_STYLE = {
     "paper_bgcolor": "rgba(0, 0, 0, 0)",
     "plot_bgcolor": "rgba(0, 0, 0, 0)",
     "font": {"color": GREY},
@@ -23,7 +23,7 @@ _GRID = {"gridcolor": "rgba(128, 136, 144, 0.25)", "zerolinecolor": "rgba(128, 1
 
 #: Gives other figures the same style: `plotly.express.line(..., template=TEMPLATE)`.
 TEMPLATE: PlotlyFigure = {
-    "layout": _LOOKS
+    "layout": _STYLE
     | {
         "colorway": [BLUE, TEAL, AMBER, RED, GREY],
         "xaxis": _GRID,
@@ -140,7 +140,7 @@ def _figure(
 ) -> PlotlyFigure:
     layout = {
         "title": {"text": title},
-        **_LOOKS,
+        **_STYLE,
         "xaxis": _axis("tick"),
         "yaxis": _axis(unit) | {"rangemode": "tozero"},
         "hovermode": "x unified",

@@ -17,7 +17,7 @@ from ringscope.scenario import Scenario
 
 
 @dataclass(slots=True)
-class Life:
+class Incarnation:
     """One incarnation of a peer, from a start to the next crash or departure.
 
     Attributes:
@@ -60,8 +60,8 @@ class Presence:
     """
 
     def __init__(self, scenario: Scenario) -> None:
-        self.lives: dict[int, Life] = {}
-        self.up: dict[int, Life] = {}
+        self.lives: dict[int, Incarnation] = {}
+        self.up: dict[int, Incarnation] = {}
         self.running: set[int] = set()
         self.down: set[int] = set()
         self.roster = set(range(1, scenario.peers + 1))
@@ -88,7 +88,7 @@ class Presence:
     def _started(self, event: PeerStarted) -> None:
         peer, now, before = event.peer, event.tick, self.lives.get(event.peer)
         since = before.remembers_since if before and event.keeps_store and self._uses_disk else now
-        incarnation = Life(now, "new", event.keeps_store, since)
+        incarnation = Incarnation(now, "new", event.keeps_store, since)
         if peer in self.roster:
             incarnation.origin = "back" if peer in self.crashed else "first"
         self.lives[peer] = self.up[peer] = incarnation
@@ -112,13 +112,16 @@ class Presence:
         if isinstance(event, PeerFailed):
             self.crashed.add(event.peer)
         else:
-            self._strike_off(event.peer)
+            self._remove_from_roster(event.peer)
         self.changed = event.tick
 
     def _action_applied(self, event: ActionApplied) -> None:
         if isinstance(event.action, Forget):
-            self._strike_off(event.action.peer)
+            self._remove_from_roster(event.action.peer)
 
-    def _strike_off(self, peer: int) -> None:
+    def _remove_from_roster(self, peer: int) -> None:
         self.roster.discard(peer)
         self.crashed.discard(peer)
+
+
+Life = Incarnation  # its name in release 0.11

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from ringscope.history.properties.obstacles import Obstacle
 
 #: Above this number of peers, it takes too long to check whether any peer can reach a quorum.
-_MAX_COMPARED = 20
+_MAX_PEERS_FOR_CUT_CHECK = 20
 
 
 class Cure(msgspec.Struct, frozen=True, gc=False):
@@ -90,7 +90,7 @@ class Wait(NamedTuple):
         steps = self._steps(name_peers)
         title = " and ".join(words for words, _ in steps).capitalize()
         harmless = Cure.of(title, [line for _, step_lines in steps for line in step_lines])
-        if not (lines := self._forgetting):
+        if not (lines := self._forget_lines):
             return (harmless,)
         whom = name_peers(self.down)
         risk = f"The writes that only {whom} {verb(len(self.down), 'has', 'have')} are lost."
@@ -103,7 +103,7 @@ class Wait(NamedTuple):
             return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
         steps = [f"{words} ({_abridge(lines)})" for words, lines in self._steps(self._refer_to)]
         text = " and ".join(steps)
-        if lines := self._forgetting:
+        if lines := self._forget_lines:
             lose = f"lose the writes that only {verb(len(lines), 'it has', 'they have')}"
             text += f", or go on without {pronoun(self.down)} ({_abridge(lines)}) and {lose}"
         return f"{text[0].upper()}{text[1:]}."
@@ -123,7 +123,7 @@ class Wait(NamedTuple):
         return steps
 
     @property
-    def _forgetting(self) -> tuple[str, ...]:
+    def _forget_lines(self) -> tuple[str, ...]:
         """The FORGET lines for the crashed peers, or none if they would not end the wait."""
         is_enough = self.can_forget and not (self.paused or self.is_cut)
         return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
@@ -218,7 +218,7 @@ def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> s
 
     The search stops at `enough` peers. Without cuts, or in a large group, all peers are returned.
     """
-    if not cuts or len(peers) > _MAX_COMPARED:
+    if not cuts or len(peers) > _MAX_PEERS_FOR_CUT_CHECK:
         return peers
     largest: set[int] = set()
     for peer in sorted(peers):

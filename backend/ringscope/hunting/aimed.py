@@ -32,13 +32,13 @@ class AimedBuilder:
 
     Attributes:
         now: The tick at which the next fault is added. `wait` advances it.
-        calm: The tick by which faults should be over.
+        faults_end: The tick by which faults should be over.
         members: The peers that are up after the actions added so far.
     """
 
     def __init__(self, scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> None:
         self.scenario, self.randbelow = scenario, randbelow
-        self.now, self.calm, self.key = at.tick, at.ticks, at.keys[0]
+        self.now, self.faults_end, self.key = at.tick, at.ticks, at.keys[0]
         self.members = [*range(1, scenario.peers + 1)]
         self.faults: list[Action] = []
         self.operations: list[Action] = []
@@ -57,7 +57,9 @@ class AimedBuilder:
 
     def wait(self, least: int, most: int) -> None:
         """Advance `now` by `least` to `most` ticks, but not past the last tick for faults."""
-        self.now = max(self.now, min(self.now + self.choose(range(least, most + 1)), self.calm - 1))
+        self.now = max(
+            self.now, min(self.now + self.choose(range(least, most + 1)), self.faults_end - 1)
+        )
 
     # --- peers ------------------------------------------------------------------------------------
 
@@ -66,7 +68,7 @@ class AimedBuilder:
         """The current members that are replicas of the targeted key."""
         return Ring(self.members, *self.scenario.placement).replicas(self.key)
 
-    def victims(self, count: int) -> list[int]:
+    def choose_victims(self, count: int) -> list[int]:
         """Choose up to `count` members to stop, but never all of them.
 
         Three times out of four, the replicas of the key are chosen before other members.
@@ -116,11 +118,13 @@ class AimedBuilder:
     def until(self, least: int, most: int) -> int:
         """Return a random end tick for a fault that begins now and lasts `least` to `most` ticks.
 
-        The fault is shortened to end by tick `calm`, but it lasts at least one tick.
+        The fault is shortened to end by tick `faults_end`, but it lasts at least one tick.
         """
-        return max(self.now + 1, min(self.now + self.choose(range(least, most + 1)), self.calm))
+        return max(
+            self.now + 1, min(self.now + self.choose(range(least, most + 1)), self.faults_end)
+        )
 
-    def hinder(self, source: int, targets: Sequence[int]) -> None:
+    def block_briefly(self, source: int, targets: Sequence[int]) -> None:
         """Block or delay messages from `source` to `targets`, too briefly to cause a removal."""
         if others := tuple(sorted(peer for peer in targets if peer != source)):
             links, until = LinkSet((source,), others, not self.randbelow(4)), self.until(3, 12)
@@ -129,10 +133,8 @@ class AimedBuilder:
 
     def hide(self, peer: int, until: int) -> None:
         """Make `peer` unreachable until tick `until`, by pausing or slowing it or its links."""
-        outward, inward = (
-            LinkSet((peer,), None, others="targets"),
-            LinkSet(None, (peer,), others="sources"),
-        )
+        outward = LinkSet((peer,), None, others="targets")
+        inward = LinkSet(None, (peer,), others="sources")
         links = self.choose((outward, inward, outward._replace(both=True)))
         late = until - self.now
         self.faults.append(self.choose((
@@ -156,13 +158,13 @@ class AimedBuilder:
                 self.faults.append(Delay(self.now, ticks, None, self.until(10, 50)))
             case 3 | 4:
                 for peer in self.sample(before, 1 + self.randbelow(len(before))):
-                    self.hinder(peer, self.sample(self.replicas, 1 + self.randbelow(5)))
+                    self.block_briefly(peer, self.sample(self.replicas, 1 + self.randbelow(5)))
             case _:
                 pass
 
     # --- clients ----------------------------------------------------------------------------------
 
-    def ask(self, kind: type[ClientOperation], tick: int, via: int | None = None) -> None:
+    def add_operation(self, kind: type[ClientOperation], tick: int, via: int | None = None) -> None:
         """Add a client operation on the targeted key, unless `tick` is outside the run.
 
         `via` is the coordinator. If it is None, any live member coordinates.
@@ -176,8 +178,8 @@ class AimedBuilder:
         via, replicas = self.choose(self.members), self.replicas
         spare = max(0, len(replicas) - self.scenario.write_quorum)
         missed = self.sample([peer for peer in replicas if peer != via], spare)
-        self.hinder(via, missed)
-        self.ask(self.choose(_WRITES), self.now, via)
+        self.block_briefly(via, missed)
+        self.add_operation(self.choose(_WRITES), self.now, via)
         return [peer for peer in replicas if peer not in missed]
 
     def probe(
@@ -185,12 +187,14 @@ class AimedBuilder:
     ) -> None:
         """Spread `count` client operations on the key over the next `ticks` ticks.
 
-        Each has a random coordinator from `via` and a random kind from `kinds`. From tick `calm`
-        on, all operations are reads.
+        Each has a random coordinator from `via` and a random kind from `kinds`. From tick
+        `faults_end` on, all operations are reads.
         """
         for index in range(count):
             tick = self.now + 1 + (index * ticks + self.randbelow(ticks)) // count
-            self.ask(self.choose(kinds) if tick < self.calm else Read, tick, self.choose(via))
+            self.add_operation(
+                self.choose(kinds) if tick < self.faults_end else Read, tick, self.choose(via)
+            )
 
 
 def _crowd(builder: AimedBuilder) -> None:
@@ -201,11 +205,11 @@ def _crowd(builder: AimedBuilder) -> None:
     if not builder.randbelow(3):
         builder.disturb(builder.replicas)
     for _ in range(3 + builder.randbelow(10)):
-        builder.ask(
+        builder.add_operation(
             builder.choose(kinds), builder.now + builder.randbelow(spread), builder.choose(homes)
         )
-    for tick in range(builder.now + apart, builder.calm, apart)[:25]:
-        builder.ask(builder.choose(kinds), tick, builder.choose(homes))
+    for tick in range(builder.now + apart, builder.faults_end, apart)[:25]:
+        builder.add_operation(builder.choose(kinds), tick, builder.choose(homes))
 
 
 def _rejoin(builder: AimedBuilder) -> None:
@@ -214,10 +218,10 @@ def _rejoin(builder: AimedBuilder) -> None:
     This is repeated three times.
     """
     for _ in range(3):
-        gone = builder.victims(builder.choose((1, 1, 1, 2)))
+        gone = builder.choose_victims(builder.choose((1, 1, 1, 2)))
         for peer in gone:
             (builder.leave if builder.randbelow(6) else builder.crash)(peer)
-        builder.ask(Create, builder.now + 2)  # A client may have deleted the key.
+        builder.add_operation(Create, builder.now + 2)  # A client may have deleted the key.
         builder.wait(8, 14)
         reached = builder.write_narrowly()
         builder.wait(0, builder.choose((1, 4)))
@@ -229,7 +233,7 @@ def _rejoin(builder: AimedBuilder) -> None:
         if builder.randbelow(3):
             behind = [peer for peer in builder.replicas if peer not in reached]
             for peer in reached:
-                builder.hinder(peer, behind)
+                builder.block_briefly(peer, behind)
         builder.wait(1, 3)
         builder.probe(12, 6, (*gone, None), builder.choose((_PROBES, (Read,), (Read,))))
         builder.wait(10, 14)
@@ -238,7 +242,7 @@ def _rejoin(builder: AimedBuilder) -> None:
 def _exodus(builder: AimedBuilder) -> None:
     """Make several peers leave at almost the same time, about as many as the key has replicas."""
     before, apart = builder.replicas, builder.choose((0, 0, 2))
-    for peer in builder.victims(len(before) + builder.choose((-1, 0, 0, 0, 1, 2))):
+    for peer in builder.choose_victims(len(before) + builder.choose((-1, 0, 0, 0, 1, 2))):
         builder.leave(peer)
         builder.wait(0, apart)
     builder.disturb(before)
@@ -261,7 +265,7 @@ def _turnover(builder: AimedBuilder) -> None:
         before = builder.replicas
         builder.write_narrowly()
         builder.wait(0, 5)
-        for peer in builder.victims(builder.randbelow(4)):
+        for peer in builder.choose_victims(builder.randbelow(4)):
             (builder.leave if builder.randbelow(3) else builder.crash)(peer)
         for _ in range(builder.randbelow(5)):
             builder.start()
@@ -272,7 +276,7 @@ def _turnover(builder: AimedBuilder) -> None:
 
 def _stranded(builder: AimedBuilder) -> None:
     """Restart up to three peers while they are cut off, with clients on both sides of the cut."""
-    peers = builder.victims(1 + builder.randbelow(3))
+    peers = builder.choose_victims(1 + builder.randbelow(3))
     if not peers:
         return
     for peer in peers:
@@ -302,7 +306,7 @@ def _blackout(builder: AimedBuilder) -> None:
 
 def _founding(builder: AimedBuilder) -> None:
     """Add client operations and crashes in the first ticks, while the group is still forming."""
-    builder.ask(Create, builder.randbelow(4))
+    builder.add_operation(Create, builder.randbelow(4))
     builder.now = 0
     for _ in range(builder.choose((1, 1, 2, 2, 3))):
         if len(builder.members) > 1:
@@ -362,7 +366,7 @@ def _severed(builder: AimedBuilder) -> None:
         return
     if builder.randbelow(3):
         before = builder.replicas
-        for peer in builder.victims(1):
+        for peer in builder.choose_victims(1):
             builder.crash(peer)
         if builder.randbelow(2):
             builder.start(None if builder.randbelow(2) else builder.newcomer)
@@ -380,7 +384,7 @@ def _severed(builder: AimedBuilder) -> None:
     peer, until = builder.choose(builder.replicas), builder.until(70, 200)
     links = LinkSet((peer,), None, both=True, others="targets")
     builder.faults.append(Cut(builder.now, links, until))
-    builder.ask(
+    builder.add_operation(
         Update,
         builder.now + 1,
         builder.choose([other for other in builder.members if other != peer]),
@@ -398,9 +402,9 @@ def _haste(builder: AimedBuilder) -> None:
     Schedules of this class usually have a short operation timeout; see `schedules._vary_group`.
     """
     for _ in range(1 + builder.randbelow(3)):
-        gone = builder.victims(1 + builder.randbelow(2))
+        gone = builder.choose_victims(1 + builder.randbelow(2))
         for kind in builder.sample((Create, Create, Delete, Update), 3):
-            builder.ask(kind, builder.now + builder.randbelow(3))
+            builder.add_operation(kind, builder.now + builder.randbelow(3))
         builder.wait(0, 3)
         for peer in gone:
             builder.crash(peer)
@@ -440,7 +444,7 @@ def _survivor(builder: AimedBuilder) -> None:
             builder.faults.append(
                 Cut(builder.now, LinkSet((writer,), (missing,), both=True), builder.until(18, 30))
             )
-    builder.ask(builder.choose(_WRITES), builder.now, writer)
+    builder.add_operation(builder.choose(_WRITES), builder.now, writer)
     builder.now = max(builder.now, until - 1)
     builder.probe(8, 8, (peer, peer, None), builder.choose((_PROBES, (Read,))))
     builder.probe(8, 40)
@@ -476,11 +480,11 @@ def aimed_actions(
     The faults come first in the list, followed by at most `operations` client operations.
     """
     builder = AimedBuilder(scenario, randbelow, at)
-    builder.ask(Create, builder.now)
+    builder.add_operation(Create, builder.now)
     # The key must be available again at the end, long after the last fault.
     last = scenario.ticks - scenario.operation_timeout - 1
-    builder.ask(Read, last - 5)
-    builder.ask(Update, last)
+    builder.add_operation(Read, last - 5)
+    builder.add_operation(Update, last)
     builder.wait(5, 12)
     if not randbelow(3):
         builder.write_narrowly()

@@ -50,7 +50,7 @@ def _as_whole(given: Any) -> Any:
     return int(given) if is_whole_float else given
 
 
-def _read_from_zero(parameter: str, given: Any, high: int | None = None) -> int:
+def _read_non_negative(parameter: str, given: Any, high: int | None = None) -> int:
     """Validate an integer from 0 to `high`. A negative integer becomes 0, with a warning."""
     if isinstance(given, Integral) and int(given) < 0:
         logging.getLogger("ringscope").warning("%s is %s, so 0 is used instead", parameter, given)

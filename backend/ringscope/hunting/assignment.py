@@ -23,9 +23,9 @@ from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 
 #: The fault classes that are used in rotation, for a key-value store and for a failure detector.
-STORE_TURNS, DETECTOR_TURNS = ("none", "crash", "crash", "loss"), ("crash", "loss")
+STORE_ROTATION, DETECTOR_ROTATION = ("none", "crash", "crash", "loss"), ("crash", "loss")
 #: The minimum number of ticks between two operations on a key. An operation takes two ticks.
-APART = 4
+MIN_GAP_TICKS = 4
 #: The probability of message loss in the course's tests.
 _LOSS = 0.1
 _KEYS = [f"k{number}" for number in range(200)]
@@ -33,7 +33,7 @@ _KEYS = [f"k{number}" for number in range(200)]
 
 def course_classes(scenario: Scenario) -> Sequence[str]:
     """Return the fault classes that the assignment covers, in the order of their rotation."""
-    return STORE_TURNS if scenario.capabilities.has_clients else DETECTOR_TURNS
+    return STORE_ROTATION if scenario.capabilities.has_clients else DETECTOR_ROTATION
 
 
 def without_example(scenario: Scenario) -> Scenario:
@@ -52,7 +52,7 @@ def course_schedule(
     have time to recover.
     """
     start, limits = settle_tick(scenario), recovery_limits(scenario)
-    crash = start + APART + randbelow(12)
+    crash = start + MIN_GAP_TICKS + randbelow(12)
     is_lossy, victims = faults == "loss", [1 + randbelow(scenario.peers)]
     if not scenario.capabilities.has_clients:
         victims += [
@@ -65,26 +65,32 @@ def course_schedule(
             actions.append(Drop(start // 2, _LOSS, until=crash + 50))
         end = crash + 50 + limits.members
     elif faults == "none":
-        end = start + 10 * APART
-        keys = _some_keys(scenario, (), operations // 4, randbelow)
+        end = start + 10 * MIN_GAP_TICKS
+        keys = _choose_keys(scenario, (), operations // 4, randbelow)
         actions = [
-            *_clients(keys, start, range(start + APART, start + 4 * APART), scenario, randbelow)
+            *_clients(
+                keys,
+                start,
+                range(start + MIN_GAP_TICKS, start + 4 * MIN_GAP_TICKS),
+                scenario,
+                randbelow,
+            )
         ]
     else:
         repair = _repair_ticks(scenario.with_(timeline=[], crud_test=None, single_failure=None))
         during = range(crash + repair.start, crash + repair.stop)
-        keys = _some_keys(scenario, victims, operations // 4, randbelow)
+        keys = _choose_keys(scenario, victims, operations // 4, randbelow)
         actions = [Fail(crash, victims[0])]
         if is_lossy:
-            during = range(start + APART, during.stop)
-            actions.append(Drop(start + APART, _LOSS, until=during.stop))
-        end = during.stop + 3 * APART
+            during = range(start + MIN_GAP_TICKS, during.stop)
+            actions.append(Drop(start + MIN_GAP_TICKS, _LOSS, until=during.stop))
+        end = during.stop + 3 * MIN_GAP_TICKS
         # Sometimes we delay the writes, so that stabilisation alone has to restore all copies.
         if not is_lossy and randbelow(4) == 0:
-            end = crash + limits.copies + APART
-            during = range(end, end + APART)
+            end = crash + limits.copies + MIN_GAP_TICKS
+            during = range(end, end + MIN_GAP_TICKS)
         actions += _clients(keys, start, during, scenario, randbelow)
-    end += 2 * APART + scenario.operation_timeout
+    end += 2 * MIN_GAP_TICKS + scenario.operation_timeout
     has_user_actions = scenario.timeline or scenario.has_course_schedule
     longer = scenario.with_(ticks=max(end, scenario.ticks) if has_user_actions else end)
     return longer.with_actions(
@@ -95,8 +101,8 @@ def course_schedule(
 def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
     """Yield `actions`, adjusted so that the clients behave like those in the course's tests.
 
-    An operation is dropped if it is within `APART` ticks of another one on the same key. A second
-    create of a key becomes an update. The operations already in `scenario` count too.
+    An operation is dropped if it is within `MIN_GAP_TICKS` ticks of another one on the same key. A
+    second create of a key becomes an update. The operations already in `scenario` count too.
     """
     existing = [
         operation for operation in scenario.timeline if isinstance(operation, ClientOperation)
@@ -106,7 +112,10 @@ def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Act
     for action in actions:
         if isinstance(action, ClientOperation):
             key, tick = action.key, action.tick
-            if any((key, near) in used for near in range(tick - APART + 1, tick + APART)):
+            if any(
+                (key, near) in used
+                for near in range(tick - MIN_GAP_TICKS + 1, tick + MIN_GAP_TICKS)
+            ):
                 continue
             used.add((key, tick))
             if isinstance(action, Create) and key in created:
@@ -117,18 +126,19 @@ def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Act
 
 
 def is_contended(scenario: Scenario) -> bool:
-    """Return whether any two operations on the same key are fewer than `APART` ticks apart."""
+    """Return whether two operations on one key are fewer than `MIN_GAP_TICKS` ticks apart."""
     used = sorted(
         (action.key, action.tick)
         for action in scenario.timeline
         if isinstance(action, ClientOperation)
     )
     return any(
-        first[0] == second[0] and second[1] - first[1] < APART for first, second in pairwise(used)
+        first[0] == second[0] and second[1] - first[1] < MIN_GAP_TICKS
+        for first, second in pairwise(used)
     )
 
 
-def _some_keys(
+def _choose_keys(
     scenario: Scenario, holders: Sequence[int], count: int, randbelow: RandBelow
 ) -> Sequence[str]:
     """Return up to `count` random keys, preferring keys that all of `holders` are replicas of."""
@@ -159,7 +169,10 @@ def _clients(
             if randbelow(3)
             else Delete(tick, key, None, via())
         )
-        yield from (Read(during.stop + late, key, None, via()) for late in (APART, 2 * APART))
+        yield from (
+            Read(during.stop + late, key, None, via())
+            for late in (MIN_GAP_TICKS, 2 * MIN_GAP_TICKS)
+        )
 
 
 @lru_cache(maxsize=4)
@@ -170,7 +183,7 @@ def _repair_ticks(quiet: Scenario) -> range:
     this repair for only a tick or two, so the clients need to know when it happens.
     """
     start, ticks = settle_tick(quiet), list[int]()
-    crash, victim = start + APART, min(4, quiet.peers)
+    crash, victim = start + MIN_GAP_TICKS, min(4, quiet.peers)
 
     class Watcher:
         def on_event(self, event: AnyEvent) -> None:
@@ -178,9 +191,15 @@ def _repair_ticks(quiet: Scenario) -> range:
             if is_removal or isinstance(event, CopyStored):
                 ticks.append(event.tick - crash)
 
-    keys = _some_keys(quiet, [victim], 8, RandomStream(0, "probe").randbelow)
+    keys = _choose_keys(quiet, [victim], 8, RandomStream(0, "probe").randbelow)
     actions = [*(Create(start, key, "v", None) for key in keys), Fail(crash, victim)]
     probe = quiet.with_(ticks=crash + 2 * quiet.t_cleanup).with_actions(actions)
     RunInputs.of(probe).play([Watcher()])
     after = [tick for tick in ticks if tick > 0] or [1]
     return range(max(1, min(after) - 2), max(after) + 2)
+
+
+# Their names in release 0.11.
+APART = MIN_GAP_TICKS
+STORE_TURNS = STORE_ROTATION
+DETECTOR_TURNS = DETECTOR_ROTATION

@@ -19,7 +19,7 @@ from ringscope.time_limit import until
 #: The properties that have to hold only after a fault-free period.
 LIVENESS = ("progress", "convergence", "eventually")
 #: The properties whose verdict can depend on when the last late message has arrived.
-_TIMED = (*LIVENESS, "completeness", "agreement", "replicas", "durability")
+_TIMING_DEPENDENT = (*LIVENESS, "completeness", "agreement", "replicas", "durability")
 
 
 class Violated(NamedTuple):
@@ -60,12 +60,14 @@ def find_violation(
     """
     if reached is None:
         violation = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
-        return None if violation and _is_in_sound_store(scenario, seed, promise) else violation
+        return (
+            None if violation and _correct_store_also_fails(scenario, seed, promise) else violation
+        )
     checks: list[RunCheck] = []
     violation = first_violation(
-        scenario, seed, promise, drive, *reached.notes, is_lean, checks.extend
+        scenario, seed, promise, drive, *reached.callbacks, is_lean, checks.extend
     )
-    if violation and _is_in_sound_store(scenario, seed, promise):
+    if violation and _correct_store_also_fails(scenario, seed, promise):
         violation = None
     _count_checks(checks, violation, reached)
     return violation
@@ -83,7 +85,7 @@ def _count_checks(
     )
 
 
-def _is_in_sound_store(scenario: Scenario, seed: int, promise: Collection[str]) -> bool:
+def _correct_store_also_fails(scenario: Scenario, seed: int, promise: Collection[str]) -> bool:
     is_compared = not promise and scenario.store != Scenario.store
     return is_compared and bool(first_violation(scenario.with_(store=None), seed))
 
@@ -127,17 +129,17 @@ def _confirm(
     violation = first_violation(swarm.played, number, promise)
     # The exception is a false alarm caused by replayed messages. They postpone the deadline for
     # liveness, but the properties see them only in the rerun.
-    if not violation and swarm.replayed and seen.property in _TIMED:
+    if not violation and swarm.replayed and seen.property in _TIMING_DEPENDENT:
         again = cast(Swarm, _draw(plan, number))
         if _play_swarm(again, number, promise, Reached(), []) == seen:
             return None
-    return None if _is_in_sound_store(swarm.played, number, promise) else violation or seen
+    return None if _correct_store_also_fails(swarm.played, number, promise) else violation or seen
 
 
 def _play_swarm(
     swarm: Swarm, number: int, promise: Collection[str], reached: Reached, checks: list[RunCheck]
 ) -> Violation | None:
-    arguments = swarm.scenario, number, promise, _driver(swarm, number, reached), *reached.notes
+    arguments = swarm.scenario, number, promise, _driver(swarm, number, reached), *reached.callbacks
     return first_violation(*arguments, is_lean=True, on_checked=checks.extend)
 
 

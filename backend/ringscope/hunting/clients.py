@@ -33,9 +33,9 @@ _MIXES: Sequence[Sequence[type[ClientOperation]]] = (
     (Update,), (Update,), (Update, Update, Update, Create), (Update, Update, Create, Delete),
 )  # fmt: skip
 #: How many operations are drawn from a workload, at most, in order to get a suitable write.
-_ATTEMPTS = 12
+_MAX_DRAWS = 12
 #: The maximum number of reads that the audit adds at the end of a run.
-_AUDITS = 6
+_MAX_AUDIT_READS = 6
 #: A key that only `Clients.last_writes` uses.
 UNUSED_KEY = "last"
 
@@ -116,7 +116,7 @@ class Clients:
         self._retry, self._is_hasty = dice.ticks(10, 14), dice.chance(50)
         # Some bugs need several writes of one kind in a row, such as changes of the group.
         # This percentage of the writes repeats `_favourite`.
-        self._loyalty = dice.choose((0, 70, 70, 70, 70))
+        self._same_kind_percent = dice.choose((0, 70, 70, 70, 70))
         self._favourite: str | None = None  # The kind of the first write.
         self._prefix = "" if writes_numbers(scenario) else "v"
         self._keys: list[str] = []
@@ -136,7 +136,7 @@ class Clients:
         self._confirmed: dict[str, None] = {}  # Keys, ordered by their last confirmed write.
         self._missing: set[str] = set()  # Keys that the peers reported as absent.
 
-    def follow(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
+    def apply_tactic(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
         """Apply the client settings of `tactic`, and spread its load over the ticks to `until`."""
         self._checks, self._eager = tactic.checks, tactic.eager
         self._audits, self._regroups = tactic.audits, tactic.regroups
@@ -155,7 +155,7 @@ class Clients:
         """Exclude `peer` from the final operations, because it will not restart."""
         self._last_peers = [other for other in self._last_peers if other != peer]
 
-    def can_ask(self, peer: int) -> bool:
+    def is_available(self, peer: int) -> bool:
         """Return whether `peer` is running and not paused."""
         cluster = self._cluster
         return self.absent.get(peer, 0) <= cluster.tick and cluster.state_of(peer) == "member"
@@ -164,7 +164,7 @@ class Clients:
         """Schedule an operation through `peer` for `tick`. If `writes` is true, it is a write."""
         self._planned[tick].append((peer, writes))
 
-    def greet(self, peer: int, has_restarted: bool = False) -> None:
+    def probe_early(self, peer: int, has_restarted: bool = False) -> None:
         """Possibly send an operation to a peer that has just restarted or is becoming leader.
 
         The aim is to reach the peer before it is fully ready. For a new leader, the next attempt of
@@ -176,7 +176,7 @@ class Clients:
         elif (errand := self._errand) and not has_restarted and peer in errand.peers:
             errand.due, errand.new_leader = now, peer
 
-    def welcome(self, peer: int) -> None:
+    def probe_returning(self, peer: int) -> None:
         """Schedule two operations through a peer that is catching up after being unreachable.
 
         This does nothing if the tactic's `eager` is 0.
@@ -195,11 +195,11 @@ class Clients:
         self._errand = errand if writes or reads_first else None
 
     @property
-    def is_insisting(self) -> bool:
+    def has_errand(self) -> bool:
         """Whether a retrying client (an errand) is unfinished and has operations left to use."""
         return self._errand is not None and self._left > self._closing
 
-    def ask(self) -> None:
+    def inject_due(self) -> None:
         """Inject the operations that are due in the next tick."""
         dice, now = self._dice, self._cluster.tick
         if self._every and not dice.randbelow(self._every):
@@ -209,13 +209,13 @@ class Clients:
                 tick += dice.randbelow(self._apart + 1)
         self.served = []
         if self._errand and self._errand.due <= now and self._left > self._closing:
-            self._insist(self._errand)
+            self._retry_errand(self._errand)
         for peer, writes in self._planned.pop(now, ()):
-            if self._left > self._closing and self.can_ask(peer):
-                self.ask_at(peer, writes)
+            if self._left > self._closing and self.is_available(peer):
+                self.inject_at(peer, writes)
 
-    def _insist(self, errand: _Errand) -> None:
-        if not (peers := [*filter(self.can_ask, errand.peers)]):
+    def _retry_errand(self, errand: _Errand) -> None:
+        if not (peers := [*filter(self.is_available, errand.peers)]):
             return
         leaders = (
             peers if self.leaders is None else [peer for peer in peers if peer in self.leaders]
@@ -231,7 +231,7 @@ class Clients:
         if errand.is_reading and (read := self._read([*(self._confirmed or self._keys)][-1], peer)):
             self._inject(read)
             return
-        self.ask_at(peer, writes=True)
+        self.inject_at(peer, writes=True)
         if not errand.has_written:
             errand.has_written = True
             for later in range(1, errand.writes if self._is_hasty else 0):
@@ -247,9 +247,9 @@ class Clients:
                 if event.writes:
                     self._writing.add(event.transaction)
             elif type(event) is OperationEnded and event.outcome in ("success", "failure"):
-                self._answered(event)
+                self._on_answer(event)
 
-    def _answered(self, event: OperationEnded) -> None:
+    def _on_answer(self, event: OperationEnded) -> None:
         is_success, errand = event.outcome == "success", self._errand
         was_read = event.transaction not in self._writing
         if is_success and not was_read:
@@ -261,7 +261,7 @@ class Clients:
         if is_success and self._dice.chance(self._checks // (2 if was_read else 1)):
             others = [peer for peer in self._peers if peer != event.coordinator]
             peers = dict.fromkeys(self._cut_off() + self._dice.sample(others, 2) or self._peers)
-            self._check(event.key, [*peers][: 1 + self._dice.randbelow(2)])
+            self._read_back(event.key, [*peers][: 1 + self._dice.randbelow(2)])
         if errand and event.transaction > errand.after and event.coordinator in errand.peers:
             if errand.is_reading or not (was_read or (is_success and self._is_hasty)):
                 errand.due = self._cluster.tick
@@ -269,9 +269,9 @@ class Clients:
             errand.writes -= is_success and not was_read
             if errand.writes <= 0:
                 self._errand, self.served = None, [event.coordinator]
-                self._check(event.key, self._deposed()[: not was_read])
+                self._read_back(event.key, self._cut_off_leaders_first()[: not was_read])
                 for key, peer in self._doubts([*self._confirmed][-2::-1], self.served, 1):
-                    self._check(key, [peer])
+                    self._read_back(key, [peer])
 
     def _doubts(
         self, keys: Sequence[str], peers: Sequence[int], most: int
@@ -280,20 +280,20 @@ class Clients:
         replicas = [peer for peer in peers if peer not in self.servers]
         return [*islice(doubtful_reads(nodes, keys, replicas), most * self._audits)]
 
-    def _deposed(self) -> list[int]:
+    def _cut_off_leaders_first(self) -> list[int]:
         """Return the peers that are cut off, leaders first, since they may still answer reads."""
         return sorted(self._cut_off(), key=lambda peer: peer not in (self.leaders or ()))
 
     def _cut_off(self) -> list[int]:
         return [peer for peer, until in self.cut_off.items() if until > self._cluster.tick]
 
-    def _check(self, key: str, peers: Sequence[int]) -> None:
+    def _read_back(self, key: str, peers: Sequence[int]) -> None:
         """Read `key` through each of `peers`, to detect a value older than a confirmed result."""
-        for peer in filter(self.can_ask, peers):
+        for peer in filter(self.is_available, peers):
             if self._left > self._closing:
                 self._inject(self._read(key, peer))
 
-    def ask_at(self, peer: int, writes: bool = False) -> None:
+    def inject_at(self, peer: int, writes: bool = False) -> None:
         """Inject a random operation through `peer`. If `writes` is true, try to make it a write."""
         dice, now = self._dice, self._cluster.tick
         if is_first := self._count % self._per_key == 0:
@@ -318,8 +318,8 @@ class Clients:
         regroups = self._regroups and self._dice.chance(self._regroups)
         if regroups and (change := self._draw_change(draws, key, peer)):
             return change
-        wanted = self._favourite if self._dice.chance(self._loyalty) else None
-        for _ in range(_ATTEMPTS):
+        wanted = self._favourite if self._dice.chance(self._same_kind_percent) else None
+        for _ in range(_MAX_DRAWS):
             drawn = draws.draw(self._cluster.tick, peer, key)
             if drawn.writes and wanted in (None, drawn.kind):
                 self._favourite = self._favourite or drawn.kind
@@ -335,7 +335,7 @@ class Clients:
         cut_off, group = {*self._cut_off()}, {*self._last_peers}
         other_side = group - cut_off if peer in cut_off else cut_off
         named = other_side if other_side and self._dice.chance(75) else group
-        for _ in range(2 * _ATTEMPTS):
+        for _ in range(2 * _MAX_DRAWS):
             drawn = draws.draw(self._cluster.tick, peer, key)
             if drawn.kind in self._regrouping and _numbers_in(drawn) & named:
                 return drawn
@@ -352,10 +352,8 @@ class Clients:
         Such writes may change the group's membership. The result is based on a random sample, and
         is empty if all kinds of writes look like this.
         """
-        writes, group = (
-            [request for request in self._sample(100) if request.writes],
-            {*self._last_peers},
-        )
+        writes = [request for request in self._sample(100) if request.writes]
+        group = {*self._last_peers}
         others = {request.kind for request in writes if not set() < _numbers_in(request) <= group}
         return sorted({request.kind for request in writes} - others) if others else []
 
@@ -379,7 +377,7 @@ class Clients:
         exposes a lock that was never released. Perhaps only one peer answers, so all must be tried.
         The list is therefore empty if there are more than `most` peers, or too few operations left.
         """
-        dice, peers = self._dice, [*filter(self.can_ask, self._last_peers)]
+        dice, peers = self._dice, [*filter(self.is_available, self._last_peers)]
         if not 0 < len(peers) <= min(most, self._left):
             return []
         is_new = not self._keys or self._is_once or dice.chance(50)
@@ -397,7 +395,7 @@ class Clients:
 
     def probe(self, operation: ClientOperation) -> None:
         """Inject an operation from `probes` or `last_writes` now, if its coordinator is running."""
-        if operation.via and self.can_ask(operation.via):
+        if operation.via and self.is_available(operation.via):
             self._inject(operation.replace(tick=self._cluster.tick))
 
     def close(self, is_due: bool = True) -> None:
@@ -409,7 +407,7 @@ class Clients:
                 answered.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
-        doubts = self._doubts([*self._confirmed], peers, _AUDITS)
+        doubts = self._doubts([*self._confirmed], peers, _MAX_AUDIT_READS)
         if is_due:
             keys = self._dice.sample([key for key, _ in doubts] or self._keys, 1) or ["k0"]
         else:
@@ -421,7 +419,7 @@ class Clients:
             if read := self._read(keys[index % len(keys)], peer):
                 self._inject(read)
             else:
-                self.ask_at(peer)
+                self.inject_at(peer)
 
     def _read(self, key: str, peer: int) -> ClientOperation | None:
         cluster, workload = self._cluster, self._workload

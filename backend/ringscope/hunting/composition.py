@@ -26,11 +26,16 @@ from ringscope.hunting.values import Dice
 T = TypeVar("T")
 
 #: The faults other than `isolate` that make a target unreachable, with their weights.
-_WAYS: Mapping[FaultName, int] = {
+_FAULT_WEIGHTS: Mapping[FaultName, int] = {
     "lag": 5, "bridge": 4, "stall": 3, "crash": 3, "hush": 2, "shun": 2, "mute": 1, "deafen": 1,
     "cut": 1, "pause": 1,
 }  # fmt: skip
-_WAYS_WITH_SERVERS: Mapping[FaultName, int] = {**_WAYS, "hush": 8, "strand": 6, "shun": 4}
+_SERVER_FAULT_WEIGHTS: Mapping[FaultName, int] = {
+    **_FAULT_WEIGHTS,
+    "hush": 8,
+    "strand": 6,
+    "shun": 4,
+}
 #: Optional features and their weights. A tactic gets at most one, because each hides more bugs than
 #: it reveals.
 _TWISTS: Mapping[str, int] = {"none": 11, "jam": 2, "heal": 2, "wait": 2, "snag": 1, "gap": 1}
@@ -40,7 +45,7 @@ _WINS = Trigger("wins")
 _STEPS = 9
 
 
-def composed(dice: Dice, triggers: Triggers, *, always_reboots: bool = False) -> Tactic:
+def compose_tactic(dice: Dice, triggers: Triggers, *, always_reboots: bool = False) -> Tactic:
     """Return a random tactic of two to four phases, each of which injects one fault.
 
     Args:
@@ -61,11 +66,15 @@ class _Composer:
         # Peers that send messages while idle may have a leader that the survey did not detect.
         self._is_led = triggers.is_led or (bool(triggers.idle) and dice.chance(50))
         self._spares_servers = bool(triggers.servers) and dice.chance(80)
-        self._way = self._weighted(_WAYS_WITH_SERVERS if triggers.servers else _WAYS)
+        self._other_fault = self._weighted(
+            _SERVER_FAULT_WEIGHTS if triggers.servers else _FAULT_WEIGHTS
+        )
         self._twist = self._weighted(_TWISTS)
         self._patience = dice.ticks(35, 45, 55) if self._is_led else dice.ticks(10, 25)
         # Each of these is a percentage of the phases.
-        self._other_way = dice.choose((0, 50, 50, 100) if triggers.servers else (0, 0, 0, 50, 100))
+        self._other_fault_percent = dice.choose(
+            (0, 50, 50, 100) if triggers.servers else (0, 0, 0, 50, 100)
+        )
         self._heals = 50 if self._twist == "heal" else 35 * self._spares_servers
         self._winners = dice.choose((0, 0, 50))
         self._reboots = 100 if always_reboots else dice.choose((0, 0, 60, 100))
@@ -106,7 +115,7 @@ class _Composer:
 
     def _phase(self, before: Phase | None) -> Phase:
         dice, kinds = self._dice, self._triggers.kinds
-        fault = self._way if dice.chance(self._other_way) else "isolate"
+        fault = self._other_fault if dice.chance(self._other_fault_percent) else "isolate"
         if before and before.fault != "heal" and dice.chance(self._heals):
             fault = "heal"  # The next fault then hits while a peer is catching up or rejoining.
         elif before and dice.chance(self._reboots // 8):
@@ -151,3 +160,6 @@ class _Composer:
     def _writes(self) -> int:
         dice = self._dice
         return dice.choose((3, 4, 6) if dice.chance(self._many_writes) else (1, 1, 1, 2))
+
+
+composed = compose_tactic  # its name in release 0.11

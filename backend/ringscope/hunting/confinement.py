@@ -57,20 +57,24 @@ class Confinement:
     ) -> None:
         self._scenario, self._assumed, self._randbelow = scenario, scenario.assumptions, randbelow
         self.limits_lost_state, self._max_crashed = limits_lost_state, max_crashed
-        self._is_free = not (self._assumed.declared or limits_lost_state) and max_crashed is None
+        self._is_unrestricted = (
+            not (self._assumed.declared or limits_lost_state) and max_crashed is None
+        )
         self._ever_crashed: set[int] = set()
         self._peers, self._ticks = scenario.peers, scenario.ticks
         self._group = set(range(1, scenario.peers + 1))
         self._crashed: set[int] = set()
         self._lasting: list[tuple[Fault, int | None]] = []  # Each fault with its end tick.
-        self._own = [action for action in scenario.timeline if isinstance(action, Fault)]
+        self._scenario_faults = [
+            action for action in scenario.timeline if isinstance(action, Fault)
+        ]
 
     def confine(self, actions: Iterable[Action]) -> list[Action]:
         """Return `actions` with each forbidden fault weakened, replaced or removed.
 
         `actions` must be sorted by tick.
         """
-        if self._is_free:
+        if self._is_unrestricted:
             return [*actions]
         planned = sorted(self.with_substitutes(actions), key=lambda action: action.tick)
         admitted = (
@@ -86,7 +90,11 @@ class Confinement:
         would get hardly any faults.
         """
         for action in actions:
-            if self._is_free or not isinstance(action, NetworkFault) or self._weaken(action):
+            if (
+                self._is_unrestricted
+                or not isinstance(action, NetworkFault)
+                or self._weaken(action)
+            ):
                 yield action
             elif self._peers > 1:
                 end = min(action.end_tick or self._ticks, self._ticks - 1)
@@ -102,12 +110,12 @@ class Confinement:
 
         The returned fault is recorded, and counts towards the limits for later faults.
         """
-        if self._is_free:
+        if self._is_unrestricted:
             return fault
         if not self._assumed.power_cuts and cuts_power(fault):
             return self.admit(Kill(fault.tick, fault.peer)) if type(fault) is Fail else None
-        while self._own and self._own[0].tick <= fault.tick:
-            self._record(self._own.pop(0))
+        while self._scenario_faults and self._scenario_faults[0].tick <= fault.tick:
+            self._record(self._scenario_faults.pop(0))
         if isinstance(fault, LastingFault) and not isinstance(fault, Churn | StepCrash):
             weaker = self._weaken(fault)
             others = still_delaying(self._lasting, fault.tick)

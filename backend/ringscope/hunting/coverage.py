@@ -35,7 +35,7 @@ _WORD = re.compile(r"[^\W\d][^\d\s]{0,23}( [^\d\s]+)?")
 _ROLES = str, bool, Enum
 _UNKNOWN = None, -1, ()
 #: The maximum number of names in each list of a report.
-_NAMED = 12
+_MAX_LISTED_NAMES = 12
 #: A short report shows at most this many gaps in the code.
 SHORT_REPORT_GAPS = 6
 
@@ -51,7 +51,7 @@ class Reached:
         excused: The number of runs that had violations, but all with an exemption.
         excuses: For each exemption, the number of those runs that used it.
         unchecked: For each property, the number of runs that did not check it.
-        at_stake: The indexes of the invariants that were exercised, because their inputs changed.
+        exercised: The indexes of the invariants that were exercised, because their inputs changed.
         checks: The number of runs that checked each property.
     """
 
@@ -65,11 +65,13 @@ class Reached:
         self.unjudged = self.excused = 0
         self.excuses = Counter[str]()
         self.unchecked = Counter[str]()
-        self.at_stake: set[int] = set()
+        self.exercised: set[int] = set()
         self.checks = CheckCounter()
 
     @property
-    def notes(self) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
+    def callbacks(
+        self,
+    ) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
         """The `on_unjudged`, `on_excused` and `on_unchecked` callbacks for `first_violation`."""
         return self.add_unjudged, self.add_excused, self.unchecked.update
 
@@ -89,7 +91,7 @@ class Reached:
         self.roles |= later.roles
         self.branches |= later.branches
         self.failing_sizes |= later.failing_sizes
-        self.at_stake |= later.at_stake
+        self.exercised |= later.exercised
         self.unjudged += later.unjudged
         self.excused += later.excused
         self.excuses += later.excuses
@@ -126,12 +128,12 @@ class CoverageWatcher:
         # For each peer: its node, the clock at its last turn, and the attributes that may be roles.
         self._known: dict[int, tuple[object, int, Sequence[tuple[str, Any]]]] = {}
         self._role_types = _RoleTypes()
-        cluster.network.tap = self._look
+        cluster.network.tap = self._sample
         self._host.is_watched = False
         self._host.record_handlers()
-        self._host.record_stakes(reached.at_stake)
+        self._host.record_exercised(reached.exercised)
 
-    def _look(self, sent: Sequence[Envelope[Any]]) -> None:
+    def _sample(self, sent: Sequence[Envelope[Any]]) -> None:
         nodes, known = self._host.running_nodes(), self._known
         can_be_role = self._role_types.__getitem__
         has_changed = len(nodes) != len(self.roles)
@@ -308,9 +310,9 @@ def coverage_of(
         excuses=dict(reached.excuses.most_common()),
         unchecked=[name for name, runs in reached.unchecked.items() if runs >= len(numbers)],
         code=profile.code_coverage(frozenset(reached.branches)),
-        unchanged=[text for n, text in enumerate(invariants) if n not in reached.at_stake],
+        unchanged=[text for n, text in enumerate(invariants) if n not in reached.exercised],
     )
-    lines = [*_lines(coverage, len(recent)), *_within(scenario)]
+    lines = [*_lines(coverage, len(recent)), *_describe_assumptions(scenario)]
     if sizes := sorted(reached.failing_sizes):
         lines += [
             f"Among {join_words(sizes)} peers a property was violated even without faults, so the "
@@ -321,7 +323,7 @@ def coverage_of(
     return msgspec.structs.replace(coverage, lines=lines, checks=checks, lacking=lacking)
 
 
-def _within(scenario: Scenario) -> Iterator[str]:
+def _describe_assumptions(scenario: Scenario) -> Iterator[str]:
     assumed = scenario.assumptions
     if clauses := [assumed.describe(name) for name in assumed.declared]:
         yield f"All schedules assume that {join_words(clauses)}."
@@ -334,9 +336,10 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
         "Messages": coverage.messages,
     }
     for title, names in sections.items():
-        never = f" Never: {join_words(names.never, _NAMED)}." if names.never else ""
+        never = f" Never: {join_words(names.never, _MAX_LISTED_NAMES)}." if names.never else ""
         if names.reached or never:
-            yield f"{title} reached: {join_words(names.reached, _NAMED) or 'none'}.{never}"
+            reached = join_words(names.reached, _MAX_LISTED_NAMES) or "none"
+            yield f"{title} reached: {reached}.{never}"
     states, last = pluralize(coverage.states, "abstract state"), pluralize(recent, "schedule")
     if coverage.recent_states:
         yield (

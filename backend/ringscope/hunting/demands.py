@@ -51,10 +51,8 @@ def judge_finding(
         name: The property that was violated at `tick`.
         excuse: The sentence of the exemption that applies to the violation, if any.
     """
-    tracker, limits = (
-        HandlerTracker(range(scenario.first_client_tick, tick + 1)),
-        CourseLimits(scenario),
-    )
+    tracker = HandlerTracker(range(scenario.first_client_tick, tick + 1))
+    limits = CourseLimits(scenario)
     for computed in tracker.ticks(RunInputs.of(scenario, seed).rerun(checkpoints=False), tick + 1):
         for event in computed.events:
             limits.on_event(event)
@@ -62,7 +60,7 @@ def judge_finding(
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
     is_mixed_up = False
     if name == "consistency":
-        yield from filter(None, [_stale_copy(made), _answer(made, tick)])
+        yield from filter(None, [_describe_stale_copy(made), _describe_answer(made, tick)])
         is_mixed_up = _is_mixed_up(scenario, made)
     if extra_verbs := [
         fault.verb() for fault in faults if not isinstance(fault, (Fail, Crash, *_LOSSES))
@@ -97,7 +95,7 @@ def _is_mixed_up(scenario: Scenario, calls: Sequence[HandlerCall]) -> bool:
     return any(end.outcome == "success" and (end.key, end.value) not in written for end in ends)
 
 
-def _stale_copy(calls: Sequence[HandlerCall]) -> str:
+def _describe_stale_copy(calls: Sequence[HandlerCall]) -> str:
     """Describe the last time that stabilisation stored an outdated copy, or return ""."""
     stored = [
         (call, event) for call in calls for event in call.events if isinstance(event, CopyStored)
@@ -116,7 +114,7 @@ def _stale_copy(calls: Sequence[HandlerCall]) -> str:
     return ""
 
 
-def _answer(calls: Sequence[HandlerCall], tick: int) -> str:
+def _describe_answer(calls: Sequence[HandlerCall], tick: int) -> str:
     """Describe the handler and message that produced the last answer in `tick`, or return ""."""
     for call in reversed(calls):
         if call.tick == tick and any(isinstance(event, OperationEnded) for event in call.events):

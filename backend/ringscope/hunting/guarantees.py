@@ -53,10 +53,10 @@ from ringscope.simulation.play import EventDispatcher, deferred_gc, play
 #: The properties of users' nodes whose violations count even if they have an exemption.
 ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
 #: The properties that count as unchecked while the nodes are idle and change no variable.
-_OF_VARIABLES = ("code", "invariant", "eventually")
+_NEED_ACTIVITY = ("code", "invariant", "eventually")
 #: The properties whose verdict is about one key, and the maximum number of exempted keys that are
 #: skipped in search of a violation that counts.
-_OF_ONE_KEY, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
+_PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
 
 
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
@@ -133,7 +133,7 @@ def first_violation(
         if first.property in never_exempt:
             counted.append(with_excuse(first, run, excuses))
         else:
-            for violation in _behind_excuses(first, run, excuses):
+            for violation in _with_hidden_violations(first, run, excuses):
                 (excused if violation.excuse else counted).append(violation)
     dirty_read = _DirtyReads(events).first if Consistency in properties_of(scenario) else None
     if dirty_read and not _is_outside(run, dirty_read.tick):
@@ -169,7 +169,7 @@ def _checks_of(
         if name in (assumptions.NAME, faults.NAME):
             continue
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        may_seem_idle = name in _OF_VARIABLES and name not in scenario.capabilities.flawed_claims
+        may_seem_idle = name in _NEED_ACTIVITY and name not in scenario.capabilities.flawed_claims
         if name in violated:
             yield RunCheck(name, is_checked=True, is_violated=True, due=due)
         elif is_outside:
@@ -211,7 +211,7 @@ def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
     ]
 
 
-def _behind_excuses(
+def _with_hidden_violations(
     broken: Violation, run: Evidence, excuses: Collection[str]
 ) -> Iterator[Violation]:
     """Yield `broken` with its exemption, if any, and then the later violations that it hides.
@@ -231,20 +231,20 @@ def _behind_excuses(
             ]
             later = (event for event in shown if event.tick >= broken.tick)
             has_more = any(type(event) is MembersRemoved and event.members for event in later)
-        elif name in _OF_ONE_KEY and broken.key and EXCUSES[broken.excuse_name].is_of_key:
+        elif name in _PER_KEY_PROPERTIES and broken.key and EXCUSES[broken.excuse_name].is_of_key:
             shown = events = [
                 event for event in events if getattr(event, "key", None) != broken.key
             ]
             has_more = any(type(event) is OperationStarted for event in shown)
         else:
             return
-        again = _judge_again(run.scenario, events, shown) if has_more else ()
+        again = _check_again(run.scenario, events, shown) if has_more else ()
         if not (hidden := [violation for violation in again if violation.property == name]):
             return
         [broken] = hidden
 
 
-def _judge_again(
+def _check_again(
     scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
 ) -> list[Violation]:
     """Check the properties again on edited events, and return the violations.

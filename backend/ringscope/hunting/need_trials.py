@@ -80,16 +80,16 @@ def tried_needs(
         tried, is_refuted = 0, False
         # If we have to stop early, the finding reports the schedules tried so far.
         with suppress(ScenarioError, OutOfTimeError), until(deadline):
-            is_refuted = _is_alike(_confined(found, assumed, promise), found.broken)
+            is_refuted = _is_same_kind(_confined(found, assumed, promise), found.broken)
             for broken in () if is_refuted else _search(found, assumed, plan, promise, count):
                 tried += broken is None  # A different violation may have hidden ours.
-                if is_refuted := _is_alike(broken, found.broken):
+                if is_refuted := _is_same_kind(broken, found.broken):
                     break
         result += [need._replace(tried=tried, is_refuted=is_refuted) for need in group]
     return result
 
 
-def _is_alike(violation: Violation | None, other: Violation) -> bool:
+def _is_same_kind(violation: Violation | None, other: Violation) -> bool:
     return violation is not None and violation_kind(violation) == violation_kind(other)
 
 
@@ -99,11 +99,11 @@ def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -
     confinement = Confinement(bare, RandomStream(found.seed, "needs").randbelow)
     actions = found.scenario.timeline
     if not assumed.loss and assumed.reordering and assumed.delay is None:
-        actions = tuple(_late_for_lost(action, bare.ticks) for action in actions)
+        actions = tuple(_delay_instead_of_loss(action, bare.ticks) for action in actions)
     return find_violation(bare.with_actions(confinement.confine(actions)), found.seed, promise)
 
 
-def _late_for_lost(action: Action, ticks: int) -> Action:
+def _delay_instead_of_loss(action: Action, ticks: int) -> Action:
     """Replace a cut or a dropped message by a delay of `ticks`. Other actions are unchanged."""
     if isinstance(action, Cut):
         return Delay(action.tick, (ticks, ticks), action.links, action.until)
@@ -130,7 +130,7 @@ def _search(
     within = RandomSchedules(start, plan.seed, operations=plan.operations)
     # We start at the same number to get the same tactic. For liveness, `step` selects the schedules
     # that end with a fault-free period if the original one does.
-    step = profile_of(start).calm_period() if found.broken.property in LIVENESS else 1
+    step = profile_of(start).liveness_interval() if found.broken.property in LIVENESS else 1
     for number in range(found.number, found.number + count * step, step):
         _, violated = attempt(within, number, promise, Reached())
         yield violated.broken if violated else None

@@ -47,11 +47,9 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
         loss=False, duplication=False, delay=0, crashes=0, restarts=False, skew=0, peers=size,
         partial_steps=False,
     )  # fmt: skip
-    happened, breached, order = (
-        BreachTracker(perfect, size),
-        BreachTracker(declared, size),
-        _Order(),
-    )
+    happened = BreachTracker(perfect, size)
+    breached = BreachTracker(declared, size)
+    order = _ReorderDetector()
     RunInputs.of(scenario, seed).play([happened, breached, order], trace=True)
     faults = [action for action in scenario.timeline if isinstance(action, Fault)]
     names = {*happened.breaches}
@@ -123,7 +121,7 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     yield text
 
 
-class _Order:
+class _ReorderDetector:
     """Detects whether a message has overtaken an earlier message on the same link."""
 
     def __init__(self) -> None:

@@ -40,7 +40,7 @@ _WINS = Trigger("wins")
 class Nemesis:
     """Injects the faults of `tactic` into a running cluster, in reaction to what the peers do.
 
-    Call `strike` before each tick and `observe` after it, and `withdraw` at the end.
+    Call `inject_due` before each tick and `observe` after it, and `withdraw` at the end.
 
     Args:
         actions: The list to which each injected fault is appended.
@@ -62,21 +62,21 @@ class Nemesis:
         pivot: int,
     ) -> None:
         self._cluster, self._actions, self._dice = cluster, actions, dice
-        self._tactic, self._clients, self._calm = tactic, clients, calm
+        self._tactic, self._clients, self._faults_end = tactic, clients, calm
         self._confinement, self._watch = confinement, Watch(cluster, clients, dice, triggers)
-        self._left, self._place, self._since = tactic.most, 0, cluster.tick
+        self._left, self._phase_index, self._since = tactic.most, 0, cluster.tick
         self._rebooting = pivot if tactic.weather.reboot_chance else None
         # Maps a tick to the subjects of the triggers whose faults are due then.
         self._planned: dict[int, list[int | None]] = defaultdict(list)
         self._down: dict[int, int] = {}  # The restart tick of each peer that we crashed.
         # For each targeted peer, the tick at which its fault ends.
-        self._apart: dict[int, int] = {}
-        self._standing: list[int] = []  # Indexes into `actions` of the faults that may end early.
+        self._unreachable_until: dict[int, int] = {}
+        self._endable: list[int] = []  # Indexes into `actions` of the faults that may end early.
         self._ends_on_trigger = False
         self._servers = clients.servers
         self._spared = self._servers if tactic.spares_servers else []
         clients.avoid(self._rebooting)
-        self._struck: dict[int, Sequence[int]] = {}  # The targets of each fault, by its index.
+        self._targets: dict[int, Sequence[int]] = {}  # The targets of each fault, by its index.
         # The number of `step` triggers to skip before the phase starts.
         self._steps = dice.randbelow(self._phase.start.steps)
         starts = (trigger.sort for phase in tactic.phases for trigger in phase.start.triggers)
@@ -90,7 +90,7 @@ class Nemesis:
 
     @property
     def _phase(self) -> Phase:
-        return self._tactic.phases[self._place]
+        return self._tactic.phases[self._phase_index]
 
     # --- the start ------------------------------------------------------------------------------
 
@@ -102,17 +102,19 @@ class Nemesis:
         unreachable, winners = self._out_of_reach(), self._winners
         # The old leader's lease may expire within a tick, so clients contact a likely winner before
         # it has taken its role.
-        self._winners = sorted({*watch.showing(_WINS, 0, unreachable)}) if self._rushes else []
+        self._winners = (
+            sorted({*watch.triggered_peers(_WINS, 0, unreachable)}) if self._rushes else []
+        )
         for peer in self._winners:
-            self._clients.greet(peer)
-        for peer in watch.crowned():
+            self._clients.probe_early(peer)
+        for peer in watch.new_leaders():
             if peer not in winners:
-                self._clients.greet(peer)
+                self._clients.probe_early(peer)
         if self._follows_steps:
             watch.note_steps(unreachable)
         for trigger in start.triggers if self._left else ():
             has_subject = trigger.sort not in ("step", "served", "settled")
-            for peer in watch.showing(trigger, start.silence, unreachable):
+            for peer in watch.triggered_peers(trigger, start.silence, unreachable):
                 if trigger.sort == "step" and self._steps:
                     self._steps -= 1
                 elif not has_subject or (peer not in self._spared and dice.chance(start.chance)):
@@ -123,7 +125,7 @@ class Nemesis:
         if len(watch.sent) > _FLOOD + _FLOOD_PER_LINK * self._cluster.size**2:
             self._end_duplication()
 
-    def strike(self) -> None:
+    def inject_due(self) -> None:
         """Inject the faults, restarts and replayed messages that are due in the next tick."""
         now, phase = self._cluster.tick, self._phase
         subjects = self._planned.pop(now, [])
@@ -132,7 +134,7 @@ class Nemesis:
         for subject in subjects:
             if self._left and self._phase is phase:
                 before = len(self._actions)
-                self._play(phase, subject)
+                self._start_phase(phase, subject)
                 self._left -= len(self._actions) > before
                 self._turn_to_next_phase()
         # One tick after a fault, the target's last messages have arrived, so it can no longer
@@ -140,7 +142,7 @@ class Nemesis:
         self.replays.send_to(self._others(()) if self._since == now - 1 else self._watch.expecting)
         pivot, chance = self._rebooting, self._tactic.weather.reboot_chance
         has_sent = pivot and any(source == pivot for source, _, _ in self._watch.sent)
-        if pivot and has_sent and self._dice.chance(chance) and self._clients.can_ask(pivot):
+        if pivot and has_sent and self._dice.chance(chance) and self._clients.is_available(pivot):
             self._crash(pivot, now)
         if self._down:
             for peer in [peer for peer, back in self._down.items() if back <= now]:
@@ -149,33 +151,33 @@ class Nemesis:
     def _turn_to_next_phase(self) -> None:
         self._since = self._cluster.tick
         if (count := len(self._tactic.phases)) > 1:
-            self._place = (self._place + 1) % count
+            self._phase_index = (self._phase_index + 1) % count
             self._planned.clear()
             self._watch.forget()
         self._steps = self._dice.randbelow(self._phase.start.steps)
 
-    def _play(self, phase: Phase, subject: int | None) -> None:
+    def _start_phase(self, phase: Phase, subject: int | None) -> None:
         now, before = self._cluster.tick, self._out_of_reach()
         peers = self._choose(phase.target, subject, before)
         if phase.fault == "reboot":
             self.reboot(peers)
             self._send_clients(phase.clients, [], now)
             return
-        is_recent = any(self._actions[index].tick == now for index in self._standing)
+        is_recent = any(self._actions[index].tick == now for index in self._endable)
         if is_recent or (peers and peers[0] in before) or (subject and not peers):
             return
         self._end_early()
         if not peers:
             return
         least, first = phase.end.ticks // 2, len(self._actions)
-        until = min(now + least + 1 + self._dice.randbelow(least + 1), self._calm)
+        until = min(now + least + 1 + self._dice.randbelow(least + 1), self._faults_end)
         struck = self._inflict(phase.fault, peers, until)
-        self._apart |= struck
-        self._struck[first] = [*struck]
+        self._unreachable_until |= struck
+        self._targets[first] = [*struck]
         if phase.jam:
             self.inject(DropMessages(now, phase.jam, 1.0, None, until))
         if phase.end.early != "never":
-            self._standing = [*range(first, len(self._actions))]
+            self._endable = [*range(first, len(self._actions))]
             self._ends_on_trigger = phase.end.early == "trigger"
         if struck and (bound := self._cluster.scenario.assumptions.skew):
             self._set_clocks([*struck], bound, until)
@@ -193,13 +195,13 @@ class Nemesis:
         """
         dice, size = self._dice, self._cluster.size
         if target.peer != "subject" or subject is None:
-            peers = [*filter(self._clients.can_ask, self._others([*before, *self._spared]))]
+            peers = [*filter(self._clients.is_available, self._others([*before, *self._spared]))]
             if target.peer != "any" and peers:
                 leaders = self._watch.leaders(peers)
                 followers = [peer for peer in peers if peer not in leaders] or peers
                 peers = followers if target.peer == "follower" else leaders
             subject = dice.choose(peers) if peers else None
-        if subject is None or not self._clients.can_ask(subject):
+        if subject is None or not self._clients.is_available(subject):
             return []
         if target.company == "witnesses":
             heard = [source for source, to, _ in self._watch.heard if to == subject]
@@ -216,14 +218,16 @@ class Nemesis:
         return [other for other in range(1, self._cluster.size + 1) if other not in peers]
 
     def _out_of_reach(self) -> list[int]:
-        return [peer for peer, until in self._apart.items() if until > self._cluster.tick]
+        return [
+            peer for peer, until in self._unreachable_until.items() if until > self._cluster.tick
+        ]
 
     # --- the fault ------------------------------------------------------------------------------
 
     def _inflict(self, fault: FaultName, peers: Sequence[int], until: int) -> dict[int, int]:
         """Inject `fault` on `peers`, and return the end tick for each peer that it affects."""
         now, clients = self._cluster.tick, self._clients
-        running = [*filter(clients.can_ask, peers)]
+        running = [*filter(clients.is_available, peers)]
         if fault == "crash":
             return {peer: until for peer in running if self._crash(peer, until)}
         if fault == "pause":
@@ -272,14 +276,14 @@ class Nemesis:
         A lease then seems to last longer on the targeted peers than on the others.
         """
         for peers, by in ((struck, -bound), (self._others(struck), bound)):
-            for peer in filter(self._clients.can_ask, peers if self._dice.chance(50) else ()):
+            for peer in filter(self._clients.is_available, peers if self._dice.chance(50) else ()):
                 self.inject(Skew(self._cluster.tick, peer, by, until))
 
     def reboot(self, peers: Sequence[int]) -> None:
         """Crash and restart `peers` so quickly that most messages in flight still reach them."""
         if self._confinement.limits_lost_state:  # Only the first few will be admitted.
             peers = self._watch.busiest_first(peers)
-        for peer in filter(self._clients.can_ask, peers):
+        for peer in filter(self._clients.is_available, peers):
             later = self._dice.choose((0, 0, 0, 1))
             if self._crash(peer, self._cluster.tick + later) and not later:
                 # Restart before the next crash, since only a few peers may be allowed to be down.
@@ -325,20 +329,20 @@ class Nemesis:
     def _end_early(self) -> None:
         """End the previous phase's faults now, and record the earlier end in `actions`."""
         now, clients = self._cluster.tick, self._clients
-        for index in self._standing:
+        for index in self._endable:
             fault = self._actions[index]
             if isinstance(fault, Fail):
-                if self._apart.get(fault.peer, 0) > now and fault.peer in self._down:
+                if self._unreachable_until.get(fault.peer, 0) > now and fault.peer in self._down:
                     self._restart(fault.peer)
             elif self._end(index):
-                for peer in self._struck.pop(index, ()):
-                    self._apart.pop(peer, None)
+                for peer in self._targets.pop(index, ()):
+                    self._unreachable_until.pop(peer, None)
                     if clients.cut_off.pop(peer, None):
-                        clients.welcome(peer)
+                        clients.probe_returning(peer)
                 if isinstance(fault, Pause):
                     clients.absent[fault.peer] = now
                     clients.plan(now, fault.peer)
-        self._standing = []
+        self._endable = []
 
     def _end(self, index: int) -> bool:
         fault = self._actions[index]
@@ -364,12 +368,12 @@ class Nemesis:
             if (
                 self._tactic.weather.resets_clocks
                 and capabilities.reads_clock
-                and 0 < now < self._calm
+                and 0 < now < self._faults_end
             ):
-                self.inject(Skew(now, peer, -now, self._calm))
-            self._clients.greet(peer, has_restarted=True)
-            if self._apart.pop(peer, None):
-                self._clients.welcome(peer)
+                self.inject(Skew(now, peer, -now, self._faults_end))
+            self._clients.probe_early(peer, has_restarted=True)
+            if self._unreachable_until.pop(peer, None):
+                self._clients.probe_returning(peer)
         else:
             self._clients.give_up_on(peer)
 
@@ -384,7 +388,7 @@ class Nemesis:
             self._restart_all_but(lost)
         for peer in lost:
             if peer not in self._down:
-                self._crash(peer, self._calm)
+                self._crash(peer, self._faults_end)
             self._clients.give_up_on(peer)
         self._restart_all_but(lost)
 
@@ -400,7 +404,9 @@ class Nemesis:
         size, dice, peers = self._cluster.size, self._dice, self._others(())
         peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)
         # Peers that the user's scenario has stopped also count towards `count`.
-        candidates = [peer for peer in peers if peer in self._down or self._clients.can_ask(peer)]
+        candidates = [
+            peer for peer in peers if peer in self._down or self._clients.is_available(peer)
+        ]
         crashable = [*filter(self._confinement.may_ever_crash, candidates)]
         return crashable[: max(0, count - (size - len(candidates)))]
 
@@ -409,7 +415,7 @@ class Nemesis:
     def _send_clients(self, sides: Sides, struck: Sequence[int], until: int) -> None:
         now, clients = self._cluster.tick, self._clients
         for index in range(sides.inside if struck else 0):
-            if struck[0] in clients.absent and not clients.can_ask(struck[0]):
+            if struck[0] in clients.absent and not clients.is_available(struck[0]):
                 clients.plan(clients.absent[struck[0]], struck[0])
                 break
             later = index if sides.burst or not index else self._dice.randbelow(until - now)

@@ -19,7 +19,7 @@ from ringscope.nodes.values import NodeMessage, short_text
 from ringscope.simulation.cluster import Cluster
 
 #: The limit on replays in one schedule. Each adds a line that shrinking has to test.
-_MOST = 150
+_MAX_REPLAYS = 150
 
 
 class Replays:
@@ -50,7 +50,7 @@ class Replays:
             _, _, sent, _, (source, target, message) = held
             if message.kind in self._kinds and source != target and sent >= self._first:
                 old = self._old[target].setdefault((source, message.kind), [])
-                if not old or _is_news(held, old[-1]):
+                if not old or _is_newer_and_different(held, old[-1]):
                     old.append(held)
 
     def send_to(self, peers: Collection[int]) -> None:
@@ -59,7 +59,7 @@ class Replays:
         if network is None or not peers:
             return
         for peer in sorted({*peers}):
-            for old in self._old[peer].values() if len(self._done) < _MOST else ():
+            for old in self._old[peer].values() if len(self._done) < _MAX_REPLAYS else ():
                 held = dice.choose(old[-dice.choose((1, 3, 100)) :])
                 if after := network.repeat(held, self._cluster.tick):
                     self._done.append((held, after))
@@ -76,7 +76,7 @@ class Replays:
             yield DuplicateMessage(sent, message.kind, (after, after), earlier_count + 1, link)
 
 
-def _is_news(held: Held, last: Held) -> bool:
+def _is_newer_and_different(held: Held, last: Held) -> bool:
     """Return whether `held` was sent after `last` and has different content."""
     message, last_message = held[4][2], last[4][2]
     if held[2:4] <= last[2:4] or message.body == last_message.body:

@@ -31,7 +31,13 @@ from ringscope.faults.steps import StepCrash
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
 from ringscope.hunting.aimed import AIMED, LATER_CLASSES, aimed_actions
-from ringscope.hunting.arguments import Names, _as_whole, _read_from_zero, check_whole, read_names
+from ringscope.hunting.arguments import (
+    Names,
+    _as_whole,
+    _read_non_negative,
+    check_whole,
+    read_names,
+)
 from ringscope.hunting.confinement import Confinement, ruled_out_by
 from ringscope.hunting.node_schedules import (
     REBOOT,
@@ -75,7 +81,7 @@ MIXED = "mixed"
 #: The default fault classes. Exactly this value means "all classes that suit the peers".
 DEFAULT_CLASSES = (*CLASSES, MIXED, *(name for name in AIMED if name not in LATER_CLASSES))
 _NAMED_CLASSES = (*DEFAULT_CLASSES, *LATER_CLASSES, REBOOT, SWARM)
-_OF_CRASHES = ("crash", "disk", REBOOT)
+_CRASH_CLASSES = ("crash", "disk", REBOOT)
 
 #: The default scenario of a search.
 QUIET_CONF = "MAX_NNB: 10\nTICKS: 200\n"
@@ -209,7 +215,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         msgspec.structs.force_setattr(self, "faults", _read_classes(self.faults))
         if self.operations != inf:  # Infinity is not converted, so it is rejected below.
             msgspec.structs.force_setattr(self, "operations", _as_whole(self.operations))
-        operations = _read_from_zero("operations", self.operations)
+        operations = _read_non_negative("operations", self.operations)
         msgspec.structs.force_setattr(self, "operations", operations)
 
     def schedule(self, number: int) -> Schedule:
@@ -270,7 +276,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         # By default only the swarm crashes peers within a step.
         if (
             not is_default
-            and faults in _OF_CRASHES
+            and faults in _CRASH_CLASSES
             and draws_step_crashes(scenario, dice := Dice(step_draws))
         ):
             clients = _clients(self.operations, randbelow, at, scenario, ())
@@ -285,7 +291,7 @@ class RandomSchedules(msgspec.Struct, frozen=True):
                 *(
                     reboots(scenario, randbelow, at)
                     if is_reboot
-                    else _disturbances(faults, randbelow, at)
+                    else _random_faults(faults, randbelow, at)
                 )
             ]
             actions += [*_clients(self.operations, randbelow, at, scenario, actions)]
@@ -370,7 +376,7 @@ def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
     ]
 
 
-def _disturbances(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
+def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
     """Yield up to three consecutive faults of the class `faults`, each with any prerequisite.
 
     The class `MIXED` gets up to five faults, which may overlap.
@@ -407,7 +413,7 @@ def _clients(
     peers that these faults affect. An operation whose coordinator is down is not retried elsewhere.
     """
     affected = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
-    changes = [tick for fault in disturbances for tick in _changes(fault, scenario)]
+    changes = [tick for fault in disturbances for tick in _change_ticks(fault, scenario)]
     coordinators = [
         affected[randbelow(len(affected))] if affected and randbelow(2) else 1 + randbelow(at.peers)
         for _ in range(2 + randbelow(4))
@@ -435,7 +441,7 @@ def _clients(
             )
 
 
-def _changes(fault: Action, scenario: Scenario) -> Iterator[int]:
+def _change_ticks(fault: Action, scenario: Scenario) -> Iterator[int]:
     """Yield the tick at which `fault` begins, and the tick at which it ends or is detected."""
     yield fault.tick
     noticed = fault.tick + scenario.t_cleanup + 5  # A crashed peer has been removed by then.
@@ -466,7 +472,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     def __post_init__(self) -> None:
         fault = example(self.fault)
         msgspec.structs.force_setattr(
-            self, "first", _read_from_zero("first", _as_whole(self.first))
+            self, "first", _read_non_negative("first", _as_whole(self.first))
         )
         for name in ("last", "lasting"):
             msgspec.structs.force_setattr(self, name, _as_whole(getattr(self, name)))
@@ -480,7 +486,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
             check_whole("lasting", self.lasting, 1)
 
     @cached_property
-    def _befalling(self) -> Sequence[Fault]:
+    def _variants(self) -> Sequence[Fault]:
         """The distinct faults that result from substituting all peers into the example."""
         fault = example(self.fault)
         named = [*dict.fromkeys(fault.peers)]
@@ -500,12 +506,12 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
     @property
     def count(self) -> int:
         """The number of schedules: one for each combination of tick and affected peers."""
-        return len(self._befalling) * (self._last - self.first + 1)
+        return len(self._variants) * (self._last - self.first + 1)
 
     def schedule(self, number: int) -> Schedule:
         """Return schedule `number`. Schedules are ordered by tick, and then by peer."""
-        later, which = divmod(number, len(self._befalling))
-        tick, fault = self.first + later, self._befalling[which]
+        later, which = divmod(number, len(self._variants))
+        tick, fault = self.first + later, self._variants[which]
         over = tick + self.lasting
         actions: list[Action] = [fault.at(tick)]
         if prerequisite := prerequisite_fault(fault):

@@ -31,7 +31,7 @@ from ringscope.compat import same_release
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,
-    _read_from_zero,
+    _read_non_negative,
     check_seconds,
     check_whole,
 )
@@ -54,7 +54,7 @@ from ringscope.hunting.swarm import Swarm
 from ringscope.nodes.branches.recorder import exclusively
 from ringscope.parallel.map import map_parallel
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
-from ringscope.simulation.determinism import check_played, find_nondeterminism, gives_cause
+from ringscope.simulation.determinism import check_played, find_nondeterminism, needs_recheck
 from ringscope.simulation.play import deferred_gc
 from ringscope.system.signals import result_of
 from ringscope.time_limit import OutOfTimeError, now, until
@@ -103,35 +103,35 @@ class Findings(Generator[Finding, None, None]):
     """A lazy iterator over the findings of a search, which runs only during iteration."""
 
     def __init__(self, searching: Generator[SearchProgress, None, None]) -> None:
-        self._searching, self._tried, self._yielded = searching, SearchProgress(), 0
+        self._searching, self._progress, self._yielded = searching, SearchProgress(), 0
         self._has_warned = False
 
     @property
     def coverage(self) -> Coverage:
         """A report on the code, states and properties that the search has exercised so far."""
-        return self._tried.coverage
+        return self._progress.coverage
 
     def send(self, value: None) -> Finding:
         """Continue the search and return the next finding, or raise `StopIteration` at the end."""
-        while self._yielded == len(self._tried.findings):
+        while self._yielded == len(self._progress.findings):
             try:
-                self._tried = next(self._searching)
+                self._progress = next(self._searching)
             except StopIteration:
-                if self.coverage.lacking and not (self._tried.broken or self._has_warned):
+                if self.coverage.lacking and not (self._progress.broken or self._has_warned):
                     self._has_warned = True
                     logging.getLogger("ringscope").warning(self.coverage.lacking_text)
                 raise
             except KeyboardInterrupt as stop:
                 # A caller that runs `list(hunt())` would otherwise lose the findings so far.
-                for finding in self._tried.findings:
+                for finding in self._progress.findings:
                     stop.add_note(f"Found before Ctrl-C:\n{finding.conf}")
                 raise
         self._yielded += 1
-        return self._tried.findings[self._yielded - 1]
+        return self._progress.findings[self._yielded - 1]
 
     def throw(self, *error: Any) -> Finding:
         """Raise an exception inside the search to end it. `close` calls this method."""
-        self._yielded = len(self._tried.findings)
+        self._yielded = len(self._progress.findings)
         self._searching.throw(*error)
         return next(self)
 
@@ -202,7 +202,7 @@ def search(
     """
     findings = _as_whole(inf if findings is None else findings)
     check_whole("findings", findings, 0)
-    first = _read_from_zero("first", first, plan.count - 1 if plan.count else None)
+    first = _read_non_negative("first", first, plan.count - 1 if plan.count else None)
     if schedules is not None:
         check_whole("schedules", schedules, 1)
     deadline = _deadline_after(seconds)
@@ -288,7 +288,7 @@ def _searching(
     batches = map_parallel(partial(_run_batch, job), _batches(job, end), executor, max_ahead=AHEAD)
     with closing(batches):
         for batch in batches:
-            worth_shrinking = _count(job, batch, progress, reached)
+            worth_shrinking = _record_batch(job, batch, progress, reached)
             progress.seconds = now() - begun - shrinking
             for violated in worth_shrinking:
                 if len(progress.findings) >= (
@@ -316,7 +316,7 @@ def _searching(
         profile_of(job.sample).check_judged()
 
 
-def _count(
+def _record_batch(
     job: _Job, batch: "_Batch", progress: SearchProgress, reached: Reached
 ) -> list[Violated]:
     """Add `batch` to the progress and the coverage, and return the violations worth shrinking.
@@ -458,7 +458,7 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
                 # The first schedule is always finished, so that no search ends without a result.
                 with until(inf if number == job.first else job.deadline), deferred_gc():
                     drawn, violated = attempt(plan, number, job.promise, reached)
-                if gives_cause(drawn.scenario):
+                if needs_recheck(drawn.scenario):
                     run = (drawn.played, number) if isinstance(drawn, Swarm) else drawn[:2]
                     check_played(*run)
             except ScenarioError as error:

@@ -27,7 +27,7 @@ from ringscope.events import (
     PeerStarted,
 )
 from ringscope.faults.fault import Fault, NetworkFault
-from ringscope.faults.messages import MessageFault, faults_of_one
+from ringscope.faults.messages import MessageFault, single_message_faults
 from ringscope.faults.network import Cut
 from ringscope.faults.peers import Fail, Join, Kill, Leave, Restart
 from ringscope.faults.steps import StepCrash
@@ -192,22 +192,28 @@ def _begin(state: ShrinkState) -> None:
     state.try_change([*state.actions])
     no_course_test = {"crud_test": None, "single_failure": None}
     state.try_change(_as_it_happened(state.scenario, state.seed), rules=no_course_test)
-    state.steps += [_end_sooner, _leave_out, _single_out, _assume_more, partial(_round, before="")]
+    state.steps += [
+        _end_sooner,
+        _leave_out,
+        _single_out,
+        _restore_assumptions,
+        partial(_queue_round, before=""),
+    ]
     if profile_of(state.scenario).draws_timeouts:
         state.steps += [_try_seeds]
-    state.steps += [_name, _end_round]
+    state.steps += [_use_readable_names, _round_up_length]
 
 
-def _round(state: ShrinkState, before: str) -> None:
+def _queue_round(state: ShrinkState, before: str) -> None:
     """Queue another round of steps, if the scenario's text differs from `before`.
 
     Nothing is queued once `ENOUGH_RUNS` have been spent.
     """
     if before != state.scenario.text and state.spent < ENOUGH_RUNS:
         state.steps[:0] = [
-            _end_sooner, _leave_out, _finish_steps, _reduce_effects, _simplify_clients, _cut_links,
-            _assume_more, _drop_settings, _drop_peers, _drop_bystanders, _close_gaps,
-            partial(_round, before=state.scenario.text),
+            _end_sooner, _leave_out, _simplify_step_crashes, _reduce_effects, _simplify_clients,
+            _cut_links, _restore_assumptions, _drop_settings, _drop_peers, _drop_bystanders,
+            _close_gaps, partial(_queue_round, before=state.scenario.text),
         ]  # fmt: skip
 
 
@@ -283,7 +289,7 @@ def _try_seeds(state: ShrinkState) -> None:
     for seed in OTHER_SEEDS:
         if not (state.actions and _try_until(state, state.broken.tick + 1, [], seed)):
             _try_until(state, state.broken.tick, state.actions, seed)
-    _round(state, before)
+    _queue_round(state, before)
 
 
 def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: int) -> bool:
@@ -335,7 +341,7 @@ def _single_out(state: ShrinkState) -> None:
     for fault in [action for action in state.actions if isinstance(action, MessageFault)]:
         if fault not in state.actions or "chance" not in vars(fault):
             continue
-        trial, singles = copy(state), _singles(state, fault)
+        trial, singles = copy(state), _single_message_faults(state, fault)
         if _replace(trial, state.actions.index(fault), singles):
             _leave_out_among(trial, {*singles}.__contains__, MORE_LINES + 1)
             if len(trial.actions) <= len(state.actions) + MORE_LINES:
@@ -343,7 +349,7 @@ def _single_out(state: ShrinkState) -> None:
         state.runs = trial.runs
 
 
-def _singles(state: ShrinkState, fault: MessageFault) -> list[Action]:
+def _single_message_faults(state: ShrinkState, fault: MessageFault) -> list[Action]:
     """Return one single-message fault for each message that `fault` drops, delays or duplicates."""
     singles: list[Action] = []
     cluster = RunInputs.of(state.scenario, state.seed).cluster(trace=True)
@@ -354,7 +360,7 @@ def _singles(state: ShrinkState, fault: MessageFault) -> list[Action]:
                 for number, hits in cluster.network.hits[event.layer].items():
                     ordinal = sent[: number + 1].count(sent[number])
                     for hit in (hit for hit in hits if hit.fault == fault):
-                        lost, late, twice = faults_of_one(
+                        lost, late, twice = single_message_faults(
                             event.tick, *sent[number], ordinal, hit.ticks
                         )
                         if hit.effect.fate or hit.effect.copies or hit.ticks:
@@ -364,7 +370,7 @@ def _singles(state: ShrinkState, fault: MessageFault) -> list[Action]:
     return singles
 
 
-def _finish_steps(state: ShrinkState) -> None:
+def _simplify_step_crashes(state: ShrinkState) -> None:
     """Try to replace each crash within a step by an ordinary crash in that tick or the next."""
     for fault in [action for action in state.actions if isinstance(action, StepCrash)]:
         incidents = IncidentTracker()
@@ -456,7 +462,7 @@ def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
     return state.try_change([*state.actions[:index], *actions, *state.actions[index + 1 :]])
 
 
-def _assume_more(state: ShrinkState) -> None:
+def _restore_assumptions(state: ShrinkState) -> None:
     """Try to restore each assumption that the scenario drops with `ALLOW`."""
     for name in (state.scenario.allow or "").replace(",", " ").split():
         others = [other for other in (state.scenario.allow or "").split(",") if other != name]
@@ -485,7 +491,7 @@ def _drop_peers(state: ShrinkState) -> None:
 
     A smaller ring gives a key other replicas, so we also try a few other names for the first key.
     """
-    if not profile_of(state.scenario).shrinks_group or _rests_on_size(state):
+    if not profile_of(state.scenario).shrinks_group or _depends_on_size(state):
         return
     named = sorted({peer for action in state.actions for peer in action.peers})
     for peers in range(max(1, len(named)), state.scenario.peers):
@@ -498,7 +504,7 @@ def _drop_peers(state: ShrinkState) -> None:
             return
 
 
-def _rests_on_size(state: ShrinkState) -> bool:
+def _depends_on_size(state: ShrinkState) -> bool:
     """Return whether a liveness violation depends on the current group size.
 
     That is so if a peer stays down, and the node's `tolerates` applies only to this size.
@@ -516,7 +522,7 @@ def _drop_bystanders(state: ShrinkState) -> None:
 
     The peer with the highest number takes over the number of the removed peer.
     """
-    if not profile_of(state.scenario).shrinks_group or _rests_on_size(state):
+    if not profile_of(state.scenario).shrinks_group or _depends_on_size(state):
         return
     for peer in range(state.scenario.peers, 0, -1):
         last = state.scenario.peers
@@ -578,7 +584,7 @@ def _sooner(action: Action, after: int, ticks: int) -> Action:
     return action.replace(**values) if values else action
 
 
-def _name(state: ShrinkState) -> None:
+def _use_readable_names(state: ShrinkState) -> None:
     """Try to replace the generated keys and values by readable words."""
     keys = dict.fromkeys(vars(action)["key"] for action in state.actions if "key" in vars(action))
     for key in keys:
@@ -601,7 +607,7 @@ def _name(state: ShrinkState) -> None:
     )
 
 
-def _end_round(state: ShrinkState) -> None:
+def _round_up_length(state: ShrinkState) -> None:
     """Try to end the run at a multiple of 10 that is at least 5 ticks after the violation.
 
     The extra ticks let the user see the consequences.

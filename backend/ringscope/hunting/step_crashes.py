@@ -112,7 +112,7 @@ class RandomCrashPoint:
         if self._skipped:
             self._skipped -= 1
             return None
-        dice, crash = self._dice, self._line(peer, kind, targets)
+        dice, crash = self._dice, self._draw_crash(peer, kind, targets)
         if not self._admit(crash, now + dice.choose((1, 1, 1, 2, dice.ticks(10), dice.ticks(30)))):
             return None
         receivers = () if crash.is_before else vars(crash).get("to") or targets
@@ -123,7 +123,7 @@ class RandomCrashPoint:
             self.end()
         return receivers
 
-    def _line(self, peer: int, kind: str, targets: Sequence[int]) -> StepCrash:
+    def _draw_crash(self, peer: int, kind: str, targets: Sequence[int]) -> StepCrash:
         """Return a fault that crashes `peer` before, after or in the middle of this send."""
         dice, now, sent = self._dice, self._tick, self._sent[peer]
         if kind == REPLY:

@@ -156,7 +156,7 @@ class _Trial:
         clients = Clients(self._scenario, cluster, [], dice, 4 * self._peers)
         while not cluster.finished:
             if 0 <= (peer := cluster.tick - self._settled) < min(self._peers, timeout):
-                clients.ask_at(peer + 1)
+                clients.inject_at(peer + 1)
             if cluster.tick == self._settled + timeout:
                 clients.close()
             observers.dispatch(cluster.step())

@@ -68,7 +68,7 @@ class Swarm:
     ) -> None:
         profile = profile_of(scenario)
         self._limits_lost_state = limits_lost_state
-        checks_liveness = number % profile.calm_period() == 0
+        checks_liveness = number % profile.liveness_interval() == 0
         dice = self._dice = Dice(randbelow, profile.stretches())
         step_dice = step_draws and Dice(step_draws, profile.stretches())
         self._crash_dice = (
@@ -102,7 +102,7 @@ class Swarm:
         last = max((action.tick for action in scenario.timeline), default=scenario.ticks * 3 // 4)
         if not sizes:  # Start at a random tick, so that faults can overlap the user's actions.
             self._first += randbelow(max(1, last - self._first))
-        self._calm = min(self._first + self._tactic.length, MAX_TICKS)
+        self._faults_end = min(self._first + self._tactic.length, MAX_TICKS)
         self._pivot = 1 + randbelow(peers)
         self._lasting = [*self._message_faults(), *self._other_faults()]
         self._recovery = _recovery(scenario, self._lasting) if checks_liveness else 0
@@ -121,11 +121,11 @@ class Swarm:
         if self._recovery and workload and not workload.final_read(0, "k0", None):
             # The operations of `Clients.probes` run one after the other.
             ending += len(workload.handled) * (scenario.operation_timeout + 2)
-        self._writes_from = self._calm + ending
-        self._writes_at_end = checks_liveness and profile.writes_after_calm()
+        self._writes_from = self._faults_end + ending
+        self._writes_at_end = checks_liveness and profile.writes_after_recovery()
         if self._writes_at_end:
             ending += min(peers, _LAST_WRITERS) * (scenario.operation_timeout + 2)
-        ticks = min(self._calm + ending, MAX_TICKS)
+        ticks = min(self._faults_end + ending, MAX_TICKS)
         if sizes:
             self.scenario = bare_scenario(scenario, peers, ticks)
         else:
@@ -154,7 +154,7 @@ class Swarm:
         `cluster` must be a new cluster for `self.scenario`.
         """
         watcher = watcher or CoverageWatcher(cluster, Reached())
-        dice, faults_end, tactic = self._dice, self._calm, self._tactic
+        dice, faults_end, tactic = self._dice, self._faults_end, self._tactic
         play(cluster, observers, self._first)
         confinement = Confinement(
             self.scenario,
@@ -168,7 +168,7 @@ class Swarm:
         for fault in self._lasting if is_varied else confinement.with_substitutes(self._lasting):
             due[fault.tick].append(fault)
         clients = Clients(self._original, cluster, self.actions, dice, self._operations)
-        clients.follow(tactic, self._triggers, faults_end)
+        clients.apply_tactic(tactic, self._triggers, faults_end)
         nemesis = Nemesis(
             cluster,
             self.actions,
@@ -192,8 +192,8 @@ class Swarm:
                 nemesis.inject(cast(Fault, fault))
             if cluster.tick == faults_end - 1 and self._ends_with_outage:
                 nemesis.reboot(range(1, cluster.size + 1))
-            nemesis.strike()
-            clients.ask()
+            nemesis.inject_due()
+            clients.inject_due()
             observers.dispatch(events := cluster.step())
             clients.observe(events)
             nemesis.observe(events, watcher.roles)
@@ -220,7 +220,7 @@ class Swarm:
 
     def _message_faults(self) -> Iterator[Action]:
         """Yield background faults that delay, drop or duplicate certain kinds of messages."""
-        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
+        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._faults_end
         kinds = profile_of(self._original).message_kinds()
         for kind in dice.sample(kinds, weather.stuck):
             if dice.chance(50):
@@ -244,7 +244,7 @@ class Swarm:
                 yield DropMessages(now, kind, 0.5, None, until)
 
     def _other_faults(self) -> Iterator[Action]:
-        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._calm
+        dice, weather, now, until = self._dice, self._tactic.weather, self._first, self._faults_end
         if weather.jitter:
             yield Delay(now, (0, weather.jitter), None, until)
         # Without reordering, the lowest-numbered peers always form the quorum.

@@ -7,7 +7,7 @@ times, and nothing else that would mask it.
 
 from collections.abc import Callable, Sequence
 
-from ringscope.hunting.composition import composed
+from ringscope.hunting.composition import compose_tactic
 from ringscope.hunting.parts import (
     End,
     FaultName,
@@ -60,7 +60,7 @@ def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
     )
 
 
-def _regicide(dice: Dice, triggers: Triggers) -> Tactic:
+def _depose_leaders(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that cuts off or stops each new leader, and then sends it operations."""
     weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
     fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
@@ -100,7 +100,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
     return Tactic(dice.ticks(60, 75), [shunned, deposed], most=2, rush=75)
 
 
-def _scramble(dice: Dice, triggers: Triggers) -> Tactic:
+def _competing_leaders(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic with delays as long as timeouts, so that several peers compete to lead."""
     late, twice, reboot_chance = dice.choose(((50, 0, 0), (30, 100, 0), (0, 0, 100), (0, 0, 100)))
     start = Start([dice.choose(triggers.prominent)], 100, dice.ticks(8, 16), dice.ticks(8))
@@ -131,7 +131,7 @@ def _contention(dice: Dice, triggers: Triggers) -> Tactic:
     )
 
 
-def _musical_chairs(dice: Dice, triggers: Triggers) -> Tactic:
+def _shifting_majority(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that cuts off different peers every few ticks, so the majority changes."""
     every = dice.ticks(8, 15, 25) if triggers.prominent else dice.ticks(2, 3, 5, 8)
     blocks: Sequence[FaultName] = "isolate", "stall", "cut", "clog"
@@ -149,7 +149,7 @@ def _musical_chairs(dice: Dice, triggers: Triggers) -> Tactic:
     )
 
 
-def _amnesia(dice: Dice, triggers: Triggers) -> Tactic:
+def _repeated_reboots(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that reboots peers repeatedly, while older messages are still in flight."""
     if reboot_chance := dice.choose((0, 0, 50, 100, 100)):
         start = Start()
@@ -173,7 +173,7 @@ def _amnesia(dice: Dice, triggers: Triggers) -> Tactic:
     )
 
 
-def _no_witness(dice: Dice, triggers: Triggers) -> Tactic:
+def _isolate_witnesses(dice: Dice, triggers: Triggers) -> Tactic:
     """Return a tactic that isolates peers involved in an operation as soon as it succeeds.
 
     The targets are drawn from the coordinator and the peers whose messages it has just received.
@@ -214,7 +214,7 @@ def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
     """
     if dice.chance(70 if triggers.servers else 20):
         return _outage(dice, triggers)  # `Nemesis.reboot` begins with the busiest peer.
-    return composed(dice, triggers, always_reboots=True)
+    return compose_tactic(dice, triggers, always_reboots=True)
 
 
 def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
@@ -223,14 +223,24 @@ def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
     The fixed patterns run quickly and find most of their bugs early. So the higher the schedule's
     `number`, the more often a randomly composed tactic is used instead.
     """
-    tactics: list[Callable[[Dice, Triggers], Tactic]] = [_outage, _musical_chairs, _no_witness]
+    tactics: list[Callable[[Dice, Triggers], Tactic]] = [
+        _outage,
+        _shifting_majority,
+        _isolate_witnesses,
+    ]
     if triggers.prominent:
-        tactics += [_stragglers, _amnesia, _regicide] * 2 + [_scramble, _rival] * 5
+        tactics += [_stragglers, _repeated_reboots, _depose_leaders] * 2 + [
+            _competing_leaders,
+            _rival,
+        ] * 5
     else:
-        tactics += [_stragglers, _amnesia] * 3 + [_musical_chairs, _no_witness] * 2
+        tactics += [_stragglers, _repeated_reboots] * 3 + [
+            _shifting_majority,
+            _isolate_witnesses,
+        ] * 2
         tactics += [_contention] * 5
     share = min(_FIRST_SHARE + number // 2, _LED_SHARE if triggers.is_led else _UNLED_SHARE)
-    return (composed if dice.chance(share) else dice.choose(tactics))(dice, triggers)
+    return (compose_tactic if dice.chance(share) else dice.choose(tactics))(dice, triggers)
 
 
 #: Aliases for programs that were written for release 0.9.

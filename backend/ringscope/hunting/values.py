@@ -248,9 +248,9 @@ def _(param: LinksType, value: LinkSet | None, at: GenerationContext) -> Iterabl
         yield LinkSet(tuple(here), tuple(there))
         yield LinkSet(tuple(there), tuple(here))
     if len(there) > 1:
-        yield from (LinkSet(tuple(here), part, value.both) for part in _parts(there))
+        yield from (LinkSet(tuple(here), part, value.both) for part in _subsets(there))
     if len(here) > 1:
-        yield from (LinkSet(part, tuple(there), value.both) for part in _parts(here))
+        yield from (LinkSet(part, tuple(there), value.both) for part in _subsets(here))
 
 
 @smaller_values.register
@@ -259,17 +259,17 @@ def _(
 ) -> Iterable[tuple[tuple[int, ...], ...]]:
     """Yield variants of a partition with fewer groups, or with fewer peers in one group."""
     if len(value) > 1:
-        yield from _parts(value)
+        yield from _subsets(value)
     for index, group in enumerate(value):
         if len(group) > 1:
-            for fewer in _parts(group):
+            for fewer in _subsets(group):
                 yield (*value[:index], fewer, *value[index + 1 :])
 
 
 @smaller_values.register
 def _(param: ReceiversType, value: Any, at: GenerationContext) -> Iterable[tuple[int, ...] | None]:
     """Return None, which means a complete send, followed by subsets of the receivers."""
-    return (None, *(_parts(value) if len(value) > 1 else ())) if value else ()
+    return (None, *(_subsets(value) if len(value) > 1 else ())) if value else ()
 
 
 def _between(least: int, value: int) -> Iterator[int]:
@@ -279,7 +279,7 @@ def _between(least: int, value: int) -> Iterator[int]:
         least += max(1, (value - least) // 2)
 
 
-def _parts(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
+def _subsets(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
     """Yield the two halves of `items` if there are at least four, then `items` minus each item."""
     half = len(items) // 2
     if half > 1:

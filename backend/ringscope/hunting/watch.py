@@ -15,7 +15,7 @@ from ringscope.simulation.cluster import Cluster
 _GROWING, _PLAIN = {list, dict, set}, {int, str, bool}
 
 
-def _sizes(disk: object) -> object:
+def _fingerprint(disk: object) -> object:
     """Return a cheap fingerprint of `disk`: the lengths of its containers, and its simple values.
 
     It misses some changes, but a full `repr` would take about a ninth of the search's time.
@@ -42,8 +42,10 @@ class Watch:
         self._cluster, self._clients, self._dice = cluster, clients, dice
         self._idle, self._rare = {*triggers.idle}, {*triggers.rare}
         # The rare message kinds that a peer received just as it became leader.
-        self._crowning: set[str] = set()
-        self._commands = {trigger.name for trigger in triggers.prominent if trigger.sort == "sends"}
+        self._winning_kinds: set[str] = set()
+        self._leader_kinds = {
+            trigger.name for trigger in triggers.prominent if trigger.sort == "sends"
+        }
         self._kinds: set[str] = set()  # The message kinds seen in this phase.
         self._last_step = cluster.tick
         self._last_sent: dict[tuple[int, str], int] = {}
@@ -65,7 +67,7 @@ class Watch:
         self._events, self._earlier_roles, self._roles = events, self._roles, roles
         self.heard, self.sent = self.sent, self._cluster.network.store_sent
         self.traffic.append(self.sent)
-        self._with_new_role = self._taking(None)
+        self._with_new_role = self._peers_taking_role(None)
         if self._prominent and roles is not self._earlier_roles:
             leading = (
                 peer
@@ -73,9 +75,9 @@ class Watch:
                 if not self._prominent.isdisjoint(peer_roles)
             )
             self._clients.leaders = [*leading]
-            for peer in self.crowned():
+            for peer in self.new_leaders():
                 received = {envelope[2].kind for envelope in self.heard if envelope[1] == peer}
-                self._crowning |= received & self._rare
+                self._winning_kinds |= received & self._rare
         self._note_senders()
 
     def _note_senders(self) -> None:
@@ -88,9 +90,9 @@ class Watch:
             if now - last.get(sender := (source, message.kind), -lull) >= lull:
                 expecting.append(source)
             last[sender] = now
-        if self._commands:
+        if self._leader_kinds:
             recent = (sent for sent, tick in last.items() if now - tick <= lull)
-            self._clients.leaders = [peer for peer, kind in recent if kind in self._commands]
+            self._clients.leaders = [peer for peer, kind in recent if kind in self._leader_kinds]
 
     def note_steps(self, apart: Collection[int]) -> None:
         """Detect a `step` trigger: a new role, a disk write or a new kind of message.
@@ -98,7 +100,9 @@ class Watch:
         The unreachable peers in `apart` are ignored.
         """
         peers = [
-            peer for peer in (*self._with_new_role, *self._writing(_sizes)) if peer not in apart
+            peer
+            for peer in (*self._with_new_role, *self._peers_writing_disk(_fingerprint))
+            if peer not in apart
         ]
         for source, target, message in self.sent:
             is_news = message.kind not in self._idle and message.kind not in self._kinds
@@ -109,7 +113,7 @@ class Watch:
         if peers:
             self._last_step = self._cluster.tick
 
-    def _writing(self, outline: Callable[[Any], object]) -> Iterator[int]:
+    def _peers_writing_disk(self, outline: Callable[[Any], object]) -> Iterator[int]:
         for peer in self._cluster.live_members():
             disk = outline(self._cluster.nodes[peer - 1].disk)
             before, self._disks[peer] = self._disks.get(peer, disk), disk
@@ -121,7 +125,9 @@ class Watch:
         self._kinds.clear()
         self._last_step = self._cluster.tick
 
-    def showing(self, trigger: Trigger, silence: int, apart: Collection[int]) -> Iterator[int]:
+    def triggered_peers(
+        self, trigger: Trigger, silence: int, apart: Collection[int]
+    ) -> Iterator[int]:
         """Yield the peers on which `trigger` fired in the last tick.
 
         Args:
@@ -132,7 +138,7 @@ class Watch:
             case "tick":
                 yield 1 + self._dice.randbelow(self._cluster.size)
             case "role":
-                yield from self._taking([trigger.name])
+                yield from self._peers_taking_role([trigger.name])
             case "answer":
                 for event in self._events:
                     if type(event) is OperationEnded and event.outcome == "success":
@@ -140,7 +146,7 @@ class Watch:
             case "wins":
                 for source, target, message in self.sent:
                     is_cut = source in apart or target in apart
-                    if message.kind in self._crowning and not is_cut:
+                    if message.kind in self._winning_kinds and not is_cut:
                         yield target
             case "served":
                 yield from self._clients.served
@@ -150,14 +156,14 @@ class Watch:
                 leaders = self._clients.leaders
                 is_led = leaders is None or any(peer not in apart for peer in leaders)
                 is_quiet = self._cluster.tick - self._last_step >= silence
-                if is_led and is_quiet and not self._clients.is_insisting:
+                if is_led and is_quiet and not self._clients.has_errand:
                     yield 1  # This trigger has no subject, so any peer number will do.
             case "disk":
-                yield from self._writing(repr)
+                yield from self._peers_writing_disk(repr)
             case _:
                 yield from self._messaging(trigger, silence)
 
-    def _taking(self, names: Collection[str] | None) -> Sequence[int]:
+    def _peers_taking_role(self, names: Collection[str] | None) -> Sequence[int]:
         if self._roles is self._earlier_roles:
             return ()
         peers = []
@@ -176,9 +182,9 @@ class Watch:
                     yield peer
                 self._last_seen[trigger, peer] = now
 
-    def crowned(self) -> Sequence[int]:
+    def new_leaders(self) -> Sequence[int]:
         """Return the peers that took a leader-like role in the last tick."""
-        return self._taking(self._prominent)
+        return self._peers_taking_role(self._prominent)
 
     def leaders(self, peers: Sequence[int]) -> list[int]:
         """Return the leaders among `peers`, or else the peer with the most recent traffic."""

@@ -41,14 +41,14 @@ ARCHIVE_ENDING = re.compile(
 MAX_PATH = 1_000
 #: The module that reads each compression format. Some builds of Python lack some of them.
 _COMPRESSIONS = {"a gzip": "gzip", "a bzip2": "bz2", "an xz": "lzma"}
-_NOT_OPENED = ("a rar", "a 7z", "a zstd")
+_UNSUPPORTED_FORMATS = ("a rar", "a 7z", "a zstd")
 #: The allowed compression methods. With others, `zipfile` unpacks a whole block at once, however
 #: large it becomes.
 _METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
 _ENCRYPTED, _UTF8_NAME, _UNICODE_PATH = 0x1, 0x800, 0x7075
 #: The member name that is given to the content of a compressed file, such as `dbg.log.gz`.
 _CONTENT = "."
-_BLOCK = 1 << 16
+_BLOCK_BYTES = 1 << 16
 
 
 class ZipLimits(NamedTuple):
@@ -123,7 +123,7 @@ class ArchiveMember(NamedTuple):
         if self.is_folder:
             raise IntakeError(f"{self.path}/ is a folder, not a file")
         problem = f"{self.path or 'it'} cannot be unpacked"
-        with _damage_as(problem):
+        with _report_damage_as(problem):
             opened = _as_zip(self.archive)
             return BufferedReader(_MemberStream(opened.open(opened.filelist[self.place]), problem))
 
@@ -149,23 +149,23 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
             `allowance`, or has a link, a duplicate name, or a path that leads outside.
     """
     format_name = format_of(head_of(file)) or "a zip"
-    if format_name in _NOT_OPENED:
+    if format_name in _UNSUPPORTED_FORMATS:
         raise IntakeError(
             f"it is {format_name} archive, which is not opened; unpack it, or make a zip"
         )
     modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
     archive = _Archive(file, (modified, file.size), allowance.limits)
-    with _damage_as(f"it is not {format_name} that can be read"):
+    with _report_damage_as(f"it is not {format_name} that can be read"):
         entries = _as_zip(archive).filelist
         allowance.take(len(entries), sum(entry.file_size for entry in entries))
-        names, encoding = _names(entries)
+        names, encoding = _decode_names(entries)
     members = []
     for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
         if escapes_folder(name):
             raise IntakeError(f"its member {_quote(name)} leads out of it")
         path, is_folder = clean_path(name), name.endswith(("/", "\\"))
         if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
-            _check(entry, name)
+            _check_entry(entry, name)
             is_executable = bool(entry.external_attr >> 16 & stat.S_IXUSR)
             members.append(
                 ArchiveMember(archive, index, path, entry.file_size, is_folder, is_executable)
@@ -200,7 +200,7 @@ def is_hidden(path: str) -> bool:
     return any(part.startswith(".") or part == "__MACOSX" for part in path.split("/"))
 
 
-def _names(entries: list[zipfile.ZipInfo]) -> tuple[list[str], str]:
+def _decode_names(entries: list[zipfile.ZipInfo]) -> tuple[list[str], str]:
     """Return the decoded names of the entries, and the encoding guessed for non-Unicode names."""
     names = [_stated_name(entry) or entry.orig_filename.encode("cp437") for entry in entries]
     encoding = encoding_of_names([name for name in names if isinstance(name, bytes)])
@@ -219,7 +219,7 @@ def _stated_name(entry: zipfile.ZipInfo) -> str | None:
     return None
 
 
-def _check(entry: zipfile.ZipInfo, name: str) -> None:
+def _check_entry(entry: zipfile.ZipInfo, name: str) -> None:
     for is_wrong, reason in (
         (len(name) > MAX_PATH, f"has a name of more than {MAX_PATH:,} characters"),
         (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
@@ -238,7 +238,7 @@ def _quote(name: str) -> str:
 
 
 @contextmanager
-def _damage_as(problem: str) -> Iterator[None]:
+def _report_damage_as(problem: str) -> Iterator[None]:
     """Turn errors caused by damaged data into an `IntakeError` that starts with `problem`."""
     try:
         yield
@@ -258,7 +258,7 @@ class _MemberStream(RawIOBase):
         return True
 
     def readinto(self, buffer: Any) -> int:
-        with _damage_as(self._problem):
+        with _report_damage_as(self._problem):
             data = self._stream.read(len(buffer))
         buffer[: len(data)] = data
         return len(data)
@@ -303,7 +303,7 @@ class _TarStream(BufferedReader):
     """A stream that refuses large reads, since `tarfile` trusts the size that a header states."""
 
     def read(self, size: int | None = -1, /) -> bytes:
-        if size is None or not 0 <= size <= _BLOCK:
+        if size is None or not 0 <= size <= _BLOCK_BYTES:
             raise tarfile.ReadError("a header is too long")
         return super().read(size)
 
@@ -315,7 +315,7 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
     with ExitStack() as files:
         if is_zip and isinstance(archive.file, DiskFile):
             archive.file.open().close()  # This raises for a device, or a link that leads outside.
-            seekable: IO[bytes] = BufferedReader(_ClosedBetweenReads(archive.file), _BLOCK)
+            seekable: IO[bytes] = BufferedReader(_ClosedBetweenReads(archive.file), _BLOCK_BYTES)
         else:
             seekable = files.enter_context(tempfile.TemporaryFile())
             with archive.file.open() as stream:
@@ -336,7 +336,7 @@ def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _
         tempfile.TemporaryFile(buffering=0) as plain,
         zipfile.ZipFile(target, "w") as repacked,
     ):
-        while data := source.read(_BLOCK):
+        while data := source.read(_BLOCK_BYTES):
             allowance.take(0, len(data))
             plain.write(data)
         plain.seek(0)
@@ -348,7 +348,7 @@ def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _
         for entry, member in entries:
             with repacked.open(entry, "w", force_zip64=True) as written:
                 if member:
-                    shutil.copyfileobj(member, written, _BLOCK)
+                    shutil.copyfileobj(member, written, _BLOCK_BYTES)
 
 
 def _tar_entries(

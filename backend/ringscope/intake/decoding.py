@@ -41,7 +41,7 @@ class NotedText(NamedTuple):
     text: str
     notes: tuple[str, ...] = ()
 
-    def reported(self, name: str) -> str:
+    def log_notes(self, name: str) -> str:
         """Log each note as a warning about the file `name`, and return the text."""
         for sentence in self.sentences(name):
             import logging
@@ -113,7 +113,7 @@ def read_lines(path: Path) -> Iterator[str]:
                     decoded = _decode_narrow(line.encode("latin-1"), None)
                     notes.update(decoded.notes)
                     yield decoded.text
-    NotedText("", tuple(sorted(notes))).reported(path.name)
+    NotedText("", tuple(sorted(notes))).log_notes(path.name)
 
 
 def wide_encoding(head: bytes) -> str | None:

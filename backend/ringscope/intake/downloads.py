@@ -21,7 +21,7 @@ _PICTURES = "png|jpe?g|gif|heic|webp|bmp|svg|mov|mp4"
 _PICTURE = re.compile(rf"(?i)\.({_PICTURES})$")
 #: Documents, tables and pictures. Staff keep such files next to submissions, so they do not count
 #: against a folder being a download.
-_PAPER = re.compile(rf"(?i)\.({_PICTURES}|csv|tsv|xlsx?|ods|txt|md|pdf|docx?|html?|toml|conf)$")
+_DOCUMENT = re.compile(rf"(?i)\.({_PICTURES}|csv|tsv|xlsx?|ods|txt|md|pdf|docx?|html?|toml|conf)$")
 
 #: The part of a Canvas file name after the user's or group's name. It has the user's id, followed
 #: by either a file's id and original name, or the name of an HTML page.
@@ -87,7 +87,7 @@ class Download(NamedTuple):
         return len({entry.student.id or entry.student.name for entry in self.entries.values()})
 
 
-def download_in(tree: FileTree, folder: str, paths: Sequence[str]) -> Download | None:
+def find_download(tree: FileTree, folder: str, paths: Sequence[str]) -> Download | None:
     """Return `folder` as a learning platform's download, or None if it does not look like one.
 
     `paths` are the files and folders directly inside `folder`.
@@ -99,7 +99,7 @@ def download_in(tree: FileTree, folder: str, paths: Sequence[str]) -> Download |
     for platform, read in _READERS:
         entries = dict(read(tree, paths))
         index = f"{folder}/index.html".lstrip("/") if platform == "Brightspace" else ""
-        others = sum(path not in entries and not is_paper(tree, path) for path in paths)
+        others = sum(path not in entries and not is_document(tree, path) for path in paths)
         found = Download(platform, folder, entries, index)
         is_alone = platform == "Canvas" and found.students == 1
         if sum(entry.is_sure for entry in entries.values()) > others and not (is_alone and others):
@@ -107,12 +107,12 @@ def download_in(tree: FileTree, folder: str, paths: Sequence[str]) -> Download |
     return None
 
 
-def is_paper(tree: FileTree, path: str) -> bool:
+def is_document(tree: FileTree, path: str) -> bool:
     """Return whether `path` is a document, table or picture."""
-    return path in tree.files and _PAPER.search(path) is not None
+    return path in tree.files and _DOCUMENT.search(path) is not None
 
 
-def _own(name: str | None, path: str) -> str:
+def _original_name(name: str | None, path: str) -> str:
     """Return the original file `name`, or the platform's name if `name` is missing or hidden."""
     return name if name and not name.startswith(".") else basename(path)
 
@@ -129,7 +129,7 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
         *words, user = found[1].split("_", title)
         user = user.lstrip(".") or found[1]
         student = Student(user, user, "Blackboard", task="_".join(words))
-        yield path, Entry(student, user, _own(found[3], path), found[2])
+        yield path, Entry(student, user, _original_name(found[3], path), found[2])
 
 
 def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
@@ -141,7 +141,8 @@ def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry
     matches = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
     unordered = {found["user"] for found in matches.values() if not _sortable_time(found)}
     for path, found in matches.items():
-        name, file_name = found["name"].lstrip(". "), _own(found["own"] or found["time"], path)
+        name = found["name"].lstrip(". ")
+        file_name = _original_name(found["own"] or found["time"], path)
         attempt = "" if found["user"] in unordered else _sortable_time(found)
         student = Student(name, found["user"], "Brightspace", task=found["task"])
         yield path, Entry(student, name or found["user"], file_name, attempt)
@@ -162,7 +163,9 @@ def _sortable_time(found: re.Match[str]) -> str:
 def _moodle(tree: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
     for path in paths:
         if found := _MOODLE.fullmatch(basename(path)):
-            file_name = "" if path in tree.folders and not found[5] else _own(found[5], path)
+            file_name = (
+                "" if path in tree.folders and not found[5] else _original_name(found[5], path)
+            )
             yield path, Entry(Student(found[2], found[3] or "", "Moodle"), found[1], file_name)
 
 
@@ -194,7 +197,7 @@ def _canvas(
             and (not file or len(users[file]) == 1)
             and not (_MAY_BE_DATE.fullmatch(f"{user}_{file}") or _PICTURE.search(path))
         )
-        file_name = _CANVAS_COPY.sub("", _own(found["own"] or found["page"], path))
+        file_name = _CANVAS_COPY.sub("", _original_name(found["own"] or found["page"], path))
         student = Student(name, user, "Canvas", bool(found["late"]))
         yield path, Entry(student, name, file_name, is_sure=is_sure)
 
@@ -252,8 +255,8 @@ def _gradescope(tree: FileTree, index: str) -> Iterator[tuple[str, Entry]]:
     for folder, lines in _SUBMITTERS.findall(text):
         members = tuple(
             Member(
-                _field("name", submitter),
-                _field("sid", submitter) or _field("email", submitter),
+                _yaml_field("name", submitter),
+                _yaml_field("sid", submitter) or _yaml_field("email", submitter),
                 "Gradescope",
             )
             for submitter in re.split(r"(?m)^  - ", lines)[1:]
@@ -264,7 +267,7 @@ def _gradescope(tree: FileTree, index: str) -> Iterator[tuple[str, Entry]]:
         yield index.removesuffix(_GRADESCOPE) + folder, Entry(student, folder, "")
 
 
-def _field(name: str, lines: str) -> str:
+def _yaml_field(name: str, lines: str) -> str:
     """Return the unquoted value of the key `:name:` in the YAML text `lines`, or "" if missing."""
     found = re.search(rf"(?m)^ *:{name}: (.*)", lines)
     text = found[1].strip() if found else ""
@@ -293,3 +296,8 @@ _READERS: Sequence[tuple[str, _Reader]] = (
     ("Canvas", _canvas),
     ("Canvas", partial(_canvas, any_case=True)),
 )
+
+
+# Their names in release 0.11.
+is_paper = is_document
+download_in = find_download

@@ -35,7 +35,7 @@ _SIGNATURES = {
 _FORMATS = {name: lazy_pattern(signature, re.DOTALL) for name, signature in _SIGNATURES.items()}
 _SIGNATURE_BYTES = 512
 #: Error numbers for a full or broken disk, and for running out of memory, files or processes.
-_OF_THE_MACHINE = {
+_MACHINE_ERRNOS = {
     errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.ENOMEM, errno.EMFILE, errno.ENFILE, errno.EAGAIN,
     errno.EIO, errno.EROFS,
 }  # fmt: skip
@@ -88,7 +88,7 @@ class DiskFile(NamedTuple):
 
 def is_of_the_machine(error: BaseException) -> bool:
     """Return whether this machine caused the error (such as a full disk), not the user's file."""
-    return isinstance(error, OSError) and error.errno in _OF_THE_MACHINE
+    return isinstance(error, OSError) and error.errno in _MACHINE_ERRNOS
 
 
 def head_of(file: UserFile, size: int = _SIGNATURE_BYTES) -> bytes:

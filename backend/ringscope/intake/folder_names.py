@@ -14,7 +14,7 @@ _KIND = (
     "|screenshots?|images?|pictures|figures|scripts?|folder|untitled"
 )
 #: Generic words that are not a person's name, and copy numbers such as `(2)`.
-_COMMON = re.compile(rf"(?<![^\W_])(({_COPY}) ?\d?|{_KIND})(?![^\W_])|\(\d\)")
+_GENERIC_WORDS = re.compile(rf"(?<![^\W_])(({_COPY}) ?\d?|{_KIND})(?![^\W_])|\(\d\)")
 _DATE = re.compile(r"(?<!\d)20\d\d[-_.]?[01]\d[-_.]?[0-3]\d([-_T ]\d\d[-_.]?\d\d([-_.]?\d\d)?)?")
 _SECTION = re.compile(
     r"(?i)(sec(tion)?|campus|lab)([-_ ]\w+|\d+)?|(late|early|on[-_ ]?time)([-_ ]\w+)?"
@@ -22,19 +22,21 @@ _SECTION = re.compile(
 )
 
 
-def without_ending(path: str) -> str:
+def without_extension(path: str) -> str:
     """Remove an archive extension or `.py` from `path`, and blank out unprintable characters."""
     return blank_unprintable(ARCHIVE_ENDING.sub("", path).removesuffix(".py"))
 
 
-def own_part(name: str, with_dates: bool = True) -> str:
+def personal_part(name: str, with_dates: bool = True) -> str:
     """Return the words of a folder name that may be a person's name, in lowercase.
 
     For example, `mp1_ann_final` gives "ann", and `mp1 (2)` gives "". If `with_dates` is false,
     dates are removed too.
     """
-    name = without_ending(name) if with_dates else _DATE.sub("", without_ending(name))
-    return " ".join(re.findall(r"[^\W_]+", _COMMON.sub("", re.sub("[-_.]", " ", name.casefold()))))
+    name = without_extension(name) if with_dates else _DATE.sub("", without_extension(name))
+    return " ".join(
+        re.findall(r"[^\W_]+", _GENERIC_WORDS.sub("", re.sub("[-_.]", " ", name.casefold())))
+    )
 
 
 def is_section(name: str) -> bool:

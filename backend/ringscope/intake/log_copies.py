@@ -13,7 +13,12 @@ from collections import Counter
 from collections.abc import Callable
 
 from ringscope.intake.decoding import NotedText
-from ringscope.intake.unwrapping import OTHER_BREAK, TERMINAL_CODES, taken_off, without_cell_quotes
+from ringscope.intake.unwrapping import (
+    OTHER_BREAK,
+    TERMINAL_CODES,
+    describe_removal,
+    without_cell_quotes,
+)
 from ringscope.intake.values import INVISIBLE
 from ringscope.lazy import lazy_pattern
 
@@ -28,7 +33,9 @@ _INTACT = lazy_pattern(
     re.MULTILINE,
 )
 #: The end of a line that has a complete record.
-_WHOLE = lazy_pattern(rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$")
+_COMPLETE_RECORD = lazy_pattern(
+    rf"\] (?:{_MEMBERSHIP}|{_OPERATION}|{_RESULT}\w+(?:, value=\w+)?) *+$"
+)
 #: The address and tick that start a record, anywhere in a line. The first record of a log has no
 #: address.
 HEAD = lazy_pattern(rf"(?<![\d.]){_ADDRESS}\s{{1,20}}\[\d+\]|\[0\](?=\s{{1,20}}APP)")
@@ -40,7 +47,7 @@ _COLUMNS = lazy_pattern(rf"(?:[,;]?{_ADDRESS})?([,;])\[\d+\]\1")
 #: Phrases that the framework logs, even if the spaces in them have been changed.
 _FRAMEWORK_WORDS = lazy_pattern(r"joined\W{1,3}at\W{1,3}time|OPERATION\W{1,3}KEY")
 #: The maximum length of a margin (text that was added before or after each record), in characters.
-_MARGIN = 200
+_MAX_MARGIN_CHARS = 200
 
 
 def restore_log(text: str) -> NotedText:
@@ -56,8 +63,8 @@ def restore_log(text: str) -> NotedText:
         if (cleaned := clean(log)) != log:
             log = cleaned
             removed.append(description)
-    if _WRAPS in removed or (removed and _intact(log) > _intact(text)):
-        return NotedText(log, (taken_off(removed),))
+    if _WRAPS in removed or (removed and _count_intact_records(log) > _count_intact_records(text)):
+        return NotedText(log, (describe_removal(removed),))
     if _FRAMEWORK_WORDS.search(text) and not _INTACT.search(text):
         note = "has no record as the course's program writes it; if it is a copy, bring the dbg.log"
         return NotedText(text, (note,))
@@ -71,12 +78,12 @@ def _is_plain(text: str) -> bool:
     return bool(begins_well) and not is_odd and not _OTHER_LINE.search(text)
 
 
-def _intact(text: str) -> int:
+def _count_intact_records(text: str) -> int:
     return sum(1 for _ in _INTACT.finditer(text))
 
 
-def _head(line: str) -> re.Match[str] | None:
-    return HEAD.search(line, 0, _MARGIN)
+def _find_record_head(line: str) -> re.Match[str] | None:
+    return HEAD.search(line, 0, _MAX_MARGIN_CHARS)
 
 
 def _without_escapes(log: str) -> str:
@@ -96,7 +103,7 @@ def _with_line_ends(log: str) -> str:
     return log
 
 
-def _without_cells(log: str) -> str:
+def _without_line_quotes(log: str) -> str:
     return "\n".join(map(without_cell_quotes, log.split("\n"))) if '"' in log else log
 
 
@@ -113,7 +120,7 @@ def _without_columns(log: str) -> str:
 def _without_margin(log: str) -> str:
     """Remove the prefix before each record, and prefixes of the same shape from other lines."""
     lines = log.split("\n")
-    starts = [head.start() if (head := _head(line)) else None for line in lines]
+    starts = [head.start() if (head := _find_record_head(line)) else None for line in lines]
     margins = [line[:at].strip() for line, at in zip(lines, starts, strict=True) if at is not None]
     if not any(margins):
         return log
@@ -130,7 +137,7 @@ def _without_right_margin(log: str) -> str:
     """Remove the most common suffix after records, such as the `$` of `cat -A`, or empty cells."""
     ends = Counter(re.sub(r"\d+", "0", end.strip()) for end in _BEFORE_END.findall(log))
     [(end, _)] = ends.most_common(1) or [("", 0)]
-    if not end or len(end) > _MARGIN:
+    if not end or len(end) > _MAX_MARGIN_CHARS:
         return log
     shape = re.escape(end).replace("0", r"\d{1,20}") if end.strip(',;"') else '[,;"]{1,40}'
     return re.sub(rf" ?{shape} ?$", "", log, flags=re.MULTILINE)
@@ -141,7 +148,7 @@ def _with_single_blanks(log: str) -> str:
         line = " " + " ".join(filter(None, line.split(" ")))
         return _BETWEEN_FIELDS.sub(", ", line) if "transID=" in line else line
 
-    return "\n".join(spaced(line) if _head(line) else line for line in log.split("\n"))
+    return "\n".join(spaced(line) if _find_record_head(line) else line for line in log.split("\n"))
 
 
 def _without_wraps(log: str) -> str:
@@ -150,7 +157,7 @@ def _without_wraps(log: str) -> str:
     Three ways of joining are tried, and the one that gives the most complete records is used.
     """
     lines = log.split("\n")
-    are_records = [bool(_head(line)) for line in lines]
+    are_records = [bool(_find_record_head(line)) for line in lines]
     record_indexes = [index for index, is_record in enumerate(are_records) if is_record]
     if not record_indexes:
         return log
@@ -174,7 +181,7 @@ def _without_wraps(log: str) -> str:
 
     wrapped = [group for group in groups if len(group) > 1]
     complete_counts = {
-        join: sum(bool(_WHOLE.search(join(group))) for group in wrapped)
+        join: sum(bool(_COMPLETE_RECORD.search(join(group))) for group in wrapped)
         for join in (at_edge, between_words, at_mark)
     }
     join = max(complete_counts, key=complete_counts.__getitem__)
@@ -184,7 +191,8 @@ def _without_wraps(log: str) -> str:
         return log
     return "\n".join(
         join(group)
-        if len(group) > 1 and (_WHOLE.search(join(group)) or not _WHOLE.search(group[0]))
+        if len(group) > 1
+        and (_COMPLETE_RECORD.search(join(group)) or not _COMPLETE_RECORD.search(group[0]))
         else "\n".join(group)
         for group in groups
     )
@@ -197,7 +205,7 @@ _STEPS: tuple[tuple[str, Callable[[str], str]], ...] = (
     ("escapes", _without_escapes),
     ("changed line ends", _with_line_ends),
     (_WRAPS, _without_wraps),
-    ("quotes around lines", _without_cells),
+    ("quotes around lines", _without_line_quotes),
     ("columns", _without_columns),
     ("margin (line numbers, time stamps or the like)", _without_margin),
     ("changed blanks", lambda log: _SPACES.sub(" ", log)),

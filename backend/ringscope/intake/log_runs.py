@@ -60,7 +60,7 @@ def runs_in(file: UserFile) -> list[UserFile]:
         _refuse_copy(head_of(file, _SAMPLE_BYTES), f"{MAX_RESTORED >> 20} MiB")
         return [file]
     text, notes = _restored(file)
-    starts = _starts(text)
+    starts = _find_run_starts(text)
     if len(starts) == 1:
         return [RestoredLog(file, 0, len(text), notes) if notes else file]
     runs: list[UserFile] = []
@@ -100,7 +100,7 @@ def _refuse_copy(head: bytes, limit: str) -> None:
         )
 
 
-def _starts(text: str) -> list[int]:
+def _find_run_starts(text: str) -> list[int]:
     """Return the index in `text` at which each run starts, which is where the tick returns to 0."""
     starts, searched = [0], 0
     for first in _FIRST_RECORD.finditer(text):

@@ -17,7 +17,7 @@ from pathlib import Path
 from posixpath import basename, commonpath
 
 from ringscope.intake.archives import ARCHIVE_ENDING
-from ringscope.intake.folder_names import is_section, own_part, without_ending
+from ringscope.intake.folder_names import is_section, personal_part, without_extension
 from ringscope.intake.roll_call import RosterIndex
 from ringscope.intake.trees import FileTree, Student, parent_of, upwards
 
@@ -36,7 +36,7 @@ def count_names(paths: Sequence[str]) -> int:
     """
     depth = len(commonpath(paths).split("/")) if paths and commonpath(paths) else 0
     names = {name for path in paths for name in path.split("/")[depth : depth + 1]}
-    return len({own_part(name) for name in names if not _PART.match(name)} - {""})
+    return len({personal_part(name) for name in names if not _PART.match(name)} - {""})
 
 
 def is_outside_tools(path: str) -> bool:
@@ -66,7 +66,7 @@ class Owners:
     ) -> None:
         self._tree, self._work, self._fits = tree, work, can_be_one_students
         self._origin, self._roster = origin, roster
-        self._label = without_ending(origin.resolve().name)
+        self._label = without_extension(origin.resolve().name)
         self._above_students = {
             ancestor for path in tree.students for ancestor in upwards(parent_of(path))
         }
@@ -80,10 +80,12 @@ class Owners:
 
     def find(self) -> dict[str, Student]:
         """Return the student who owns each folder, by path. Files outside these have no owner."""
-        names = {folder: name for folder, name in self._search("") if self._is_work(folder)}
+        names = {folder: name for folder, name in self._search("") if self._is_submission(folder)}
         if len(names) == 1:  # If the folder has a generic name such as `src`, try its parents.
-            above = (without_ending(basename(ancestor)) for ancestor in upwards(*names))
-            named = (name for name in above if own_part(name) or self._roster.called(name))
+            above = (without_extension(basename(ancestor)) for ancestor in upwards(*names))
+            named = (
+                name for name in above if personal_part(name) or self._roster.find_by_name(name)
+            )
             names = dict.fromkeys(names, next(named, ""))
         # A Python node that is given as a single file lacks the other files in its folder, so it
         # does not count as the work of that folder's owner.
@@ -99,16 +101,18 @@ class Owners:
         children = self._children[top]
         is_named = top in self._tree.students or self._is_enrolled(top) or self._is_group(top)
         if is_named or self._work_in[top] == [top] or not children:
-            yield top, without_ending(basename(top))
+            yield top, without_extension(basename(top))
         elif len(children) == 1 and top not in self._work:
             for folder, name in self._search(children[0]):
                 yield (top, basename(top)) if _ASSIGNMENT.fullmatch(name) else (folder, name)
-        elif self._is_student(top, is_top=True) and (top in self._work or self._is_alone(top)):
+        elif self._is_student(top, is_top=True) and (
+            top in self._work or self._has_single_owner(top)
+        ):
             yield top, basename(top)
         else:
             yield from [(top, basename(top))] if top in self._work else []
             for folder in (found for child in children for found in self._students_below(child)):
-                *above, last = map(without_ending, folder[len(top) :].lstrip("/").split("/"))
+                *above, last = map(without_extension, folder[len(top) :].lstrip("/").split("/"))
                 yield (
                     folder,
                     "/".join(
@@ -135,25 +139,25 @@ class Owners:
             return folder in self._tree.students
         if self._is_enrolled(folder) or self._is_group(folder):
             return True
-        if self._find_others(folder):
+        if self._find_other_students(folder):
             return False
         with_work = [child for child in self._children[folder] if self._work_in[child]]
         inside, sectioned = with_work or self._children[folder], is_section(self._name(folder))
         with_dates = is_top or sectioned
-        names = {own_part(basename(child), with_dates=with_dates) for child in inside} - {""}
+        names = {personal_part(basename(child), with_dates=with_dates) for child in inside} - {""}
         if names and sectioned and not (is_top and with_work):
             return False
         if self._fits(self._work_in[folder]):
             return True
         return len(names) < 2 and all(map(self._is_student, with_work))
 
-    def _is_alone(self, top: str) -> bool:
+    def _has_single_owner(self, top: str) -> bool:
         """Return whether the subfolders of `top` belong to one student, and not to several."""
         with_work = [child for child in self._children[top] if self._work_in[child]]
-        names = {own_part(basename(child)) for child in with_work} - {""}
+        names = {personal_part(basename(child)) for child in with_work} - {""}
         if len(with_work) == 1 and with_work == self._work_in[top]:
             others = [child for child in self._children[top] if child not in with_work]
-            other_names = {own_part(basename(child)) for child in others} - names - {""}
+            other_names = {personal_part(basename(child)) for child in others} - names - {""}
             others += (path for path in self._tree.files if with_work[0] not in upwards(path))
             is_submitted = (
                 _SOLUTION.search(path) or ARCHIVE_ENDING.search(path) for path in others
@@ -163,26 +167,26 @@ class Owners:
         is_numbered = not any(map(_ASSIGNMENT.match, parts))
         return not names or (len(parts) == len(with_work) and (len(names) < 2 or is_numbered))
 
-    def _is_work(self, folder: str) -> bool:
+    def _is_submission(self, folder: str) -> bool:
         """Return whether a candidate folder is a student's submission, and not other material."""
         if folder in self._tree.students:
             return True
-        others = len(self._find_others(folder))
+        others = len(self._find_other_students(folder))
         if (others > 1 and self._is_enrolled(folder)) or (others and self._is_group(folder)):
             return False  # The folder could also be a section, so staff have to decide.
         if self._work_in[folder] == self._work_in[""]:
             return True
-        is_named = bool(own_part(basename(folder))) or folder in self._tree.problems
+        is_named = bool(personal_part(basename(folder))) or folder in self._tree.problems
         if self._tree.downloads:  # Next to a download, this may be work that was sent by email.
             return is_named and bool(self._work_in[folder]) and folder not in self._tree.files
         return bool(self._work_in[folder]) or (is_named and not is_section(basename(folder)))
 
     def _is_enrolled(self, folder: str) -> bool:
         """Return whether a folder is named after one student, perhaps as in `kv-store-ann`."""
-        name, others = self._name(folder), len(self._find_others(folder))
+        name, others = self._name(folder), len(self._find_other_students(folder))
         if folder in self._above_students:
             return False
-        if len(self._roster.called(name)) == 1:
+        if len(self._roster.find_by_name(name)) == 1:
             return bool(folder) or others < 2  # The root folder may match a student by chance.
         return others < 2 and self._roster.is_mentioned_in(name)
 
@@ -194,18 +198,20 @@ class Owners:
         """
         if folder in self._above_students or not self._roster.group(self._name(folder)):
             return False
-        return len(self._find_others(folder)) < 2 or self._fits(self._work_in[folder])
+        return len(self._find_other_students(folder)) < 2 or self._fits(self._work_in[folder])
 
-    def _find_others(self, folder: str) -> set[int]:
+    def _find_other_students(self, folder: str) -> set[int]:
         """Return the roster indexes of other students whose names appear on folders in `folder`."""
         found: set[int] = set()
         for child in self._children[folder]:
             if self._work_in[child] or not self._work_in[folder]:
-                found.update(self._roster.called(self._name(child)) or self._find_others(child))
-        return found.difference(self._roster.called(self._name(folder)))
+                found.update(
+                    self._roster.find_by_name(self._name(child)) or self._find_other_students(child)
+                )
+        return found.difference(self._roster.find_by_name(self._name(folder)))
 
     def _name(self, folder: str) -> str:
-        return without_ending(basename(folder)) or self._label
+        return without_extension(basename(folder)) or self._label
 
 
 def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
@@ -218,11 +224,11 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
         roster: The enrolled students. A parent folder must match one of them, unless the input is a
             folder named `mp1` or `mp2`.
     """
-    if own_part(name) or roster.called(name):
+    if personal_part(name) or roster.find_by_name(name):
         return name
     if _ASSIGNMENT.fullmatch(name) and origin.is_dir():
         name = origin.resolve().parent.name
-    return next(filter(roster.called, (folder.name for folder in origin.parents[:2])), name)
+    return next(filter(roster.find_by_name, (folder.name for folder in origin.parents[:2])), name)
 
 
 def reconcile_inputs(

@@ -24,24 +24,24 @@ KIND_NAMES: dict[FileKind, str] = {
 
 #: A pattern for the content of each kind. The order matters, because recordings, nodes and lessons
 #: may contain a scenario.
-_SIGNS: dict[FileKind, str] = {
+_CONTENT_PATTERNS: dict[FileKind, str] = {
     "recording": r'\A\ufeff?(?>([`/#$].*\n)*)[\s\[]*+\{\s*+.*?"event": ?"',
     "node": r"^(from [\w.]++ import |import [\w.]++\r?$|class \w++[(:]|def \w++\()",
     "lesson": r"^[^#\n]{0,20}\[\[ ?steps ?\]\]|^scenario ?= ?[\"']",
     "counts": r"^node ++\d++ ++(\( *+\d+, *+\d+\)|sent_total)",
     "scenario": r"(?i)\bMAX_NNB\b|\bCRUD_TEST\b|\bSINGLE_FAILURE\b|^NODES ?:|^AT \d++ [a-z]",
 }
-_ENDINGS: dict[FileKind, str] = {
+_EXTENSIONS: dict[FileKind, str] = {
     "scenario": "conf|cfg|config",
     "lesson": "toml",
     "recording": "jsonl",
     "node": "py",
     "log": "log",
 }
-_TEXT_ENDINGS = f"{_ENDINGS['scenario']}|toml|txt"
+_TEXT_ENDINGS = f"{_EXTENSIONS['scenario']}|toml|txt"
 #: Characters that are not allowed in a name: those that are special in paths, URLs or lists of
 #: names, control characters, and invisible characters.
-_UNFIT = lazy_pattern(
+_UNSAFE_CHARACTERS = lazy_pattern(
     r"[\0-\x1f!-&*,/:-@\[-^`{-\xa0\u200b\u2028-\u202e\u2060-\u206f\ud800-\udfff\ufeff\ufffe\uffff]+"
 )
 _RECORD = lazy_pattern(r"\d\]\s{1,20}(APP\b|Node\s|[A-Z]+\s+OPERATION|server:|coordinator:)")
@@ -52,7 +52,9 @@ def kind_of(data: bytes, name: str = "") -> FileKind:
     if found := format_of(data):
         return "archive" if found in ARCHIVE_FORMATS else _kind_by_name(name)
     text = _sample(data)
-    signs = (kind for kind, sign in _SIGNS.items() if re.search(sign, text, re.MULTILINE))
+    signs = (
+        kind for kind, sign in _CONTENT_PATTERNS.items() if re.search(sign, text, re.MULTILINE)
+    )
     return "log" if is_log(data) else next(signs, _kind_by_name(name))
 
 
@@ -72,17 +74,17 @@ def is_log(data: bytes) -> bool:
 
 def is_recording(text: str) -> bool:
     """Return whether `text` starts like the recording of a run, which is JSON with events."""
-    return re.match(_SIGNS["recording"], text) is not None
+    return re.match(_CONTENT_PATTERNS["recording"], text) is not None
 
 
-def code_in(text: str) -> str | None:
+def describe_if_code(text: str) -> str | None:
     """Return an error message if a supposed scenario is Python code or a notebook, or else None.
 
     The message is worded to follow the file's name.
     """
     if re.match(r"\ufeff?\s*+\{", text) and re.search(r'"cell_type"\s*:|"nbformat"\s*:', text):
         return "is a Jupyter notebook, not a scenario; save the cell with its node as a .py file"
-    if re.search(_SIGNS["node"], text, re.MULTILINE):
+    if re.search(_CONTENT_PATTERNS["node"], text, re.MULTILINE):
         return "is Python code, not a scenario; only a file whose name ends in .py is run"
     return None
 
@@ -99,7 +101,7 @@ def clean_name(name: str) -> str:
     Folders and text extensions are removed, unsafe characters become `-`, and the result is cut to
     64 characters. It may use any alphabet, but no character that Windows forbids in a folder name.
     """
-    kept = _UNFIT.sub("-", file_stem(name)).lstrip(" .-")[:64].rstrip(" .")
+    kept = _UNSAFE_CHARACTERS.sub("-", file_stem(name)).lstrip(" .-")[:64].rstrip(" .")
     # If the name still had such an extension, it would be shortened again or be mistaken for code.
     return re.sub(rf"(?i)\.(?=({_TEXT_ENDINGS}|py)$)", "-", kept) or "unnamed"
 
@@ -111,4 +113,9 @@ def _sample(data: bytes) -> str:
 
 def _kind_by_name(name: str) -> FileKind:
     ending = name.lower().removesuffix(".txt").rpartition(".")[2]
-    return next((kind for kind, known in _ENDINGS.items() if ending in known.split("|")), "unknown")
+    return next(
+        (kind for kind, known in _EXTENSIONS.items() if ending in known.split("|")), "unknown"
+    )
+
+
+code_in = describe_if_code  # its name in release 0.11

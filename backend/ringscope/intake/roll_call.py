@@ -31,7 +31,7 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
     """Match the submitters to the roster. A name that fits several students counts as unknown."""
     students = [*dict.fromkeys(handed_in)]
     index, known = RosterIndex(roster), {}
-    index.learn_assignment([who.name for student in students for who in student.people])
+    index.detect_common_affix([who.name for student in students for who in student.people])
     unmatched: dict[str, bool] = {}
     present: set[int] = set()
     matched_by_id = {
@@ -43,7 +43,7 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
     for student in students:
         members: list[Member] = []
         for member in student.people:
-            positions = index.places(member)
+            positions = index.find_indexes(member)
             # If the matched student has already submitted under their own id, then a submitter with
             # a different id is another person with the same name.
             is_taken = len(positions) == 1 and (member.platform, positions[0]) in matched_by_id
@@ -80,7 +80,7 @@ class RosterIndex:
 
     def __init__(self, roster: Roster | None) -> None:
         self._roster = roster = roster or Roster(())
-        self._around = ""
+        self._affix = ""
         self._ids: dict[str, set[int]] = defaultdict(set)
         self._exact: dict[str, set[int]] = defaultdict(set)
         self._aliases: dict[str, set[int]] = defaultdict(set)
@@ -99,45 +99,48 @@ class RosterIndex:
                 for key in filter(None, keys):
                     table[key].add(index)
 
-    def learn_assignment(self, folders: Sequence[str]) -> None:
+    def detect_common_affix(self, folders: Sequence[str]) -> None:
         """Detect a common prefix or suffix in folder names, such as `kv-store-` in `kv-store-ann`.
 
-        Later calls of `places` ignore this part of a name.
+        Later calls of `find_indexes` ignore this part of a name.
         """
         names = [folder.rpartition("/")[2] for folder in sorted(folders)]
         affixes = Counter(
             affix
             for name in names
-            if not self.called(name)
+            if not self.find_by_name(name)
             for affix, rest in _splits(name)
             # In `ann_bob`, both parts are students, so neither is the assignment's name.
-            if (self.called(rest) or self.group(rest)) and not self.called(affix.strip("-"))
+            if (self.find_by_name(rest) or self.group(rest))
+            and not self.find_by_name(affix.strip("-"))
         )
         for affix, times in affixes.most_common(1):
             with_affix = sum(
-                affix in dict(_splits(name)) for name in names if not self.called(name)
+                affix in dict(_splits(name)) for name in names if not self.find_by_name(name)
             )
             if times > 1 or 2 * with_affix > len(names):
-                self._around = affix
+                self._affix = affix
 
-    def places(self, who: Member) -> list[int]:
+    def find_indexes(self, who: Member) -> list[int]:
         """Return the roster index of the submitter `who`, or of all members if `who` is a group.
 
         The list is empty if nobody matches, or if the name is ambiguous.
         """
         name = who.name.rpartition("/")[2]
         shorter = re.sub(r"(?i)^mp[12][-_ ]|[-_ ]mp[12]$", "", name)
-        names = name, dict(_splits(name)).get(self._around, shorter)
+        names = name, dict(_splits(name)).get(self._affix, shorter)
         if group := self.group(names[0]) or self.group(names[1]):
-            is_also_person = not who.platform and self.called(name) not in ([], group)
+            is_also_person = not who.platform and self.find_by_name(name) not in ([], group)
             return [] if is_also_person else group
         if who.platform and who.platform == self._roster.platform:
             # Moodle's group ids look like its participant ids, so the name has to match too.
             found = self._ids.get(who.id, set())
-            return [index for index in found if who.platform != "Moodle" or self._is(index, name)]
-        matches = self.by_id(who) or self.called(names[0]) or self.called(names[1])
+            return [
+                index for index in found if who.platform != "Moodle" or self._has_name(index, name)
+            ]
+        matches = self.by_id(who) or self.find_by_name(names[0]) or self.find_by_name(names[1])
         if not matches and who.platform == "Brightspace":  # Some schools add the login to the name.
-            matches = [*{index for part in name.split(" - ") for index in self.called(part)}]
+            matches = [*{index for part in name.split(" - ") for index in self.find_by_name(part)}]
         return matches if len(matches) == 1 else []
 
     def by_id(self, who: Member) -> list[int]:
@@ -153,9 +156,9 @@ class RosterIndex:
 
     def is_mentioned_in(self, name: str) -> bool:
         """Return whether `name` starts or ends with a student's name or login, as in `mp1-ann`."""
-        return any(self.called(rest) for _, rest in _splits(name) if not rest.isdecimal())
+        return any(self.find_by_name(rest) for _, rest in _splits(name) if not rest.isdecimal())
 
-    def called(self, name: str) -> list[int]:
+    def find_by_name(self, name: str) -> list[int]:
         """Return the roster indexes of all students with this name, id, login or email address."""
         return sorted(self._exact.get(name.casefold()) or self._aliases.get(_key(name)) or ())
 
@@ -164,11 +167,9 @@ class RosterIndex:
         found = sorted(self._groups.get(_key(name), ()))
         return found if len({_key(self._roster.students[n].group) for n in found}) == 1 else []
 
-    def _is(self, index: int, name: str) -> bool:
-        enrolled_name, word = (
-            self._roster.students[index].name,
-            plain_key(self._roster.words.participant),
-        )
+    def _has_name(self, index: int, name: str) -> bool:
+        enrolled_name = self._roster.students[index].name
+        word = plain_key(self._roster.words.participant)
         is_anonymous = plain_key(enrolled_name).startswith(word) and plain_key(name) == word
         return is_anonymous or any(key in plain_key(name) for key in _name_keys(enrolled_name))
 

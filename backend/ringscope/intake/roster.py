@@ -34,10 +34,11 @@ _IDS = {
     *("githubusername", "github", "studentrepositoryname"),
 }
 #: The headings that identify the heading row. "sid" is excluded, because Sid may be a first name.
-_KNOWN = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
+_KNOWN_HEADINGS = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
 _STAFF = re.compile(r"(?i)instructor|teacher|ta|reader|observer|staff")
 #: The names of rows that are not students, normalised by `plain_key`.
-_POINTS_ROW, _NOBODY = "pointspossible", ("studenttest", "teststudent", "total", "average")
+_POINTS_ROW = "pointspossible"
+_NON_STUDENT_ROWS = ("studenttest", "teststudent", "total", "average")
 #: Canvas writes the id of an assignment after its title.
 _ASSIGNMENT = re.compile(r"\(\d+\)$")
 #: Patterns for Moodle's participant id in any language, such as `Participant 12`, and its full
@@ -126,7 +127,7 @@ def read_roster(path: Path) -> Roster:
 
 
 def _parse(text: str) -> Roster:
-    titles, *rows = [row.cells for row in rows_of(text, _KNOWN)] or [[]]
+    titles, *rows = [row.cells for row in rows_of(text, _KNOWN_HEADINGS)] or [[]]
     titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in titles]
     headings = [*map(plain_key, titles)]
     rows = [row + [""] * (len(titles) - len(row)) for row in rows if row != titles]
@@ -137,9 +138,11 @@ def _parse(text: str) -> Roster:
         for field, known in _HEADINGS.items()
     }
     if columns["modified"] is None:
-        columns |= _places_of_worksheet(titles, rows)
+        columns |= _find_worksheet_columns(titles, rows)
     if columns["name"] is columns["last"] is None and _IDS.isdisjoint(headings):
-        return Roster([*_addressees(text)] or _listed([row.cells for row in rows_of(text, ())]))
+        return Roster(
+            [*_addressees(text)] or _parse_name_list([row.cells for row in rows_of(text, ())])
+        )
     is_canvas = "canvasuserid" in headings or {"id", "sisloginid"} <= {*headings}
     is_canvas |= {"student", "id", "section"} <= {*headings}
     platform = "Canvas" if is_canvas else "Moodle" if columns["modified"] is not None else ""
@@ -163,14 +166,16 @@ def _parse(text: str) -> Roster:
         name = name or next(filter(None, [student_id, *aliases]), "")
         if _POINTS_ROW in (plain_key(row[0]), plain_key(name)):
             maxima = grades
-        elif name and plain_key(name) not in _NOBODY and not _STAFF.fullmatch(cell["role"]):
+        elif (
+            name and plain_key(name) not in _NON_STUDENT_ROWS and not _STAFF.fullmatch(cell["role"])
+        ):
             if platform == "Moodle":
                 if (
                     not (participant := _PARTICIPANT.fullmatch(student_id))
                     and not student_id.isdigit()
                 ):
                     continue
-                words = _words(
+                words = _moodle_words(
                     titles, columns, participant[1] if participant else words.participant
                 )
                 student_id, maxima = re.sub(r"\D", "", student_id), {words.grade: cell["maximum"]}
@@ -180,7 +185,7 @@ def _parse(text: str) -> Roster:
     return Roster(students, platform, maxima, words)
 
 
-def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> dict[str, int]:
+def _find_worksheet_columns(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> dict[str, int]:
     """Locate the columns of a Moodle grading worksheet in any language, by its layout.
 
     The worksheet starts with the participant's id and name. The grade comes just before the full
@@ -201,7 +206,7 @@ def _places_of_worksheet(titles: Sequence[str], rows: Sequence[Sequence[str]]) -
     return {}
 
 
-def _words(
+def _moodle_words(
     titles: Sequence[str], columns_found: Mapping[str, int | None], participant: str
 ) -> MoodleWords:
     columns = {"identifier": "id", "name": "name", "grade": "grade", "modified": "modified"}
@@ -225,7 +230,7 @@ def _addressees(text: str) -> Iterator[Enrolled]:
                 yield Enrolled(name or address, aliases=[*filter(None, (name, address))])
 
 
-def _listed(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
+def _parse_name_list(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
     people = [[*filter(None, row)] for row in _without_titles(rows)]
     if any(len(cells) > 2 for cells in people):
         raise IntakeError(

@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from posixpath import basename
 
-from ringscope.intake.downloads import Download, Entry, download_in, is_paper
+from ringscope.intake.downloads import Download, Entry, find_download, is_document
 from ringscope.intake.files import DiskFile
 from ringscope.intake.trees import FileTree, open_tree, parent_of, upwards
 
@@ -32,7 +32,7 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
         names = [path.name for path in entries if path.exists()]
         listing = FileTree({**files}, {*names} - files.keys())
         is_listed = len(paths) > 1 and len(entries) == len(names)
-        is_download = is_listed and download_in(listing, "", sorted(names))
+        is_download = is_listed and find_download(listing, "", sorted(names))
         inputs |= {parent: names} if is_download else {path: [] for path in entries}
     return inputs
 
@@ -60,9 +60,9 @@ def by_student(tree: FileTree) -> FileTree:
         children[parent_of(path)].append(path)
     grouped = FileTree()
     moves: dict[str, str | None] = {}
-    for download in _downloads(tree, children, "", is_whole=True):
+    for download in _find_downloads(tree, children, "", is_whole=True):
         grouped.downloads[download.folder] = download.platform
-        moves |= _moves(download, tree, grouped)
+        moves |= _plan_moves(download, tree, grouped)
 
     def moved(path: str) -> str | None:
         above = next((above for above in upwards(path) if above in moves), None)
@@ -80,7 +80,7 @@ def by_student(tree: FileTree) -> FileTree:
     return grouped
 
 
-def _downloads(
+def _find_downloads(
     tree: FileTree, children: Mapping[str, Sequence[str]], folder: str, is_whole: bool
 ) -> list[Download]:
     """Find the platform downloads in `folder` and its subfolders.
@@ -90,36 +90,36 @@ def _downloads(
     """
     if folder.count("/") >= _MAX_DEPTH:
         return []
-    direct = download_in(tree, folder, children[folder])
+    direct = find_download(tree, folder, children[folder])
     if direct and not is_whole and direct.platform == "Canvas" and direct.students < 2:
         return []
-    rest = [path for path in children[folder] if not is_paper(tree, path)]
+    rest = [path for path in children[folder] if not is_document(tree, path)]
     rest = [path for path in rest if not direct or path not in direct.entries]
     folders = [path for path in rest if path in tree.folders]
     if direct:
         platforms = {direct.platform}
     elif len(rest) == len(folders) == 1:
-        return _downloads(tree, children, folders[0], is_whole)
+        return _find_downloads(tree, children, folders[0], is_whole)
     else:
         per_folder = [
-            found for path in folders if (found := _downloads(tree, children, path, False))
+            found for path in folders if (found := _find_downloads(tree, children, path, False))
         ]
-        others, students = (
-            len(rest) - len(per_folder),
-            sum(download.students for in_folder in per_folder for download in in_folder),
-        )
+        others = len(rest) - len(per_folder)
+        students = sum(download.students for in_folder in per_folder for download in in_folder)
         if students <= others or (others and not is_whole):
             return []
         platforms = {download.platform for in_folder in per_folder for download in in_folder}
     # Next to a download, a folder with a single late student also counts as a download.
-    inner = (download for path in folders for download in _downloads(tree, children, path, True))
+    inner = (
+        download for path in folders for download in _find_downloads(tree, children, path, True)
+    )
     return [
         *filter(None, [direct]),
         *(download for download in inner if download.platform in platforms),
     ]
 
 
-def _moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, str | None]:
+def _plan_moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, str | None]:
     """Return the new path of each entry of a download, or None for an entry that is dropped.
 
     This also adds the download's students, and notes on their attempts, to `grouped`.

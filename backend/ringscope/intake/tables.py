@@ -33,7 +33,7 @@ def plain_key(text: str) -> str:
 
 def table_text(path: Path) -> str:
     """Read a table file as text, logging any guessed encoding. May raise `IntakeError`."""
-    text = read_file(path, MAX_TABLE).reported(path.name)
+    text = read_file(path, MAX_TABLE).log_notes(path.name)
     return text if '"' in text else unwrap(text).text
 
 
@@ -57,10 +57,10 @@ def rows_of(text: str, headings: Collection[str]) -> list[Row]:
         start = 0
     lines = islice(StringIO(text, newline=""), start, None)
     table = csv.reader(lines, delimiter=delimiter, skipinitialspace=True)
-    rows = (Row(start + table.line_num, [*map(_bare, cells)]) for cells in table)
+    rows = (Row(start + table.line_num, [*map(_clean_cell, cells)]) for cells in table)
     return [row for row in rows if any(map(plain_key, row.cells))]
 
 
-def _bare(cell: str) -> str:
+def _clean_cell(cell: str) -> str:
     """Strip a cell, and remove the `="..."` or `'` with which spreadsheets mark digits as text."""
     return re.sub(r"""\A(?:="(.*)"|'(\d+))\Z""", r"\1\2", cell.strip())

@@ -149,7 +149,7 @@ def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str]
     if path.is_dir():
         _add_folder(tree, path, only)
         for name, file in _archives(tree.files):
-            _open_within(tree, name, Allowance(limits, file.size), 1, keep_ending=True)
+            _open_nested_archive(tree, name, Allowance(limits, file.size), 1, keep_ending=True)
     elif not path.exists():
         raise IntakeError("there is no such file or folder")
     elif not path.is_file():
@@ -188,7 +188,7 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
     allowance = Allowance(limits or ZipLimits(), sum(file.size for file in tree.files.values()))
     for name, file in _archives(tree.files):
         if len(files) > 1:
-            _open_within(tree, name, allowance, 1)
+            _open_nested_archive(tree, name, allowance, 1)
         else:
             tree = FileTree()
             try:
@@ -230,20 +230,20 @@ def _archives(files: Mapping[str, UserFile]) -> list[tuple[str, UserFile]]:
     return [(path, file) for path, file in files.items() if is_archive(file, path)]
 
 
-def _without_ending(tree: FileTree, path: str) -> str:
+def _unpacked_path(tree: FileTree, path: str) -> str:
     """Remove the archive extension from `path`, unless the result is already in use or hidden."""
     short = ARCHIVE_ENDING.sub("", path)
     return path if short in tree.files or short in tree.folders or is_hidden(short) else short
 
 
-def _open_within(
+def _open_nested_archive(
     tree: FileTree, path: str, allowance: Allowance, depth: int, keep_ending: bool = False
 ) -> None:
     """Replace the archive at `path` in `tree` by its content.
 
     If the archive is unusable, record a problem instead, so that the other files can still be read.
     """
-    folder = path if keep_ending else _without_ending(tree, path)
+    folder = path if keep_ending else _unpacked_path(tree, path)
     try:
         _unpack(tree, tree.files.pop(path), path, folder, allowance, depth)
     except (IntakeError, OSError) as error:
@@ -269,10 +269,10 @@ def _unpack(
     added: dict[str, UserFile] = {}
     for member in members:
         member_path = (
-            f"{folder}/{member.path}".lstrip("/") if member.path else _without_ending(tree, path)
+            f"{folder}/{member.path}".lstrip("/") if member.path else _unpacked_path(tree, path)
         )
         tree.add(member_path, None if member.is_folder else member)
         if not member.is_folder:
             added[member_path] = member
     for member_path, _ in _archives(added):
-        _open_within(tree, member_path, allowance, depth + 1)
+        _open_nested_archive(tree, member_path, allowance, depth + 1)

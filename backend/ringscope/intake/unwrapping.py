@@ -65,10 +65,10 @@ def unwrap(text: str) -> NotedText:
             removed.append(description)
             for index, line in zip(indexes, cleaned, strict=True):
                 lines[index] = line
-    return NotedText("\n".join(lines), (taken_off(removed),)) if removed else NotedText(text)
+    return NotedText("\n".join(lines), (describe_removal(removed),)) if removed else NotedText(text)
 
 
-def taken_off(wrappers: Sequence[str]) -> str:
+def describe_removal(wrappers: Sequence[str]) -> str:
     """Return a note that lists the removed decoration, as in "was read without its code fence"."""
     return f"was read without its {join_words(dict.fromkeys(wrappers))}"
 
@@ -135,3 +135,6 @@ _WRAPPERS: tuple[tuple[str, Callable[[list[str]], list[str]]], ...] = (
     ("line numbers", _without_numbers),
     ("quotes around lines", _without_cells),
 )
+
+
+taken_off = describe_removal  # its name in release 0.11

@@ -33,7 +33,7 @@ _ASCII = {
     **{code: chr(code - 0xFEE0) for code in range(0xFF01, 0xFF5F)},  # Full-width characters.
 }
 #: The maximum length of a number, in characters.
-_LONGEST = 400
+_MAX_NUMBER_CHARS = 400
 _GROUPS = r"[+-]?[1-9]\d{0,2}([,.'’ ])\d{3}(?:\1\d{3})*"
 _GROUPED = lazy_pattern(_GROUPS)
 _GROUPED_DECIMAL = lazy_pattern(_GROUPS + r"([.,])\d+")
@@ -97,7 +97,7 @@ def read_choice(text: str, choices: Iterable[str]) -> str:
     known = list(choices)
     if text in known:
         return text
-    wanted = folded(_bare(text).removesuffix("."))
+    wanted = folded(_clean_word(text).removesuffix("."))
     matches = [choice for choice in known if folded(choice) == wanted]
     if len(matches) == 1:
         return matches[0]
@@ -134,7 +134,7 @@ def read_flag(text: str) -> bool:
     """Parse `yes`, `y`, `true`, `on` or `1` as True, and their opposites as False."""
     with suppress(UnreadableError):
         return bool(read_whole(text, 0, 1))
-    if (flag := _FLAGS.get(_bare(text).lower().removesuffix("."))) is None:
+    if (flag := _FLAGS.get(_clean_word(text).lower().removesuffix("."))) is None:
         raise UnreadableError("0 (no) or 1 (yes)", text)
     return flag
 
@@ -157,11 +157,11 @@ def read_whole(text: str, low: int | None = None, high: int | None = None) -> in
 
 def _whole_meanings(text: str) -> list[float]:
     """Return the numbers that `text` may mean: none if it is invalid, two if it is ambiguous."""
-    if len(text) > _LONGEST:
+    if len(text) > _MAX_NUMBER_CHARS:
         return []
     if text.isdecimal():
         return [int(text)]
-    word = _bare(text)
+    word = _clean_word(text)
     with suppress(ValueError):
         return [int(word)]
     if grouped := _GROUPED.fullmatch(word):
@@ -186,7 +186,7 @@ def read_number(text: str) -> float:
 
     Raises `UnreadableError` if it is invalid or ambiguous, as `1,000` is.
     """
-    word = _bare(text)
+    word = _clean_word(text)
     if (both := _GROUPED_DECIMAL.fullmatch(word)) and both[1] != both[2]:
         word = word.replace(both[1], "").replace(",", ".")
     elif (grouped := _GROUPED.fullmatch(word)) and word.count(".") != 1:
@@ -202,9 +202,9 @@ def read_number(text: str) -> float:
 
 def read_probability(text: str) -> float:
     """Parse a probability from 0 to 1, such as `0.1`, `0,1`, `10 %` or `1/10`."""
-    word, number = _bare(text).removesuffix("."), -1.0
+    word, number = _clean_word(text).removesuffix("."), -1.0
     share = re.sub(r" ?(%|per ?cent)$", "", word, flags=re.IGNORECASE)
-    if _DECIMAL.fullmatch(share) and len(share) <= _LONGEST:
+    if _DECIMAL.fullmatch(share) and len(share) <= _MAX_NUMBER_CHARS:
         from decimal import Decimal
 
         exact = Decimal(share.replace(",", "."))
@@ -226,7 +226,7 @@ def read_range(text: str, low: int = 0, high: int | None = None) -> tuple[int, i
 
     A single number is returned as both ends. The ends must lie between `low` and `high`.
     """
-    expected, word = f"a number or a range such as 1-20{_bounds(low, high, ',')}", _bare(text)
+    expected, word = f"a number or a range such as 1-20{_bounds(low, high, ',')}", _clean_word(text)
     if listed := re.fullmatch(r"([1-9]\d{0,2}),([1-9]\d\d)", word):
         raise UnreadableError(expected, text, word.replace(",", ""), " and ".join(listed.groups()))
     try:
@@ -243,7 +243,7 @@ def read_peers(text: str, highest: int) -> list[range]:
 
     Raises `UnreadableError` if the list is invalid, or a peer is not between 1 and `highest`.
     """
-    word = _bare(text)
+    word = _clean_word(text)
     if word[:1] + word[-1:] in ("()", "[]", "{}"):
         word = word[1:-1]
     peers = []
@@ -262,7 +262,7 @@ def read_list(text: str) -> list[str]:
     A comma before three digits with a leading zero, as in `1,000`, may be a thousands separator.
     Such a list is split at `, `, or raises `UnreadableError` if no comma is followed by a space.
     """
-    word = _bare(text).removeprefix("[").removesuffix("]")
+    word = _clean_word(text).removeprefix("[").removesuffix("]")
     if ";" in word:
         return [part.strip() for part in word.split(";")]
     if thousands := re.search(r"(?<![\d.])(\d{1,3}),(0\d\d)\b", word):
@@ -273,7 +273,7 @@ def read_list(text: str) -> list[str]:
     return [part.strip() for part in word.split(",")]
 
 
-def _bare(text: str) -> str:
+def _clean_word(text: str) -> str:
     """Strip quotes and a trailing `,` or `;`, and normalise spaces, dashes and full-width forms."""
     return " ".join(read_word(text.translate(_ASCII).strip().rstrip(",;")).split())
 

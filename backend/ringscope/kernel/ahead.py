@@ -15,7 +15,7 @@ from ringscope.kernel.digest import hashed
 from ringscope.system.files import cache_folders, is_writable
 
 #: The number of builds that are cached for other checkouts and branches. Each takes about 1 MB.
-_KEPT = 8
+_MAX_CACHED_BUILDS = 8
 
 
 class KernelCall(NamedTuple):
@@ -110,5 +110,7 @@ def _keep(file: Path, copy: Path) -> None:
     with suppress(OSError):
         copy.parent.mkdir(parents=True, exist_ok=True)
         Path(shutil.copy(file, copy.with_suffix(f".{os.getpid()}"))).replace(copy)
-        for old in sorted(copy.parent.glob("extension-*"), key=os.path.getmtime)[:-_KEPT]:
+        for old in sorted(copy.parent.glob("extension-*"), key=os.path.getmtime)[
+            :-_MAX_CACHED_BUILDS
+        ]:
             old.unlink()

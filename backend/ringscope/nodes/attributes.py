@@ -40,14 +40,14 @@ class AttributeWatcher:
             if type(item) in _SCALARS
             else len(item)
             if isinstance(item, _CONTAINERS)
-            else _plain(item)
+            else _to_attribute_value(item)
             for item in ((*values, *disk, *disk.values()) if disk else values)
         ]
         if fingerprint == self._fingerprint:
             return {}
         old, self._fingerprint = self._values, fingerprint
         self._values = new = {
-            f"len({name})" if _is_container(value) else name: _plain(value)
+            f"len({name})" if _is_container(value) else name: _to_attribute_value(value)
             for name, value in attributes_of(node).items()
         }
         gone = {name: None for name in old if name not in new}
@@ -58,7 +58,7 @@ def _is_container(value: object) -> bool:
     return isinstance(value, Sized) and not isinstance(value, str | tuple)
 
 
-def _plain(value: Any) -> AttributeValue:
+def _to_attribute_value(value: Any) -> AttributeValue:
     if value is None or (type(value) in (int, bool, float) and abs(value) < _MAX_NUMBER):
         number: AttributeValue = value
         return number

@@ -25,7 +25,7 @@ from ringscope.workloads.vacuous import can_fail, returns_only
 LivenessForm: TypeAlias = Literal["eventually", "eventually_always", "always_eventually"]
 
 #: The return values which mean that an invariant holds.
-_TRUE = (True, None)
+_PASSING_RESULTS = (True, None)
 #: Words that other tools use for claims. A static method of `nodes` with such a word in its name is
 #: probably meant to be a claim.
 _SYNONYMS = {"invariant": {"inv", "always", "safety", "safe"}, "eventually": {"liveness"}}
@@ -49,21 +49,21 @@ class Claim(NamedTuple):
     @property
     def sees_pauses(self) -> bool:
         """Whether the function takes a `paused` argument, and so handles paused peers itself."""
-        return "paused" in _asked_for(self.function)
+        return "paused" in _extra_parameters(self.function)
 
     @property
     def sees_crashes(self) -> bool:
         """Whether the function takes a `crashed` argument, with the nodes as they crashed."""
-        return "crashed" in _asked_for(self.function)
+        return "crashed" in _extra_parameters(self.function)
 
     def extras(self, paused: Iterable[int], crashed: Iterable[Node]) -> dict[str, Any]:
         """Return the keyword arguments `paused` and `crashed`, if the function requires them."""
-        names = _asked_for(self.function)
+        names = _extra_parameters(self.function)
         return {name: {*paused} if name == "paused" else [*crashed] for name in names}
 
 
 @lru_cache(maxsize=64)  # Every run calls this.
-def _asked_for(function: Callable[..., object]) -> tuple[str, ...]:
+def _extra_parameters(function: Callable[..., object]) -> tuple[str, ...]:
     later = [*signature(function).parameters.values()][1:]
     needed = (param.name for param in later if param.default is Parameter.empty)
     return tuple(name for name in needed if name in ("paused", "crashed"))
@@ -107,21 +107,22 @@ def claims_of(
         if not (isroutine(function) or isinstance(member, property)):
             kind = _kind_by_prefix(name)
             if kind and member is not None and not is_helper:
-                fixes[kind].append(f"{name} is not checked; {_form(kind)}")
+                fixes[kind].append(f"{name} is not checked; {_signature_advice(kind)}")
             continue
-        if not (kind := _meant_as(name, member)):
+        if not (kind := _guess_kind(name, member)):
             continue
         if is_helper and _liveness_form(name) != "eventually":
             # These prefixes had no meaning before release 0.12, so a helper may have one.
-            if _is_static(member) and _first(function) == "nodes":
+            if _is_static(member) and _first_parameter(function) == "nodes":
                 helpers.append(name)
             continue
-        fix, can_be_false = _cure(kind, name, member, function), can_fail(function, codes, _TRUE)
+        fix = _suggest_fix(kind, name, member, function)
+        can_be_false = can_fail(function, codes, _PASSING_RESULTS)
         if fix:
             if can_be_false and not is_helper:
                 fixes[kind].append(f"{name} is not checked; {fix}")
-        elif kind == "invariant" or not is_helper or _first(function) == "nodes":
-            claim, flaw = _claim(cls, name), source.find_cure(function)
+        elif kind == "invariant" or not is_helper or _first_parameter(function) == "nodes":
+            claim, flaw = _claim(cls, name), source.describe_always_true(function)
             if kind == "eventually" and claim.only_asserts and not can_be_false:
                 fixes[kind].append(f"{name} {flaw or 'returns nothing; return whether it is true'}")
                 continue
@@ -130,7 +131,9 @@ def claims_of(
                 forms.append(_liveness_form(name))
             if flaw:
                 fixes[kind].append(f"{name} {flaw}")
-            elif not can_fail(function, codes, _TRUE if kind == "invariant" else (True,)):
+            elif not can_fail(
+                function, codes, _PASSING_RESULTS if kind == "invariant" else (True,)
+            ):
                 fixes[kind].append(f"{name} can never be false; return whether it is true")
     for name, function in module_globals.items():
         kind = _kind_by_prefix(name)
@@ -157,7 +160,7 @@ def _liveness_form(name: str) -> LivenessForm:
     return "always_eventually" if name.startswith("always_eventually") else "eventually"
 
 
-def _meant_as(name: str, member: Any) -> str:
+def _guess_kind(name: str, member: Any) -> str:
     """Guess from its name whether a function is an "invariant", "eventually" or neither ("")."""
     # Release 0.8 called the invariant `promise`. An ordinary method of that name, as in Paxos, is
     # not one.
@@ -171,20 +174,26 @@ def _meant_as(name: str, member: Any) -> str:
     for kind in ("invariant", "eventually"):
         if name.startswith(kind) or get_close_matches(kind, words, cutoff=0.85):
             return kind
-        if _SYNONYMS[kind] & {*words} and _is_static(member) and _first(member.__func__) == "nodes":
+        if (
+            _SYNONYMS[kind] & {*words}
+            and _is_static(member)
+            and _first_parameter(member.__func__) == "nodes"
+        ):
             return kind
     return ""
 
 
-def _form(name: str) -> str:
+def _signature_advice(name: str) -> str:
     return f"write @staticmethod and def {name}(nodes), which gets all running nodes"
 
 
-def _cure(kind: str, name: str, member: object, function: Any) -> str:
+def _suggest_fix(kind: str, name: str, member: object, function: Any) -> str:
     """Return advice on how to make `function` a valid claim, or "" if it is valid already."""
     is_named = _kind_by_prefix(name) == kind or name == "promise"
-    form = _form(name if is_named else kind)
-    if isinstance(member, property) or (_first(function) == "self" and not _is_static(member)):
+    form = _signature_advice(name if is_named else kind)
+    if isinstance(member, property) or (
+        _first_parameter(function) == "self" and not _is_static(member)
+    ):
         return form
     try:
         signature(function).bind([], **Claim("", function).extras((), ()))
@@ -193,7 +202,7 @@ def _cure(kind: str, name: str, member: object, function: Any) -> str:
     return "" if is_named else f"its name has to begin with {kind}"
 
 
-def _first(function: Any) -> str:
+def _first_parameter(function: Any) -> str:
     return next(iter(signature(function).parameters), "")
 
 

@@ -91,7 +91,9 @@ class NodeConstants(dict[str, Constant]):
         trees = _parse(texts) if names else {}
         statements = [*_statements(node, trees, texts)]
         last = {stmt.target: stmt for stmt in statements}
-        formulas = [stmt for stmt in statements if stmt is last[stmt.target] and self._follow(stmt)]
+        formulas = [
+            stmt for stmt in statements if stmt is last[stmt.target] and self._record_formula(stmt)
+        ]
         bypasses = _early_reads([stmt for stmt in statements if stmt not in formulas])
         read = {name for stmt in statements for name, _ in _names_at_definition(stmt.tree)}
         classes = {base.__name__ for base in node.__mro__}
@@ -131,7 +133,7 @@ class NodeConstants(dict[str, Constant]):
         changed = (name for name in [*given, *self._formulas] if values[name] != self._values[name])
         return {name: values[name] for name in sorted(changed)}
 
-    def _follow(self, statement: _Statement) -> bool:
+    def _record_formula(self, statement: _Statement) -> bool:
         """Record `statement` if it is a formula like `B = 2 * A`, and return whether it is."""
         formula = getattr(statement.tree, "value", None)
         if not formula or statement.target not in self._values:

@@ -61,7 +61,7 @@ class CheckedLayout:
         with suppress(TypeError, ValueError):
             signature(layout.peer).bind(1, 0)
             self.has_virtual_nodes = True
-        self._position = lru_cache(maxsize=4 * CACHED_KEYS)(self._ask)
+        self._position = lru_cache(maxsize=4 * CACHED_KEYS)(self._compute_position)
 
     def __reduce__(self) -> tuple[object, ...]:
         return getattr, (self._code, "layout")
@@ -76,7 +76,7 @@ class CheckedLayout:
         """Return the position of a key."""
         return self._position("key", key)
 
-    def _ask(self, kind: str, *arguments: object) -> int:
+    def _compute_position(self, kind: str, *arguments: object) -> int:
         function = getattr(self._layout, kind)
         subject = f"the position of {kind} {arguments[0]!r:.40}"
         try:

@@ -65,7 +65,7 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
             long = (timer for timer in timers if timer.ticks >= _SHORTEST_ARC)
             arc = max(long, key=lambda timer: timer.ticks, default=None)
             return LookView(arc=arc, timers=timers or (), lists=lists)
-        look = method(_stand_in(runner.node, now - runner.last_turn))
+        look = method(_copy_for_drawing(runner.node, now - runner.last_turn))
         if not isinstance(look, Look):
             raise TypeError(f"_look_ must return a Look, found {short_text(look)[:40]}")
         label, color = _lines(look.label), _color(look.color)
@@ -99,7 +99,7 @@ class _OnlyLooking:
         raise RuntimeError("_look_ only draws; it cannot send, say, set timers or use random")
 
 
-def _stand_in(node: Node, idle_ticks: int) -> Node:
+def _copy_for_drawing(node: Node, idle_ticks: int) -> Node:
     """Return a copy of `node`, with copies of its containers, for `_look_` to work on.
 
     Even reading a `defaultdict` can change it. Without the copy, watching a run could alter the

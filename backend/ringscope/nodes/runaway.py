@@ -27,7 +27,7 @@ LINE_BYTES = 200
 #: The number of peers and keys in the course's tests.
 _PEERS, _KEYS = 10, 100
 #: How many messages or lines over the limit are traced. The first few may come from correct code.
-_EVIDENCE = 1_000
+_TRACED_EXCESS = 1_000
 #: Growth is reported if the busiest tick has this many times the count of an earlier tick.
 _GROWTH = 1.5
 _WORDS = {
@@ -44,7 +44,7 @@ def scale_of(peers: int, keys: int) -> int:
     return -(-(peers**3) // _PEERS**3) * max(1, keys // _KEYS)
 
 
-class Deed(NamedTuple):
+class ExcessOutput(NamedTuple):
     """A message that `peer` sent, or a line that it logged, after the limit was exceeded.
 
     Attributes:
@@ -72,15 +72,15 @@ class Allowance:
 
     def __init__(self, limit: RunLimit, scale: int) -> None:
         self._limit = limit
-        self.room = self._most = MAX_IN_WINDOW[limit] * scale
-        self.deeds: list[Deed] = []
+        self.room = self._maximum = MAX_IN_WINDOW[limit] * scale
+        self.deeds: list[ExcessOutput] = []
         self._counts: deque[int] = deque()  # One count per finished tick in the window.
         self._room_before = self.room
 
     @property
     def is_spent(self) -> bool:
         """Whether enough excess messages or lines have been traced, so that the run has to stop."""
-        return len(self.deeds) >= _EVIDENCE
+        return len(self.deeds) >= _TRACED_EXCESS
 
     def end_tick(self) -> None:
         """Advance the window by one tick, which frees the capacity that its oldest tick used."""
@@ -98,7 +98,7 @@ class Allowance:
         """
         [(kind, _)] = Counter(deed.kind for deed in self.deeds).most_common(1)
         same_kind = [deed for deed in self.deeds if deed.kind == kind]
-        places = busiest([deed.places for deed in same_kind])
+        places = dominant_stack([deed.places for deed in same_kind])
         blamed = [
             deed for deed in same_kind if deed.places[len(deed.places) - len(places) :] == places
         ]
@@ -108,17 +108,17 @@ class Allowance:
         through = "".join(f", through {caller.file}:{caller.line}" for caller in places[:first][:1])
         verb, things = _WORDS[self._limit]
         excess = excess or (
-            f"The peers {verb} {self._most - self.room:,} {things} within "
-            f"{len(self._counts) + 1} ticks, and the limit is {self._most:,}."
+            f"The peers {verb} {self._maximum - self.room:,} {things} within "
+            f"{len(self._counts) + 1} ticks, and the limit is {self._maximum:,}."
         )
         share = f"all of the last {count:,}"
         if count < len(self.deeds):
             share = f"{count:,} of the last {len(self.deeds):,}"
         sentences = [
             excess,
-            self._growth(now),
+            self._describe_growth(now),
             f"This line {verb} {share}{f', as {kind}' if kind else ''}{through}.",
-            _lineage(blamed),
+            _describe_trigger(blamed),
         ]
         text, callers = " ".join(filter(None, sentences)), places[first + 1 :]
         return NodeFailed(
@@ -126,7 +126,7 @@ class Allowance:
             limit=self._limit,
         )  # fmt: skip
 
-    def _growth(self, now: int) -> str:
+    def _describe_growth(self, now: int) -> str:
         counts = [*self._counts, self._room_before - self.room]
         last = max(range(len(counts)), key=counts.__getitem__)
         first = min((n for n in range(last + 1) if counts[n]), key=lambda n: (counts[n], -n))
@@ -139,7 +139,7 @@ class Allowance:
         )
 
 
-def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
+def dominant_stack(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
     """Return the deepest stack (a line and its callers) shared by more than half of `stacks`.
 
     Stacks list the innermost line first. If there is no majority, return the most frequent one.
@@ -151,7 +151,7 @@ def busiest(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
     return max(majority, key=len) if majority else max(counts, key=counts.__getitem__, default=())
 
 
-def _lineage(deeds: Sequence[Deed]) -> str:
+def _describe_trigger(deeds: Sequence[ExcessOutput]) -> str:
     """Return a sentence on which kind of incoming message caused most of the `deeds`, if any."""
     [(handled, count)] = Counter(deed.handled for deed in deeds).most_common(1)
     if not handled:
@@ -209,3 +209,8 @@ class Failures:
             return ()
         failed, self.peers = self.peers, []
         return failed
+
+
+# Their names in release 0.11.
+Deed = ExcessOutput
+busiest = dominant_stack

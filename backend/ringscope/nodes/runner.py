@@ -40,7 +40,7 @@ from ringscope.nodes.interruption import CrashedRunner, CrashPoint, Cut, Interru
 from ringscope.nodes.loading.code import HOW_TO_WAIT, NodeCode
 from ringscope.nodes.loading.loop_guard import is_from_guard
 from ringscope.nodes.node import Node
-from ringscope.nodes.runaway import Allowance, Deed, Failures
+from ringscope.nodes.runaway import Allowance, ExcessOutput, Failures
 from ringscope.nodes.store_watcher import StoreWatcher
 from ringscope.nodes.values import (
     SHOWN_CHARACTERS,
@@ -116,7 +116,7 @@ class _Call(msgspec.Struct, frozen=True):
     since: int = 0  # The tick in which the timer was set.
 
 
-class _GivenMembers(list[int]):
+class _ReadOnlyMembers(list[int]):
     """A `members` list that Ringscope maintains. It rejects changes, because they would be lost."""
 
     def _refuse(self, *_: Any) -> NoReturn:
@@ -156,13 +156,14 @@ class NodeRunner:
         self._next_timer = NEVER  # No timer is due before this tick.
         self._outbox: list[Envelope[NodeMessage]] = []
         # The limits are checked only when the outbox grows beyond this size.
-        self._room = MAX_MESSAGES
+        self._outbox_capacity = MAX_MESSAGES
         # The tick, operation, handler and message of the current call.
         self._now = self._transaction = 0
         self._current: Callable[..., object] | None = None
         self._envelope: Envelope[NodeMessage] | None = None
         self._crash_points, self._has_started = host.crash_points, False
-        # The outbox index of the current handler's first message. Only set during `_call_at_risk`.
+        # The outbox index of the current handler's first message. Only set during
+        # `_call_interruptibly`.
         self._first_sent: int | None = None
         self._crashed: CrashedRunner | None = None
 
@@ -281,7 +282,7 @@ class NodeRunner:
         if allowance := host.allowance:
             if host.failures.stop:
                 return NEVER
-            self._room = min(allowance.room, MAX_MESSAGES)
+            self._outbox_capacity = min(allowance.room, MAX_MESSAGES)
         try:
             if ring is not self._ring or not self.is_running:
                 self._start_or_update(ring)
@@ -295,7 +296,7 @@ class NodeRunner:
                 self._call(0, self._tick)
             if self._keeps_members:
                 host.take_members(now, self._peer, node)
-            elif type(node.members) is not _GivenMembers and host.features.are_observed:
+            elif type(node.members) is not _ReadOnlyMembers and host.features.are_observed:
                 raise TypeError(
                     "it sets self.members, which it did not do at its start; write "
                     "keeps_members = True in its class"
@@ -348,7 +349,7 @@ class NodeRunner:
     def _start_or_update(self, ring: Ring | None) -> None:
         node, old, self._ring = self.node, self._ring, ring
         if not self._keeps_members:
-            node.members = _GivenMembers(sorted(ring.members) if ring else [self._peer])
+            node.members = _ReadOnlyMembers(sorted(ring.members) if ring else [self._peer])
         if not self.is_running:
             self._start()
         elif ring != old and (handler := self._handler("members_changed")):
@@ -404,7 +405,7 @@ class NodeRunner:
             host.called.add(getattr(handler, "__func__", None))
         self._transaction, self._current = transaction, handler
         if self._crash_points:
-            result = self._call_at_risk(partial(handler, *arguments, **(fields or {})))
+            result = self._call_interruptibly(partial(handler, *arguments, **(fields or {})))
         else:
             result = handler(*arguments, **fields) if fields else handler(*arguments)
         if result is not None:
@@ -415,7 +416,7 @@ class NodeRunner:
         if store.touched or self.node.store is not store:
             self._report_store()
 
-    def _call_at_risk(self, call: Callable[[], object]) -> object:
+    def _call_interruptibly(self, call: Callable[[], object]) -> object:
         """Call a handler during which the peer may crash. Raise `Interrupted` if it does."""
         self._first_sent = len(self._outbox)
         try:
@@ -524,7 +525,9 @@ class NodeRunner:
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
-        if type(to) is int and to in peers and len(outbox) < self._room:  # The usual case.
+        if (
+            type(to) is int and to in peers and len(outbox) < self._outbox_capacity
+        ):  # The usual case.
             outbox.append((self._peer, to, message))
             if self._crash_points:
                 self._crash_if_due(kind, 1)
@@ -536,13 +539,13 @@ class NodeRunner:
             outbox.append((self._peer, int(peer), message))
         if self._crash_points and len(outbox) > before:
             self._crash_if_due(kind, len(outbox) - before)
-        if len(outbox) <= self._room or self._crashed:
+        if len(outbox) <= self._outbox_capacity or self._crashed:
             return
         allowance = self._host.allowance
         if allowance and len(outbox) > allowance.room:
             handled = f'"{self._envelope[2].kind}"' if self._envelope else ""
             places, call = self._code.callers(sys._getframe()), (self._now, id(self._envelope))
-            deed = Deed(self._peer, f'"{kind}"', places, call, handled)
+            deed = ExcessOutput(self._peer, f'"{kind}"', places, call, handled)
             allowance.deeds += [deed] * (len(outbox) - before)
             if allowance.is_spent:
                 self._count_outbox(allowance)
@@ -575,7 +578,7 @@ class NodeRunner:
         # For example, `self.cancel(self.pending)` while `pending` is still None.
         if not callable(method):
             advice = "name the method as in after: self.cancel(self.retry)"
-        elif function and not _takes(function, 1 + len(arguments)):
+        elif function and not _accepts_argument_count(function, 1 + len(arguments)):
             advice = f"give cancel the same arguments for {function.__name__} as after"
         elif self._has_timer_with_changed_arguments(method, arguments):
             # Only in this case does the intended timer still fire, so it is an error.
@@ -642,7 +645,7 @@ def _find_unstarted_code(result: object) -> CodeType | None:
 
 
 @lru_cache(maxsize=256)  # Many nodes cancel an unset timer on every message.
-def _takes(function: Callable[..., object], count: int) -> bool:
+def _accepts_argument_count(function: Callable[..., object], count: int) -> bool:
     """Return whether `function` can be called with `count` positional arguments."""
     try:
         signature(function, follow_wrapped=False).bind(*range(count))

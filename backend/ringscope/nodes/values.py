@@ -18,7 +18,7 @@ _DEPTH = 6
 _SCALARS = (str, int, float, bytes)
 _PLAIN = frozenset({*_SCALARS, bool, type(None)})
 #: A container of up to this many scalars is described in full, even if only its start is shown.
-_FEW = 16
+_MAX_REPR_ELEMENTS = 16
 _ADDRESS = re.compile(r" at 0x[0-9a-fA-F]+")
 
 
@@ -55,9 +55,11 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
 def _is_like_repr(value: Any) -> bool:
     """Return whether `value` is a short container of scalars, which `repr` describes faster."""
     kind = type(value)
-    if kind is dict and len(value) <= _FEW:
+    if kind is dict and len(value) <= _MAX_REPR_ELEMENTS:
         return _PLAIN.issuperset(map(type, (*value, *value.values())))
-    is_short = (kind is list or kind is tuple) and len(value) <= _FEW and len(value) != 1
+    is_short = (
+        (kind is list or kind is tuple) and len(value) <= _MAX_REPR_ELEMENTS and len(value) != 1
+    )
     return is_short and _PLAIN.issuperset(map(type, value))
 
 

@@ -68,7 +68,7 @@ def serve(
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
     if public_url and (hub or not port):
         raise ValueError("public_url is the address of one port: give port, too, and no hub")
-    if _server is not None and _server.runs() and not (hub or port):
+    if _server is not None and _server.is_running() and not (hub or port):
         port, public_url = _server.port, _server.public_url
     if "google.colab" in sys.modules and not public_url:
         raise ValueError(
@@ -86,16 +86,20 @@ def serve(
         from ringscope.notebook.run import load
 
         conf = load(scenario, timeline, **values)
-    port = port or (_server.port if _server and _server.runs() else _free_port())
+    port = port or (_server.port if _server and _server.is_running() else _free_port())
     if hub:
         public_url = f"{hub.rstrip('/')}{prefix or '/'}proxy/{port}"
     public_url = public_url and public_url.rstrip("/")
-    if _server and _server.runs() and (_server.port, _server.public_url) != (port, public_url):
+    if (
+        _server
+        and _server.is_running()
+        and (_server.port, _server.public_url) != (port, public_url)
+    ):
         if port != _server.port:
             # Check the new port first, so that an unusable port does not stop the running server.
             _free_port(port)
         _server.stop()
-    if _server is None or not _server.runs():
+    if _server is None or not _server.is_running():
         _server = _Server(_free_port(port), public_url)
     return Dashboard(_server.url + (_server.play(conf) if conf else "/"))
 
@@ -147,7 +151,7 @@ class _Server:
                 raise RuntimeError(stderr_file.read().decode(errors="replace").strip())
         self._folder = json.loads(folder)
 
-    def runs(self) -> bool:
+    def is_running(self) -> bool:
         """Return whether the server process is still running."""
         return self._process.poll() is None
 

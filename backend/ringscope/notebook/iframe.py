@@ -20,11 +20,11 @@ def iframe_html(**attributes: str) -> str:
     converters would change the whitespace, and browsers would reject the page's scripts because
     their hashes no longer match.
     """
-    given = "".join(f' {name}="{_in_line(value)}"' for name, value in attributes.items())
+    given = "".join(f' {name}="{_escape_attribute(value)}"' for name, value in attributes.items())
     style = f"display: block; width: 100%; height: {_HEIGHT}px; border: 0"
     onload = escape(f"this.nextSibling.style.display = 'none'; {_THEME}")
     return f'<iframe{given} onload="{onload}" style="{style}"></iframe><p>{_UNTRUSTED}</p>'
 
 
-def _in_line(value: str) -> str:
+def _escape_attribute(value: str) -> str:
     return escape(value).replace("\n", "&#10;").replace("\t", "&#9;")

@@ -6,10 +6,10 @@ from contextlib import suppress
 from typing import Any
 
 from ringscope.scenario import Scenario, ScenarioError
-from ringscope.simulation.determinism import find_luck
+from ringscope.simulation.determinism import find_memory_dependence
 
 
-def warn_of_memory(scenario: Scenario) -> None:
+def warn_of_uninitialised_memory(scenario: Scenario) -> None:
     """Issue a warning if the scenario's C++ code depends on uninitialised memory.
 
     Call this after running the scenario. In a notebook, the check is deferred until the current
@@ -18,7 +18,7 @@ def warn_of_memory(scenario: Scenario) -> None:
 
     def warn() -> None:
         with suppress(ScenarioError):  # Skip the check if this machine cannot repeat the run.
-            if finding := find_luck(scenario):
+            if finding := find_memory_dependence(scenario):
                 warnings.warn(finding, stacklevel=1)
 
     def after_cell(_result: object) -> None:
@@ -30,3 +30,6 @@ def warn_of_memory(scenario: Scenario) -> None:
         shell.events.register("post_run_cell", after_cell)
     else:
         warn()
+
+
+warn_of_memory = warn_of_uninitialised_memory  # its name in release 0.11

@@ -14,11 +14,11 @@ from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 #: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
 SIDE, PEERS, KEYS = 360, 160, 124
 #: The smallest radius, in pixels, at which a peer's disc shows its number.
-_NUMBERED = 9
+_MIN_NUMBERED_RADIUS = 9
 #: The maximum number of characters in a caption line, a line in the centre, and a peer's label.
-_LINE, _MIDDLE, _LABEL = 54, 26, 12
+_CAPTION_CHARS, _CENTRE_CHARS, _LABEL_CHARS = 54, 26, 12
 #: Labels are drawn only if there are at most this many peers.
-_LABELLED = 9
+_MAX_LABELLED_PEERS = 9
 _ENDINGS = {None: "waiting", "timeout": "timed out", "failure": "failed"}
 _TURN = 2 * pi
 
@@ -47,14 +47,18 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
     If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
     in the centre, with lines to its replicas and along its route.
     """
-    captions = [title, _unwell(snapshot), *(fault.says for fault in snapshot.faults[:4])]
+    captions = [
+        title,
+        _summarize_problems(snapshot),
+        *(fault.says for fault in snapshot.faults[:4]),
+    ]
     if len(snapshot.faults) > 4:
         captions.append(f"and {len(snapshot.faults) - 4} more faults")
-    lines = [line for text in captions for line in wrap(text, _LINE)]
+    lines = [line for text in captions for line in wrap(text, _CAPTION_CHARS)]
     labels = _labels_of(snapshot)
     angles = spread_angles(
         [peer.position * _TURN for peer in snapshot.peers],
-        _TURN / _LABELLED if labels else (2 * _radius(snapshot.peers) + 3) / PEERS,
+        _TURN / _MAX_LABELLED_PEERS if labels else (2 * _radius(snapshot.peers) + 3) / PEERS,
     )
     inside = _operation(operation, angles) if operation else _lost(snapshot, angles)
     height = SIDE + 18 * len(lines)
@@ -109,7 +113,7 @@ def _peers(peers: Sequence[PeerView], angles: Sequence[float]) -> Iterator[str]:
             f'stroke-width="2"><title>Peer {peer.peer}: {peer.state}, {peer.copies} copies, '
             f"suspected by {peer.suspected_by}</title></circle>"
         )
-        if radius >= _NUMBERED:
+        if radius >= _MIN_NUMBERED_RADIUS:
             ink = "white" if is_running else colour
             yield f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{peer.peer}</text>'
 
@@ -119,14 +123,14 @@ def _labels_of(snapshot: Snapshot) -> dict[int, str]:
 
     The result is empty if there are too many peers to label.
     """
-    looks = snapshot.looks if len(snapshot.peers) <= _LABELLED else ()
+    looks = snapshot.looks if len(snapshot.peers) <= _MAX_LABELLED_PEERS else ()
     return {i: look.label[0] for i, look in enumerate(looks) if look.label}
 
 
 def _labels(labels: dict[int, str], angles: Sequence[float]) -> Iterator[str]:
     for i, label in labels.items():
         x, y = _at(angles[i], KEYS - 14)
-        yield f'<text x="{x}" y="{y}" fill="{GREY}">{_cut(label, _LABEL)}</text>'
+        yield f'<text x="{x}" y="{y}" fill="{GREY}">{_cut(label, _LABEL_CHARS)}</text>'
 
 
 def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
@@ -172,7 +176,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
     for i, (text, size, ink) in enumerate(lines):
         yield (
             f'<text x="{SIDE / 2}" y="{SIDE / 2 + 21 * (i - 1)}" font-size="{size}" fill="{ink}">'
-            f"{_cut(text, _MIDDLE)}</text>"
+            f"{_cut(text, _CENTRE_CHARS)}</text>"
         )
 
 
@@ -196,7 +200,7 @@ def _lacks_copies(key: KeyView) -> bool:
     return len(key.holders) < len(key.replicas)
 
 
-def _unwell(snapshot: Snapshot) -> str:
+def _summarize_problems(snapshot: Snapshot) -> str:
     """Return a summary such as "1 crashed, 2 suspected", or "" if all peers and keys are fine."""
     peers, keys = snapshot.peers, snapshot.keys or ()
     lacking = f"of {len(keys)} keys lack a copy" if len(keys) > 1 else "key lacks a copy"

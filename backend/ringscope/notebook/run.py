@@ -49,7 +49,7 @@ from ringscope.history.properties import PropertySummary, faults, summarize_prop
 from ringscope.history.run_history import History
 from ringscope.intake import NotedText
 from ringscope.notebook.iframe import iframe_html
-from ringscope.notebook.memory_warning import warn_of_memory
+from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
 from ringscope.notebook.ring_svg import SvgPicture, ring
 from ringscope.notebook.tables import table, table_of
 from ringscope.output import check_output
@@ -75,10 +75,10 @@ ScenarioSource = Scenario | PathLike[str] | str | type
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
 #: The keyword arguments that are passed to `RunName`. The seed is not one of them, because a `Run`
 #: reads its seed from the scenario's text.
-_OF_NAME = ("node", "membership", "rules")
+_RUN_NAME_FIELDS = ("node", "membership", "rules")
 _CHANGES = (MembersJoined, MembersSuspected, MembersTrusted, MembersRemoved)
 #: Events that `Run.events` leaves out, because other tables cover them.
-_COUNTED = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
+_IN_OTHER_TABLES = (*_CHANGES, NodeChanged, RunStarted, MessagesCounted, TickEnded)
 
 
 def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scenario:
@@ -89,16 +89,16 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
             a recording (`events.jsonl`), the text of a `.conf` file, or a `Scenario`. You can also
             pass a node, as a subclass of `Node` or the path of its `.py` file.
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
-        **values: Settings to change, with their names in lower case, as in `seed=7, peers=20,
-            fanout=1`. None resets a setting to its default. `node` also accepts a class or the path
-            of a `.py` file.
+        **values: Settings to change, with their names in lower case, as in
+            `seed=7, peers=20, fanout=1`. None resets a setting to its default. `node` also accepts
+            a class or the path of a `.py` file.
 
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
         TypeError: If a keyword is not the name of a setting.
     """
     loaded, notes = load_quietly(scenario, timeline, values)
-    NotedText(loaded.text, notes).reported(loaded.name)
+    NotedText(loaded.text, notes).log_notes(loaded.name)
     check_determinism(loaded)
     return loaded
 
@@ -116,7 +116,7 @@ def load_quietly(
     name_values: dict[str, Any] = {}
     # With `node=None`, the membership must not be checked against the node that is being removed.
     if values.get("node", True) is not None:
-        name_values = {field: values.pop(field) for field in _OF_NAME if values.get(field)}
+        name_values = {field: values.pop(field) for field in _RUN_NAME_FIELDS if values.get(field)}
     source = ConfText("scenario", str(scenario)) if is_text else scenario
     name = RunName.parse(source, name_values.pop("node", None), **name_values)
     for remark in filter(None, (file.remark for file in name.files)):
@@ -266,7 +266,7 @@ class Run:
         with deferred_gc():
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
-        warn_of_memory(self.scenario)
+        warn_of_uninitialised_memory(self.scenario)
         return _Played(engine.history(), engine.judge, changes.rows)
 
     @property
@@ -347,7 +347,7 @@ class Run:
         rows = [
             msgspec.to_builtins(event, enc_hook=to_json_value)
             for event in self._events()
-            if not isinstance(event, _COUNTED + FOR_OBSERVERS)
+            if not isinstance(event, _IN_OTHER_TABLES + FOR_OBSERVERS)
         ]
         columns = [*dict.fromkeys(["tick", "event", *(name for row in rows for name in row)])]
         return table(columns, ([row.get(name) for name in columns] for row in rows))
@@ -377,7 +377,7 @@ class Run:
             log = self._played.judge.log
         else:
             self._inputs.play([log := DebugLog(store=self.scenario.crud_test is not None)])
-            warn_of_memory(self.scenario)
+            warn_of_uninitialised_memory(self.scenario)
         return [
             check for section in grade_run(self.scenario, log.lines) for check in section.checks
         ]
@@ -413,8 +413,8 @@ class Run:
     ) -> Explanation:
         """Explain why something happened in this run.
 
-        Ask exactly one question per call, such as `why(103)`, `why("100m5")` or `why(suspect=3,
-        by=5)`.
+        Ask exactly one question per call, such as `why(103)`, `why("100m5")` or
+        `why(suspect=3, by=5)`.
 
         Args:
             what: The number of an operation, to explain its outcome, or the id of a message.

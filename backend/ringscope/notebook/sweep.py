@@ -39,10 +39,10 @@ Workers = AbstractContextManager[Executor | None]
 #: in this process.
 BATCH = 20
 #: The minimum number of batches. With fewer, a few long runs could leave most workers idle.
-_LEAST_BATCHES = 16
-#: `map_on_demand` first times runs in this process for `_TRIAL` CPU seconds. It starts workers only
-#: if the remaining runs would take more than `_WORTH_PROCESSES` CPU seconds.
-_TRIAL, _WORTH_PROCESSES = 0.3, 1.5
+_MIN_BATCHES = 16
+#: `map_on_demand` first times runs in this process for `_TRIAL_SECONDS` CPU seconds. It starts
+#: workers only if the remaining runs would take more than `_MIN_PARALLEL_SECONDS` CPU seconds.
+_TRIAL_SECONDS, _MIN_PARALLEL_SECONDS = 0.3, 1.5
 DEFAULT_SEEDS = range(1, 101)
 
 
@@ -87,7 +87,7 @@ def sweep(
     chosen = [*map(_read_measure, measures)]
     try:
         return table(
-            *sweep_rows(scenario, chosen, seeds, values, _sharing(executor, chosen), resume)
+            *sweep_rows(scenario, chosen, seeds, values, _make_mapper(executor, chosen), resume)
         )
     except SweepStopped as stopped:
         raise _stopped_with(stopped.columns, stopped.rows) from None
@@ -173,7 +173,7 @@ def sweep_rows(
     result, and yields the results in order. With None, all local cores are used. Raises
     `SweepStopped` on Ctrl-C.
     """
-    share = share or _sharing(None, measures)
+    share = share or _make_mapper(None, measures)
     values, measures = dict(values), [*dict.fromkeys(measures)]
     given_seed: Any = values.pop("seed", None)
     if given_seed is not None:
@@ -194,7 +194,7 @@ def sweep_rows(
         new_notes = (
             note for note in (*notes, *note_varied(varied, lists)) if note not in reported_notes
         )
-        NotedText(varied.text, notes := tuple(dict.fromkeys(new_notes))).reported(varied.name)
+        NotedText(varied.text, notes := tuple(dict.fromkeys(new_notes))).log_notes(varied.name)
         reported_notes.update(notes)
         check_determinism(varied)
         if isinstance(node := tried.get("node"), type):
@@ -295,7 +295,7 @@ def map_runs(
 ) -> Generator[Result, None, None]:
     """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
     show = _progress() if len(runs) > BATCH else str
-    batch = min(BATCH, max(1, len(runs) // _LEAST_BATCHES))
+    batch = min(BATCH, max(1, len(runs) // _MIN_BATCHES))
     with workers as executor, closing(map_parallel(work, runs, executor, batch)) as results:
         for done, result in enumerate(results, 1):
             yield result
@@ -314,13 +314,16 @@ def map_on_demand(
     begun = process_time()
     for done, run in enumerate(runs):
         seconds = process_time() - begun
-        if seconds >= _TRIAL and seconds * (len(runs) - done) > _WORTH_PROCESSES * done:
+        if (
+            seconds >= _TRIAL_SECONDS
+            and seconds * (len(runs) - done) > _MIN_PARALLEL_SECONDS * done
+        ):
             yield from map_runs(work, runs[done:], workers)
             return
         yield work(run)
 
 
-def _sharing(
+def _make_mapper(
     executor: Executor | None, measures: Sequence[type[Measure]]
 ) -> Callable[..., Generator[Numbers, None, None]]:
     fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]

@@ -21,7 +21,7 @@ import cloudpickle
 
 from ringscope.parallel.start import python_command, usable_cores
 from ringscope.parallel.worker import READY, receive, send
-from ringscope.system.processes import ending_of, kill_group, start
+from ringscope.system.processes import describe_exit, kill_group, start
 
 #: Seconds for which `reused_pool` keeps idle processes.
 IDLE_SECONDS = 60.0
@@ -118,7 +118,7 @@ class ProcessPool(Executor):
             send(worker.stdin, task)
             answer = receive(worker.stdout)
         except (OSError, EOFError):
-            self._broken = self._broken or f"a worker process {ending_of(worker.wait())}"
+            self._broken = self._broken or f"a worker process {describe_exit(worker.wait())}"
             raise BrokenExecutor(self._broken) from None
         result, traceback = pickle.loads(answer)
         if traceback is not None:

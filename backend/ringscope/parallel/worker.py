@@ -47,7 +47,7 @@ def _receive_all(pipe: IO[bytes], messages: "SimpleQueue[bytes]") -> None:
         os._exit(0)
 
 
-def _answer(task: bytes) -> bytes:
+def _run_task(task: bytes) -> bytes:
     """Run a pickled task, and return a pickle of `(result, None)` or `(exception, traceback)`."""
     answer: tuple[Any, str | None]
     try:
@@ -75,7 +75,7 @@ def main() -> None:
     messages = SimpleQueue[bytes]()
     threading.Thread(target=_receive_all, args=(tasks, messages), daemon=True).start()
     while True:
-        send(results, _answer(messages.get()))
+        send(results, _run_task(messages.get()))
 
 
 if __name__ == "__main__":

@@ -15,7 +15,7 @@ from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import ComputedTick, QueryError
 
-_OF_MP1 = ("nodeStart", "nodeLoop", "finishUpThisNode")
+_MP1_FUNCTIONS = ("nodeStart", "nodeLoop", "finishUpThisNode")
 _TAKES_MESSAGE = re.compile(r"\bfront\s*\(")
 
 
@@ -127,7 +127,7 @@ class Recording:
     def _line_after_taking(self, function: str) -> str:
         sources = self._host.code.sources
         assert sources is not None
-        layer = 1 if function in _OF_MP1 else 2
+        layer = 1 if function in _MP1_FUNCTIONS else 2
         file = f"MP{layer}Node.cpp"
         texts = (text for path, text in sources.modules.items() if basename(path) == file)
         code = without_comments(next(texts, ""))
@@ -145,7 +145,7 @@ def _at_crash(crash: NodeFailed) -> Stop:
 
 
 def _method(name: str) -> str:
-    return f"MP1Node::{name}" if name in _OF_MP1 else f"MP2Node::{name}"
+    return f"MP1Node::{name}" if name in _MP1_FUNCTIONS else f"MP2Node::{name}"
 
 
 def _interest(call: CppCall) -> tuple[bool, ...]:
@@ -155,5 +155,5 @@ def _interest(call: CppCall) -> tuple[bool, ...]:
     """
     is_named = call.name not in (wire.FUNCTIONS[wire.CONSTRUCT], "recvLoop", "findNodes")
     logs = any(record[0] in (wire.MEMBER, wire.RESULT) for record in call.records)
-    works = call.name not in _OF_MP1 and bool(call.handled or call.sent)
-    return is_named, call.name.startswith("client"), logs, works, call.name in _OF_MP1
+    works = call.name not in _MP1_FUNCTIONS and bool(call.handled or call.sent)
+    return is_named, call.name.startswith("client"), logs, works, call.name in _MP1_FUNCTIONS

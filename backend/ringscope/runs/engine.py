@@ -184,8 +184,8 @@ class RunEngine:
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        if misfit := self._misfit(tick):
-            mp1 = Section.of([_excused(check, misfit) for check in mp1.checks])
+        if misfit := self._extra_crashes_note(tick):
+            mp1 = Section.of([_with_note_if_failed(check, misfit) for check in mp1.checks])
             note = f"{grading_note(scenario)} {misfit}".strip()
         return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick), verdict)
 
@@ -197,7 +197,7 @@ class RunEngine:
             self._lacking = {known: tuple(summary.name for summary in lacking)}
         return self._lacking[known]
 
-    def _misfit(self, tick: int) -> str:
+    def _extra_crashes_note(self, tick: int) -> str:
         """Return a note if more peers crashed before `tick` than the MP1 test expects, else ""."""
         scenario = self.cluster.scenario
         expected = 1 if scenario.single_failure else scenario.peers // 2
@@ -238,7 +238,7 @@ class RunEngine:
         return self._last_results
 
 
-def _excused(check: Check, misfit: str) -> Check:
+def _with_note_if_failed(check: Check, misfit: str) -> Check:
     return replace(check, reason=f"{misfit} {check.reason}") if check.passed is False else check
 
 

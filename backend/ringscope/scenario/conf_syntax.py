@@ -175,7 +175,7 @@ def parse_entries(
             complaints.note(f"{shown(remark)} is taken for a remark", line)
             position = _end_of_word(text, position)
         else:
-            complaints.add(_stray(text, position, known), line)
+            complaints.add(_stray_text_error(text, position, known), line)
             position = _end_of_line(text, position)
 
 
@@ -261,7 +261,7 @@ def _without_value(name: str, settings: Mapping[str, Setting]) -> ScenarioError:
     )
 
 
-def _stray(text: str, position: int, settings: Mapping[str, Setting]) -> ScenarioError:
+def _stray_text_error(text: str, position: int, settings: Mapping[str, Setting]) -> ScenarioError:
     """Return the error for text that is neither a pair nor an `AT` line."""
     keylike = _KEYLIKE.match(text, position)
     word = text[position : _end_of_word(text, position)]
@@ -309,10 +309,8 @@ def with_timeline(text: str, lines: Iterable[str]) -> str:
     """Return the `.conf` text with its `AT` lines replaced by `lines`. `text` must be valid."""
     old = [entry for entry in parse_entries(text, ErrorCollector("")) if entry.key is None]
     text = normalize_text(text)
-    starts, ends = (
-        [0, *(entry.end + 1 for entry in old)],
-        [*(entry.start for entry in old), len(text)],
-    )
+    starts = [0, *(entry.end + 1 for entry in old)]
+    ends = [*(entry.start for entry in old), len(text)]
     text = "".join(text[start:end] for start, end in zip(starts, ends, strict=True))
     return with_final_newline(text) + "".join(f"{line}\n" for line in lines)
 

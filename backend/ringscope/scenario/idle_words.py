@@ -32,7 +32,7 @@ _LEVEL = lazy_pattern(
 )
 #: Matches the values that the course's driver logs next to a key. They get no note, because
 #: Ringscope itself writes them when it turns a course test into `AT` lines.
-_OF_THE_DRIVER = lazy_pattern(r"value\d+")
+_DRIVER_VALUE = lazy_pattern(r"value\d+")
 #: The course's files have this `MSG_DROP_PROB` even with `DROP_MSG: 0`.
 _USUAL_LOSS = 0.1
 #: Other names that users' code commonly gives to its own constant for a setting.
@@ -89,7 +89,7 @@ class IdleWords(NamedTuple):
             return ""
         logged = f"{shown(action.value)} after the key of a {action.kind} is only logged"
         if not is_level(action.value):
-            return "" if is_noted or _OF_THE_DRIVER.fullmatch(action.value) else logged
+            return "" if is_noted or _DRIVER_VALUE.fullmatch(action.value) else logged
         quorum = "WRITE_QUORUM" if action.writes else "READ_QUORUM"
         if quorum in offered.unread:
             return f"{logged}; the code of {offered.name} decides how many replicas it needs"

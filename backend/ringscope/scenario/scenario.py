@@ -18,7 +18,7 @@ from ringscope.actions.param_types import MAX_TICKS
 from ringscope.faults.registry import check_verbs, parse_line, parse_tokens, split_tick, validate
 from ringscope.faults.validation import TimelineValidator
 from ringscope.intake import IntakeError, read_file
-from ringscope.intake.recognition import code_in
+from ringscope.intake.recognition import describe_if_code
 from ringscope.intake.values import shown, suggest
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.constants import ConstantValue
@@ -69,7 +69,7 @@ MAX_FILE = 1_000_000
 SETTLE_TICKS = 50
 INSERT_TICK = 100
 #: The maximum number of errors, or of notes of one kind, that are listed for one file.
-_LISTED = 20
+_MAX_LISTED = 20
 
 
 @dataclass(frozen=True)
@@ -115,7 +115,7 @@ class Scenario(ScenarioSettings):
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
         if errors := self._errors(f"{self.name}.conf" if source is None else source):
-            raise _as_one(errors)
+            raise _merge_errors(errors)
         if self.node is not None:
             vars(self)["text"] = with_value(self.text, "NODE", self.node)
 
@@ -255,7 +255,7 @@ class Scenario(ScenarioSettings):
         return self.crud_test is not None or self.single_failure is not None or self.drop_messages
 
     @property
-    def _lacks_its_node(self) -> bool:
+    def _node_failed_to_load(self) -> bool:
         """Whether the scenario names a node that could not be loaded."""
         return self.node is not None and self.code is None
 
@@ -263,7 +263,7 @@ class Scenario(ScenarioSettings):
         """Return a new validator for this scenario's actions, in the state before the first one."""
         fails = self.single_failure is not None or self.crud_test in ("READ", "UPDATE")
         validator = TimelineValidator(self.peers, self.start_tick, fails or self.node is not None)
-        if not self._lacks_its_node:  # A failure to load the node has already been reported.
+        if not self._node_failed_to_load:  # A failure to load the node has already been reported.
             validator.message_kinds = self.message_kinds
             validator.has_steps = self.capabilities.has_steps
         return validator
@@ -288,8 +288,8 @@ class Scenario(ScenarioSettings):
         with suppress(ScenarioError):  # This is raised after `MAX_ERRORS` errors.
             self._read(complaints)
         assumed = [note for _, note in sorted(complaints.notes.items())]
-        vars(self)["notes"] = (*assumed[:_LISTED], *self.idle_words[:_LISTED])
-        if complaints.errors and (message := code_in(typed)):
+        vars(self)["notes"] = (*assumed[:_MAX_LISTED], *self.idle_words[:_MAX_LISTED])
+        if complaints.errors and (message := describe_if_code(typed)):
             return [ScenarioError(message).with_location(source)]
         return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
 
@@ -344,7 +344,7 @@ class Scenario(ScenarioSettings):
         for name, value in self.capabilities.default_settings:
             if SETTINGS[name].field not in lines:
                 vars(self)[SETTINGS[name].field] = value
-        if not self._lacks_its_node:
+        if not self._node_failed_to_load:
             self._set_constants(by_name, lines, complaints)
         if self.capabilities.assumptions.declared and "starts_per_tick" not in lines:
             # Otherwise what the first peers send in `start` would be lost on the last ones.
@@ -354,7 +354,9 @@ class Scenario(ScenarioSettings):
         # Skip this check if one of these values was invalid, because it would blame the default.
         if {"t_fail", "t_cleanup", "replicas"} & {*lines} <= {*values}:
             _check_relations(self, lines, complaints)
-        if self._lacks_its_node:  # The timeline cannot be parsed without the node's operations.
+        if (
+            self._node_failed_to_load
+        ):  # The timeline cannot be parsed without the node's operations.
             return None
         placed = _timeline([entry for entry in found if entry.key is None], self, complaints)
         vars(self)["timeline"] = tuple(action for action, _ in placed)
@@ -384,7 +386,9 @@ class Scenario(ScenarioSettings):
             changed = self.changed_constants
         except ValueError as error:
             vars(self)["constants"] = ()
-            complaints.add(ScenarioError(f"with these values, {error}"), _last(lines, given))
+            complaints.add(
+                ScenarioError(f"with these values, {error}"), _last_line_of(lines, given)
+            )
             return
         for name in changed.keys() & constants.keys() & SETTINGS.keys():
             # A formula in the class may give a fraction, which the setting rejects.
@@ -392,7 +396,7 @@ class Scenario(ScenarioSettings):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
 
 
-def _last(lines: Mapping[str, int], names: Iterable[str]) -> int:
+def _last_line_of(lines: Mapping[str, int], names: Iterable[str]) -> int:
     """Return the highest line number on which one of the settings `names` appears, or 0."""
     return max(lines.get(name.lower(), 0) for name in names)
 
@@ -421,10 +425,10 @@ def find_errors(text: str, name: str) -> list[ScenarioError]:
     return scenario._errors(f"{name}.conf")
 
 
-def _as_one(errors: Sequence[ScenarioError]) -> ScenarioError:
+def _merge_errors(errors: Sequence[ScenarioError]) -> ScenarioError:
     """Return the first error, after changing its message to list the other errors too."""
-    lines = [*map(str, errors[:_LISTED])]
-    if more := len(errors[_LISTED:]):
+    lines = [*map(str, errors[:_MAX_LISTED])]
+    if more := len(errors[_MAX_LISTED:]):
         lines.append(f"and {'at least ' if len(errors) == MAX_ERRORS else ''}{more} more")
     errors[0].args = ("\n".join(lines),)
     return errors[0]
@@ -453,8 +457,8 @@ def read_conf(path: Path) -> str:
     try:
         # Recordings contain this text, so it must not depend on the line ends of the system that
         # saved it.
-        text = read_file(path, MAX_FILE).reported(source).replace("\r\n", "\n")
-        return as_saved(text).reported(source)
+        text = read_file(path, MAX_FILE).log_notes(source).replace("\r\n", "\n")
+        return as_saved(text).log_notes(source)
     except IntakeError as error:
         raise ScenarioError(f"{source}: {error}") from None
     except FileNotFoundError:
@@ -546,7 +550,7 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
         "T_FAIL"
     )
     if scenario.t_cleanup <= scenario.t_fail and not is_node_constant:
-        at_line = _last(lines, ("T_FAIL", "T_CLEANUP"))
+        at_line = _last_line_of(lines, ("T_FAIL", "T_CLEANUP"))
         complaints.add(
             ScenarioError(
                 f"T_CLEANUP must be more than T_FAIL, found {scenario.t_cleanup} and "
@@ -559,7 +563,7 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
         ("WRITE_QUORUM", scenario.write_quorum),
     ):
         if quorum > scenario.replicas and key not in offered.constants:
-            at_line = _last(lines, ("REPLICAS", key))
+            at_line = _last_line_of(lines, ("REPLICAS", key))
             complaints.add(
                 ScenarioError(
                     f"{key} must be at most REPLICAS, found {quorum} and {scenario.replicas}; "

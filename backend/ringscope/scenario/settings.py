@@ -201,7 +201,7 @@ for _field in fields(ScenarioSettings):
     SETTINGS[_name] = Setting(**{**_field.metadata, "name": _name, "field": _field.name})
 #: Lower-case names that a node's constant cannot use as a setting, because they are already
 #: settings or keyword arguments of the library.
-_TAKEN = {
+_RESERVED_NAMES = {
     *(entry.field for entry in SETTINGS.values()), *map(str.lower, (*SETTINGS, *OTHER_NAMES)),
     "at", "executor", "name", "resume", "scenario", "seeds", "timeline",
 }  # fmt: skip
@@ -209,7 +209,7 @@ _TAKEN = {
 
 def is_free_name(name: str) -> bool:
     """Return whether a node's constant `name` can become a setting without a name clash."""
-    return name.lower() not in _TAKEN
+    return name.lower() not in _RESERVED_NAMES
 
 
 def word_of(value: object) -> str:

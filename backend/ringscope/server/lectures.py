@@ -110,7 +110,7 @@ class Lectures:
             PollResult(
                 stored.scene, poll, [tally[poll.number, i] for i in range(len(poll.choices))]
             )
-            for stored, poll in zip(lecture.polls, _polls(lecture), strict=True)
+            for stored, poll in zip(lecture.polls, _public_polls(lecture), strict=True)
         ]
         phones = len(self._seen[lecture.code])
         return Lecture(lecture.code, lecture.title, phones, lecture.shown, results)
@@ -126,7 +126,7 @@ class Lectures:
         """
         lecture = self._find(code)
         if poll is not None:
-            lecture.shown = self._number(lecture, poll.scene, poll.question)
+            lecture.shown = self._find_or_add_poll(lecture, poll.scene, poll.question)
             lecture.polls[lecture.shown].revealed |= poll.revealed
         elif lecture.shown is not None and not lecture.polls[lecture.shown].revealed:
             lecture.shown = None
@@ -182,7 +182,7 @@ class Lectures:
             raise not_found(detail, "unknown-lecture")
         return lecture
 
-    def _number(self, lecture: StoredLecture, scene: int, question: QuizQuestion) -> int:
+    def _find_or_add_poll(self, lecture: StoredLecture, scene: int, question: QuizQuestion) -> int:
         """Return the index of a question in `lecture.polls`, appending it if it is new."""
         for number, poll in enumerate(lecture.polls):
             if (poll.scene, poll.question) == (scene, question):
@@ -195,7 +195,7 @@ class Lectures:
         return len(lecture.polls) - 1
 
 
-def _polls(lecture: StoredLecture) -> list[Poll]:
+def _public_polls(lecture: StoredLecture) -> list[Poll]:
     """Return the questions for clients, with the correct choice only where it has been revealed."""
     polls = []
     for number, stored in enumerate(lecture.polls):
@@ -206,7 +206,7 @@ def _polls(lecture: StoredLecture) -> list[Poll]:
 
 
 def _ballot(lecture: StoredLecture, votes: dict[int, int]) -> Ballot:
-    polls = _polls(lecture)
+    polls = _public_polls(lecture)
     poll = None if lecture.shown is None else polls[lecture.shown]
     because = ""
     if poll and poll.right is not None:

@@ -38,7 +38,7 @@ def timeline_of(text: str) -> list[str]:
     return [line for line in text.splitlines() if _TIMED.match(line)]
 
 
-def _peers_named(line: str) -> int:
+def _estimate_peer_count(line: str) -> int:
     """Estimate how many peers a timeline line refers to, without parsing it.
 
     Only faults can refer to several peers. Operations count as 0, because a key or a value, such as
@@ -149,7 +149,7 @@ class ServerLimits:
         if len(text) > self.upload:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
-        named = sum(map(_peers_named, timeline))
+        named = sum(map(_estimate_peer_count, timeline))
         for found, template, limit in (
             (len(timeline), "has {} lines", self.timeline),
             (named, "names {} peers", self.named),

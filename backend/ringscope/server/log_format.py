@@ -13,7 +13,7 @@ import msgspec
 LogFormat = Literal["text", "json"]
 LogLevel = Literal["warning", "info"]
 
-_FORMAT, _LEVEL = "RINGSCOPE_LOG_FORMAT", "RINGSCOPE_LOG_LEVEL"
+_FORMAT_VARIABLE, _LEVEL_VARIABLE = "RINGSCOPE_LOG_FORMAT", "RINGSCOPE_LOG_LEVEL"
 
 
 class _JsonFormatter(logging.Formatter):
@@ -34,7 +34,7 @@ class _JsonFormatter(logging.Formatter):
 
 def choose_log(log_format: LogFormat, level: LogLevel) -> None:
     """Set up logging with this format and level, here and in worker processes started later."""
-    os.environ.update({_FORMAT: log_format, _LEVEL: level})
+    os.environ.update({_FORMAT_VARIABLE: log_format, _LEVEL_VARIABLE: level})
     start_log()
 
 
@@ -42,5 +42,7 @@ def start_log() -> None:
     """Set up logging from environment variables. The default is to log warnings as text."""
     handler = logging.StreamHandler()
     text = logging.Formatter("%(levelname)s %(name)s: %(message)s")
-    handler.setFormatter(_JsonFormatter() if os.environ.get(_FORMAT) == "json" else text)
-    logging.basicConfig(level=os.environ.get(_LEVEL, "warning").upper(), handlers=[handler])
+    handler.setFormatter(_JsonFormatter() if os.environ.get(_FORMAT_VARIABLE) == "json" else text)
+    logging.basicConfig(
+        level=os.environ.get(_LEVEL_VARIABLE, "warning").upper(), handlers=[handler]
+    )

@@ -40,7 +40,7 @@ ProblemKind = Literal[
     "unknown-search",
 ]
 
-_TYPE = "urn:problem-type:ringscope:"
+_TYPE_PREFIX = "urn:problem-type:ringscope:"
 
 
 class ProblemError(Exception):
@@ -56,7 +56,7 @@ class ProblemError(Exception):
     ) -> None:
         super().__init__(detail)
         # Without a kind, the HTTP status alone describes the error (RFC 9457, 4.2.1).
-        name = f"{_TYPE}{kind}" if kind else "about:blank"
+        name = f"{_TYPE_PREFIX}{kind}" if kind else "about:blank"
         self.problem = Problem(title, status, detail, name, line or UNSET)
 
 

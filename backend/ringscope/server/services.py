@@ -31,7 +31,7 @@ _MAINTENANCE_SECONDS = 5.0
 #: How often the served files are checked for changes, in seconds.
 _WATCH_SECONDS = 0.2
 #: Grading starts this many seconds after the server, so that the dashboard can appear first.
-_PICTURE_SECONDS = 0.5
+_GRADING_DELAY_SECONDS = 0.5
 
 
 #: The caller of commands that the server issues itself. It is trusted.
@@ -88,7 +88,7 @@ class Services:
         def tell() -> None:
             self.standings.tell(say)
 
-        self.runtime.sleep(_PICTURE_SECONDS)
+        self.runtime.sleep(_GRADING_DELAY_SECONDS)
         self._repeat(_WATCH_SECONDS, tell)
 
     def _repeat(self, seconds: float, *functions: Callable[[], object]) -> None:

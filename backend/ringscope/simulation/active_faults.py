@@ -16,7 +16,7 @@ from ringscope.emulnet.fates import Column, link_masks
 from ringscope.emulnet.layer_queue import PeerMask as Mask
 from ringscope.events import AnyEvent, FaultBegan, FaultEnded
 from ringscope.faults.fault import FaultContext, LastingFault, NetworkFault, Peers, SpeedFault
-from ringscope.faults.network import healing_alone
+from ringscope.faults.network import find_selective_heal
 from ringscope.faults.peers import Skew
 from ringscope.faults.steps import Countdown, StepCrash
 from ringscope.protocol.store.coordinator import NEVER
@@ -299,7 +299,7 @@ class ActiveFaults:
 
     def _view(self, begun: _ActiveFault, now: int) -> FaultView:
         fault, effect = begun.fault, begun.effect
-        alone = healing_alone(fault, [active.fault for active in self._faults])
+        alone = find_selective_heal(fault, [active.fault for active in self._faults])
         return FaultView(
             line=str(fault),
             title=fault.title,
@@ -336,7 +336,7 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
         here, there = link_masks(effect.links, peers)
         if not here.any() or not there.any():
             return []
-        first, second = _numbers(here, there), _numbers(there, here)
+        first, second = _peers_of_side(here, there), _peers_of_side(there, here)
         back = effect.links is not None and effect.links.both
         return (
             [LinkGroup(first, second), LinkGroup(second, first)]
@@ -353,7 +353,7 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
     return groups
 
 
-def _numbers(side: Mask, other: Mask) -> list[int]:
+def _peers_of_side(side: Mask, other: Mask) -> list[int]:
     """Return the peer numbers in the mask `side`, or an empty list to mean all peers.
 
     If `other` is a single peer, all remaining peers also count as all peers, because a peer has no

@@ -51,8 +51,8 @@ class Checkpoints:
     """
 
     def __init__(self, max_bytes: int = MAX_CHECKPOINT_BYTES) -> None:
-        self._room = max_bytes
-        self._every = CHECKPOINT_INTERVAL
+        self._max_bytes = max_bytes
+        self._interval = CHECKPOINT_INTERVAL
         # Maps a tick to the pickled cluster and its shared `Cluster.INPUTS`.
         self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}
 
@@ -61,16 +61,16 @@ class Checkpoints:
         tick = cluster.tick
         if not cluster.capabilities.can_be_copied:
             return
-        if tick == 0 or tick % self._every or tick in self._kept:
+        if tick == 0 or tick % self._interval or tick in self._kept:
             return
         inputs = {name: vars(cluster).pop(name) for name in Cluster.INPUTS}
         try:
             self._kept[tick] = pickle.dumps(cluster, pickle.HIGHEST_PROTOCOL), inputs
         finally:
             vars(cluster).update(inputs)
-        while sum(len(state) for state, _ in self._kept.values()) > self._room:
-            self._every *= 2
-            self._kept = {t: state for t, state in self._kept.items() if t % self._every == 0}
+        while sum(len(state) for state, _ in self._kept.values()) > self._max_bytes:
+            self._interval *= 2
+            self._kept = {t: state for t, state in self._kept.items() if t % self._interval == 0}
 
     def latest_until(self, tick: int) -> int | None:
         """Return the tick of the last checkpoint at or before `tick`, or None if there is none."""

@@ -107,7 +107,7 @@ class Cluster:
         self.message_kinds, self.has_steps = scenario.message_kinds, scenario.capabilities.has_steps
         self.down_states: list[PeerState] = []  # Per peer; only valid while the peer is down.
         self.since: list[int] = []  # Per peer, the tick in which its state last changed.
-        self._alarms: dict[int, set[int]] = defaultdict(set)  # The peers to wake up, by tick.
+        self._wake_ups: dict[int, set[int]] = defaultdict(set)  # The peers to wake up, by tick.
         self.leaving: list[int] = []
         self.events: list[AnyEvent] = []
         self._transactions = 0  # The number of client operations started so far.
@@ -228,7 +228,7 @@ class Cluster:
                 self._lists_changed(changes[now])
             if is_counted:
                 self._report_membership(now)
-            if self.trace or now in self._alarms or network.has_store_traffic:
+            if self.trace or now in self._wake_ups or network.has_store_traffic:
                 received += self._store_turns(now, resting)
                 sent += network.store.sent
                 lost += network.store.lost
@@ -237,8 +237,8 @@ class Cluster:
             if crashed := end_tick(now):
                 for peer in crashed:
                     self.fail(peer)
-            if deferred := self._host.doomed:
-                self._host.doomed = {}
+            if deferred := self._host.deferred_crashes:
+                self._host.deferred_crashes = {}
                 self._crashed_late = now, [*deferred]
                 for peer, group_failure in deferred.items():
                     if self.group.state[peer - 1] != DOWN:
@@ -275,7 +275,7 @@ class Cluster:
 
     def state_for_hash(self) -> object:
         """Return the state to include in `state_hash`."""
-        alarms = sorted((tick, sorted(peers)) for tick, peers in self._alarms.items() if peers)
+        alarms = sorted((tick, sorted(peers)) for tick, peers in self._wake_ups.items() if peers)
         saved = [self.group.saved] if self.group.are_saved else []
         disks = self._host.disks_for_hash()
         peers = self.down_states, self.since, self.leaving, disks, alarms, *saved
@@ -285,8 +285,8 @@ class Cluster:
     def live_members(self) -> list[int]:
         """Return the peers that are running, have joined, and are not leaving or about to crash."""
         members = self.group.members()
-        if self.leaving or self._host.doomed:
-            leaving = {*self.leaving, *self._host.doomed}
+        if self.leaving or self._host.deferred_crashes:
+            leaving = {*self.leaving, *self._host.deferred_crashes}
             return [peer for peer in members if peer not in leaving]
         return members
 
@@ -307,11 +307,13 @@ class Cluster:
     def replicas(self, key: str) -> Sequence[int]:
         """Return the live peers that are replicas of `key`, primary first.
 
-        The host may provide the answer (see `Host.replicas_by`). Otherwise it comes from the ring
+        The host may provide the answer (see `Host.find_replicas`). Otherwise it comes from the ring
         of the live members.
         """
         live = self.live_members()
-        from_host = self._host.replicas_by(self.tick, key, lambda: live[self.randbelow(len(live))])
+        from_host = self._host.find_replicas(
+            self.tick, key, lambda: live[self.randbelow(len(live))]
+        )
         if from_host is not None:
             return [peer for peer in dict.fromkeys(from_host) if peer in live]
         return Ring(live, *self.scenario.placement).replicas(key)
@@ -374,7 +376,7 @@ class Cluster:
         if self.group.are_saved and self._host.knows_group(peer):
             self.group.save(peer - 1, self.tick)
         self._host.stop(self.tick, peer)
-        if peer in self._host.answering:
+        if peer in self._host.exited_peers:
             self.schedule_turn(peer, self.tick + 1)
         self.group.stop(peer - 1)
         self.network.drop_waiting(self.tick, peer)
@@ -432,7 +434,7 @@ class Cluster:
     def schedule_turn(self, peer: int, tick: int) -> None:
         """Give `peer` a store turn in `tick`, even if no message arrives."""
         if tick < self.ticks:
-            self._alarms[tick].add(peer)
+            self._wake_ups[tick].add(peer)
 
     def _rings_changed(self, peers: Sequence[int]) -> None:
         """Invalidate the rings of `peers`, and give these peers a turn if the host needs that."""
@@ -502,13 +504,13 @@ class Cluster:
                 self._host.before_fault(None)
             else:
                 assert isinstance(action, ClientOperation), "there are no other actions"
-                reason = self._operate(action)
+                reason = self._start_client_operation(action)
             if reason is not None:
                 self.events.append(ActionRejected(now, action, reason))
             elif injected or isinstance(action, Fault):
                 self.events.append(ActionApplied(now, action, injected))
 
-    def _operate(self, action: ClientOperation) -> str | None:
+    def _start_client_operation(self, action: ClientOperation) -> str | None:
         """Start a client operation. Return an error message, or None on success."""
         if isinstance(action, Request) != bool(self.capabilities.workload):
             return f"{action.text} was written for another workload."
@@ -580,7 +582,7 @@ class Cluster:
         until = min(until, self.active_faults.quiet_until(self.tick))
         ticks = range(self.tick + 1, until)
         if may_crash:
-            return next((t for t in ticks if t in self._due or t - 1 in self._alarms), until)
+            return next((t for t in ticks if t in self._due or t - 1 in self._wake_ups), until)
         return next(filter(self._disturbs, filter(self._due.__contains__, ticks)), until)
 
     def _disturbs(self, tick: int) -> bool:
@@ -595,7 +597,7 @@ class Cluster:
 
     def _report_membership(self, now: int) -> None:
         network = self.network
-        self._count(
+        self._emit_counts(
             now, "membership", network.sent_by_peer(network.membership), self.group.received()
         )
         if self.trace:
@@ -603,19 +605,19 @@ class Cluster:
 
     def _store_turns(self, now: int, resting: PeerMask | None) -> int:
         network = self.network
-        due: Collection[int] = self._alarms.pop(now, ())
+        due: Collection[int] = self._wake_ups.pop(now, ())
         if resting is not None:
-            self._alarms[now + 1].update([peer for peer in due if resting[peer - 1]])
+            self._wake_ups[now + 1].update([peer for peer in due if resting[peer - 1]])
             due = [peer for peer in due if not resting[peer - 1]]
         arrival, arriving = network.receive_store(now, resting)
         if self.trace and arrival:
             self.events += hold_events(now, "store", arrival)
-        arriving = network.with_early(now, arriving, resting)
+        arriving = network.add_same_tick_messages(now, arriving, resting)
         inboxes, received = self._inboxes(due, arriving) if due or arriving else ({}, 0)
         if inboxes:
             for peer, tick in self._host.turns(now, inboxes):
                 if tick < self.ticks:  # This is `schedule_turn`, inlined for speed.
-                    self._alarms[tick].add(peer)
+                    self._wake_ups[tick].add(peer)
         network.send_store(now)
         if self._host.reports_replies:
             sent = [
@@ -627,7 +629,7 @@ class Cluster:
                 self.events.append(_OperationMessagesSent(now, sent))
         if self.trace or (self.counted == "store" and (arriving or len(network.store.in_flight))):
             by_peer = [len(inboxes.get(peer, ())) for peer in range(1, self.size + 1)]
-            self._count(now, "store", network.sent_by_peer(network.store), by_peer)
+            self._emit_counts(now, "store", network.sent_by_peer(network.store), by_peer)
         if self.trace:
             self.events.append(MessagesSent(now, "store", *network.store_traffic()))
         return received
@@ -638,7 +640,7 @@ class Cluster:
         """Group the `arriving` messages by receiver, and add empty inboxes for the `due` peers.
 
         Returns the inboxes in peer order, and the total number of messages in them. Peers that are
-        down are left out, unless their machine still responds (see `Host.answering`).
+        down are left out, unless their machine still responds (see `Host.exited_peers`).
         """
         by_target: dict[int, list[StoreEnvelope]] = {}
         for envelope in arriving:
@@ -649,13 +651,15 @@ class Cluster:
         inboxes: dict[int, Inbox] = {}
         received, state = len(arriving), self.group.state.item
         for peer in sorted({*due, *by_target}):
-            if state(peer - 1) != DOWN or peer in self._host.answering:
+            if state(peer - 1) != DOWN or peer in self._host.exited_peers:
                 inboxes[peer] = by_target.get(peer, ())
             else:
                 received -= len(by_target.get(peer, ()))
         return inboxes, received
 
-    def _count(self, now: int, layer: Layer, sent: Sequence[int], received: Sequence[int]) -> None:
+    def _emit_counts(
+        self, now: int, layer: Layer, sent: Sequence[int], received: Sequence[int]
+    ) -> None:
         self.events.append(MessagesCounted(now, layer, sent, received))
 
     def _finish_leaving(self, now: int) -> None:

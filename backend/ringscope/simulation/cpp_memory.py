@@ -31,10 +31,10 @@ from ringscope.simulation.play import deferred_gc
 #: The number of peer turns to check. It is small because the check runs for every build.
 CHECKED_TURNS = 2_000
 #: The check ends early once a solution has produced this many records.
-_MAX_DEEDS = 50_000
+_MAX_RECORDS = 50_000
 #: The number of scrambled runs. One is not enough: a variable that holds part of an old address is
 #: negative in only about half of them.
-_PLAYS = 3
+_SCRAMBLED_RUNS = 3
 _PLAIN, _SCRAMBLED = Launch(), Launch(is_scrambled=True)
 #: Maps the start of a valgrind report to a description of what the reported line does.
 _ERRORS = {
@@ -46,14 +46,14 @@ _ERRORS = {
 _FRAME = re.compile(r"(\w+)(?:\[abi:\w+\])?\(.*\(([^():]+):(\d+)\)$", re.MULTILINE)
 _UNSET_REPLICA = re.compile(r"to_string\(.*replica")
 #: Valgrind is about 50 times slower, so this command prefix limits it to ten seconds of CPU time.
-_LIMITED = "/bin/sh", "-c", 'ulimit -t 10; exec "$@"', "sh"
+_WITH_CPU_LIMIT = "/bin/sh", "-c", 'ulimit -t 10; exec "$@"', "sh"
 
 
 #: The kinds of records that can affect a grade. Printed output and custom log lines cannot.
 _VISIBLE = frozenset({wire.SENT, wire.MEMBER, wire.RESULT, wire.CRASHED})
 
 #: A record of one of those kinds, as (tick, peer, record). The record's last value is its stack.
-_Deed: TypeAlias = tuple[int, int, wire.Record]
+_PeerRecord: TypeAlias = tuple[int, int, wire.Record]
 
 
 class _RunawayError(Exception):
@@ -99,12 +99,15 @@ def _examine(scenario: Scenario) -> str:
 
 
 def _compare(scenario: Scenario) -> str:
-    code, plain = _code(scenario), _deeds(scenario, _PLAIN)
-    differences = (_difference(code, plain, _deeds(scenario, _SCRAMBLED)) for _ in range(_PLAYS))
+    code, plain = _code(scenario), _collect_records(scenario, _PLAIN)
+    differences = (
+        _difference(code, plain, _collect_records(scenario, _SCRAMBLED))
+        for _ in range(_SCRAMBLED_RUNS)
+    )
     if (difference := next(filter(None, differences), None)) is None:
         return ""
     # Where addresses cannot be made constant, as in a container, even unscrambled runs differ.
-    if always := _difference(code, plain, _deeds(scenario, _PLAIN)):
+    if always := _difference(code, plain, _collect_records(scenario, _PLAIN)):
         problem = "does not play the same run twice here, so a rewound run may differ"
         return _explain(scenario, problem, *always)
     return _explain(scenario, "may give other results under the course's driver", *difference)
@@ -115,12 +118,14 @@ def _code(scenario: Scenario) -> CppCode:
     return scenario.code
 
 
-def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list[_Deed]:
+def _collect_records(
+    scenario: Scenario, launch: Launch, until: int | None = None
+) -> list[_PeerRecord]:
     """Run the ticks before `until`, and return the peers' records that can affect a grade.
 
     The list ends with the first crash. Without `until`, about `CHECKED_TURNS` turns are run.
     """
-    records: list[_Deed] = []
+    records: list[_PeerRecord] = []
     crashes: list[int] = []  # Indexes into the list of records.
 
     def watch(call: CppCall) -> None:
@@ -135,13 +140,13 @@ def _deeds(scenario: Scenario, launch: Launch, until: int | None = None) -> list
         host = cluster.hosting
         assert isinstance(host, CppHost)
         host.launch, host.watched, host.watcher = launch, range(until), watch
-        while cluster.tick < until and not crashes and len(records) < _MAX_DEEDS:
+        while cluster.tick < until and not crashes and len(records) < _MAX_RECORDS:
             if any(isinstance(event, NodeFailed) and event.limit for event in cluster.step()):
                 raise _RunawayError
     return records[: crashes[0] + 1] if crashes else records
 
 
-def _effect(code: CppCode, record: _Deed) -> _Effect:
+def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
     """Reduce a record to the parts that have to be equal in two runs.
 
     A binary message may contain addresses and padding, so only its size is kept.
@@ -170,7 +175,7 @@ def _effect(code: CppCode, record: _Deed) -> _Effect:
 
 
 def _difference(
-    code: CppCode, first: list[_Deed], second: list[_Deed]
+    code: CppCode, first: list[_PeerRecord], second: list[_PeerRecord]
 ) -> tuple[_Effect, _Effect] | None:
     """Return the first pair of effects that differ between two runs, or None if all are equal.
 
@@ -197,14 +202,16 @@ def _explain(scenario: Scenario, problem: str, earlier: _Effect, other: _Effect)
         name for name, value in earlier.fields.items() if other.fields.get(name, value) != value
     ]
     field = f" The field {names[0]} differs." if len(names) == 1 else ""
-    cause = _ask_valgrind(scenario, earlier.tick + 1, {location.function for location in locations})
+    cause = _diagnose_with_valgrind(
+        scenario, earlier.tick + 1, {location.function for location in locations}
+    )
     return (
         f"{code.name} {problem}: at tick {earlier.tick} peer {earlier.peer} {first} "
         f"in one run, and {second} in another{where}.{field} {cause}"
     )
 
 
-def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> str:
+def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> str:
     """Run the ticks before `until` under valgrind, and return a sentence about the likely cause.
 
     The sentence names the first line in `functions` that has a memory error. If there is no such
@@ -216,9 +223,16 @@ def _ask_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> 
     lines, printed = _code(scenario).lines, ""
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
-        tool = *_LIMITED, valgrind, "-q", "--vgdb=no", "--num-callers=30", f"--log-file={log}"
+        tool = (
+            *_WITH_CPU_LIMIT,
+            valgrind,
+            "-q",
+            "--vgdb=no",
+            "--num-callers=30",
+            f"--log-file={log}",
+        )
         with suppress(ScenarioError, _RunawayError):  # Valgrind has used up its time limit.
-            _deeds(scenario, Launch(True, tool), until)
+            _collect_records(scenario, Launch(True, tool), until)
         printed = log.read_text("utf-8", "replace")
     has_unset_replica = False
     for report in re.sub(r"(?m)^==\d+== ?", "", printed).split("\n\n"):

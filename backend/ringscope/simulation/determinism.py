@@ -42,7 +42,7 @@ CHECKED_TURNS, THOROUGH_TURNS = 3_000, 20_000
 
 
 @dataclass
-class _Known:
+class _CheckResults:
     """The results of checking one node, cached for the lifetime of this process.
 
     Attributes:
@@ -68,7 +68,7 @@ class _Known:
                 logging.getLogger("ringscope").warning("%s", sentence)
 
 
-_known: "dict[NodeCode, _Known]" = defaultdict(_Known)
+_known: "dict[NodeCode, _CheckResults]" = defaultdict(_CheckResults)
 
 
 def check_determinism(scenario: Scenario, folder: Path | None = None) -> None:
@@ -86,14 +86,14 @@ def check_played(scenario: Scenario, seed: int) -> None:
 
     Raises `ScenarioError` if the node turns out to be nondeterministic or to share state.
     """
-    if gives_cause(scenario):
+    if needs_recheck(scenario):
         _refuse(scenario, complaint_after(scenario, seed))
 
 
-def gives_cause(scenario: Scenario) -> bool:
+def needs_recheck(scenario: Scenario) -> bool:
     """Return whether `check_played` has a reason to check the node again. This test is fast."""
     examiner = _examiner(scenario)
-    return examiner.gives_cause() or bool(examiner.mistake())
+    return examiner.needs_recheck() or bool(examiner.mistake())
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
@@ -124,9 +124,9 @@ def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str |
     return examiner.examine(turns) or examiner.mistake()
 
 
-def find_luck(scenario: Scenario) -> str | None:
+def find_memory_dependence(scenario: Scenario) -> str | None:
     """Return a warning if a C++ run depends on addresses or uninitialised memory, else None."""
-    return _examiner(scenario).find_luck()
+    return _examiner(scenario).find_memory_dependence()
 
 
 class _Examiner:
@@ -138,7 +138,7 @@ class _Examiner:
     def __init__(self, scenario: Scenario) -> None:
         self.scenario = scenario
 
-    def gives_cause(self) -> bool:
+    def needs_recheck(self) -> bool:
         return False
 
     def first_complaint(self, folder: Path | None) -> str | None:
@@ -150,7 +150,7 @@ class _Examiner:
     def examine(self, turns: int) -> str | None:
         return None
 
-    def find_luck(self) -> str | None:
+    def find_memory_dependence(self) -> str | None:
         return None
 
     def mistake(self) -> str | None:
@@ -185,7 +185,7 @@ class _CodeExaminer(_Examiner):
 class _PythonExaminer(_CodeExaminer):
     """Checks a Python node by running it with and without its changes to shared objects."""
 
-    def gives_cause(self) -> bool:
+    def needs_recheck(self) -> bool:
         code, known = self.code, self.known
         if known.complaint:
             return False
@@ -195,7 +195,7 @@ class _PythonExaminer(_CodeExaminer):
     def first_complaint(self, folder: Path | None) -> str | None:
         scenario, code, known = self.scenario, self.code, self.known
         if not (known.is_checked or known.complaint):
-            marker = _note_of(scenario, code, folder) if folder else None
+            marker = _marker_path(scenario, code, folder) if folder else None
             if marker and os.path.exists(marker):
                 if scenario.peers * scenario.ticks <= CHECKED_TURNS:
                     known.examined.add(scenario.text)
@@ -229,7 +229,7 @@ class _PythonExaminer(_CodeExaminer):
 class _CppExaminer(_CodeExaminer):
     """Checks a C++ solution by running it with scrambled memory. A failure is only a warning."""
 
-    def find_luck(self) -> str | None:
+    def find_memory_dependence(self) -> str | None:
         from ringscope.simulation.cpp_memory import examine_memory  # Only C++ needs this import.
 
         return examine_memory(self.scenario)
@@ -261,7 +261,7 @@ def _refuse(scenario: Scenario, complaint: str | None) -> None:
         logging.getLogger("ringscope").warning("%s", complaint)
 
 
-def _note_of(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
+def _marker_path(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
     """Return the path of the marker file that records a passed check.
 
     Returns None if the result must not be cached, because the source is unknown or imports a module
@@ -297,10 +297,17 @@ def _examine(scenario: Scenario, turns: int, seed: int | None = None) -> str | N
     known, examination = _known[code], Examination(scenario, code, seed, turns, CHECKED_TURNS)
     with silence(), code.shared.as_loaded():
         complaint = examination.complaint(twice=not known.is_checked or turns == CHECKED_TURNS)
-        warnings = [] if complaint else [*examination.warnings, *examination.judge_claims()]
+        warnings = (
+            [] if complaint else [*examination.warnings, *examination.check_claim_side_effects()]
+        )
     known.warn(warnings)
     known.complaint = known.complaint or complaint
     if turns >= min(THOROUGH_TURNS, scenario.peers * scenario.ticks):
         known.examined.add(scenario.text)
         known.harmless.update(examination.changed)
     return complaint
+
+
+# Their names in release 0.11.
+find_luck = find_memory_dependence
+gives_cause = needs_recheck

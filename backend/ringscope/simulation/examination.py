@@ -77,7 +77,7 @@ class Examination:
         If `twice` is True, this also compares two unmodified runs.
         """
         first = self._first = list(self._steps(self._watched_turn, claims=self._claims))
-        self._look()
+        self._collect_changes()
         if complaint := outside_complaint(self._code, [*self._code.outside, *self._outside.calls]):
             return complaint
         hidden = [shared for shared in self.changed if not shared.can_be_written]
@@ -101,7 +101,7 @@ class Examination:
         )
         return self._blame(next(needed, self.changed[0]))
 
-    def judge_claims(self) -> Iterator[str]:
+    def check_claim_side_effects(self) -> Iterator[str]:
         """Report an invariant or liveness condition that modified a node in the first run.
 
         If the peers behave differently without these checks, the function is recorded as a mistake
@@ -113,7 +113,10 @@ class Examination:
         sentence = f"{claim.function.__name__} changes the node of peer {peer}, but may only look"
         compiled, no_checks = unwrap(claim.function).__code__, ClaimChecker(code)
         no_checks.forget()
-        if self._difference([*_conduct(self._first)], _conduct(self._from_start(claims=no_checks))):
+        if self._difference(
+            [*_outward_behaviour(self._first)],
+            _outward_behaviour(self._from_start(claims=no_checks)),
+        ):
             code.blame(compiled, f"{sentence}; the peers act differently because of it")
         else:
             yield f"{code.file_name(compiled.co_filename)}:{compiled.co_firstlineno}: {sentence}"
@@ -145,9 +148,9 @@ class Examination:
             self._next_look = (
                 self._turns + (1 if self._turns < 60 else 11) + self._shared.size // 5000
             )
-            self._look()
+            self._collect_changes()
 
-    def _look(self) -> None:
+    def _collect_changes(self) -> None:
         self.changed += (new := self._shared.changed({*self.changed}))
         self.warnings += class_state_warnings(self._code, new)
 
@@ -217,7 +220,7 @@ class Examination:
         return None
 
 
-def _conduct(steps: Iterable[_Step]) -> Iterator[_Step]:
+def _outward_behaviour(steps: Iterable[_Step]) -> Iterator[_Step]:
     """Yield the steps without the events about attributes, `say` calls and checked conditions."""
     inner = NodeChanged, NodeSaid, InvariantViolated, InvariantsUnchanged, EventuallyChanged
     return (step for step in steps if not isinstance(step[1], inner))

@@ -85,7 +85,7 @@ _EVENTS: tuple[type[MembershipEvent], ...] = (
     MembersJoined, MembersTrusted, MembersSuspected, MembersRemoved,
 )  # fmt: skip
 #: An event's column stays an array if it is longer than this, because a Python int takes 32 bytes.
-_LONG = 4096
+_MAX_LIST_COLUMN = 4096
 
 
 # --- ticks ---------------------------------------------------------------------------------------
@@ -297,7 +297,7 @@ def by_kind(facts: Codes, ends: Codes, observers: Codes, members: Codes, starts:
 
 
 def _column(values: Codes) -> Sequence[int]:
-    return cast(Sequence[int], values) if len(values) > _LONG else values.tolist()
+    return cast(Sequence[int], values) if len(values) > _MAX_LIST_COLUMN else values.tolist()
 
 
 # --- member lists --------------------------------------------------------------------------------
@@ -341,7 +341,7 @@ class MemberLists:
         self.saved: dict[int, SavedMembers] = {}
         self._smallest_group = min(scenario.peers, 2)
         self.size = 0
-        self._rows: Layers = np.zeros((4, 0, 0), _cell(ticks))
+        self._rows: Layers = np.zeros((4, 0, 0), _heartbeat_type(ticks))
         self._peers: PeerTable = np.zeros((0, RESTS + 1), np.int64)
         self._rings: list[Ring | None] = []
         self._stale_rings: dict[int, None] = {}  # The peers whose rings must be recomputed.
@@ -379,7 +379,7 @@ class MemberLists:
 
     def __getstate__(self) -> dict[str, object]:
         """Omit the scratch buffers, and the array views, which pickle would turn into copies."""
-        return {name: value for name, value in vars(self).items() if name not in _REMADE}
+        return {name: value for name, value in vars(self).items() if name not in _NOT_PICKLED}
 
     def __setstate__(self, state: dict[str, object]) -> None:
         vars(self).update(state)
@@ -544,7 +544,7 @@ class MemberLists:
 
 
 #: The attributes that are not pickled, because `_make_views` recreates them.
-_REMADE = {
+_NOT_PICKLED = {
     "heartbeat", "last_seen", "state", "last_turn", "_ticks", "_all_peers", "_no_effects",
     "_outbox", "_facts",
 }  # fmt: skip
@@ -563,10 +563,10 @@ def shared_ring(listed: bytes, placement: Placement) -> Ring:
 
 def memory_needed(peers: int, ticks: int) -> int:
     """Return the bytes that the member lists take in a run of `ticks` ticks."""
-    return 4 * peers * _width(peers) * np.dtype(_cell(ticks)).itemsize
+    return 4 * peers * _width(peers) * np.dtype(_heartbeat_type(ticks)).itemsize
 
 
-def _cell(ticks: int) -> type[np.int16] | type[np.int32]:
+def _heartbeat_type(ticks: int) -> type[np.int16] | type[np.int32]:
     """Return the integer type for heartbeats. Two bytes suffice for fewer than 32,000 ticks."""
     return np.int16 if ticks < 32_000 else np.int32
 

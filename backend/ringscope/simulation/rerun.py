@@ -161,7 +161,7 @@ class Rerun:
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(since) as cluster:
             while cluster.tick < end and not cluster.finished:
-                yield self._passed(_step(cluster, cluster.tick in traced))
+                yield self._record_tick(_step(cluster, cluster.tick in traced))
                 self.yield_now()
 
     def spans(self, until: int | None = None, back_to: int | None = None) -> Iterator[ComputedTick]:
@@ -173,7 +173,7 @@ class Rerun:
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(0) as cluster:
             while cluster.tick < end and not cluster.finished:
-                yield self._passed(_span(cluster, end), back_to)
+                yield self._record_tick(_span(cluster, end), back_to)
                 self.yield_now()
 
     def ticks_without(self, actions: Collection[Action], since: int) -> Iterator[ComputedTick]:
@@ -215,7 +215,7 @@ class Rerun:
                 yield _step(cluster, traced=False)
                 self.yield_now()
 
-    def _passed(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
+    def _record_tick(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
         """Record `tick` in the cache and return it. Save a checkpoint only if a fault is near.
 
         Saving a checkpoint takes as long as computing the ticks since the previous one. It pays off

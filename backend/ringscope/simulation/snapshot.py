@@ -36,7 +36,7 @@ GOSSIP_SHOWN = 1000
 #: The maximum side length of the matrix of ages. In larger clusters, a cell covers several peers.
 AGES_SIDE = 1000
 #: How many member lists are processed at a time. It is below 256 so that counts fit into a byte.
-_ROWS = 64
+_ROWS_PER_CHUNK = 64
 
 
 class PeerView(msgspec.Struct, frozen=True, gc=False):
@@ -229,14 +229,14 @@ def _read_lists(
     Each cell of the ages covers `block` by `block` peers. The ages are None unless `with_ages`.
     """
     known_by, suspected_by = np.zeros(group.size, np.int64), np.zeros(group.size, np.int64)
-    down, rows, squares = group.state == DOWN, block * max(1, _ROWS // block), []
+    down, rows, squares = group.state == DOWN, block * max(1, _ROWS_PER_CHUNK // block), []
     behind = now - group.last_turn
     behind[down] = 0
     latest = max(now, 0)  # A filler for entries that must not be the oldest in their block.
     # A few rows at a time stay in the processor's cache, and their sums fit into a byte.
     for first in range(0, group.size, rows):
         chunk = slice(first, first + rows)
-        seen = _by_own_clock(group.last_seen[chunk], behind[chunk])
+        seen = _without_paused_time(group.last_seen[chunk], behind[chunk])
         own_entries = seen.reshape(-1)[first :: group.size + 1]
         own_entries[:] = seen[down[chunk]] = ABSENT
         listed = seen >= 0
@@ -249,7 +249,7 @@ def _read_lists(
     return known_by.tolist(), suspected_by.tolist(), ages
 
 
-def _by_own_clock(last_seen: Matrix, behind: Matrix) -> Matrix:
+def _without_paused_time(last_seen: Matrix, behind: Matrix) -> Matrix:
     """Return a copy of `last_seen` in which entries do not age while their observer is paused.
 
     `behind` is the number of ticks since each observer's last turn.

@@ -45,10 +45,10 @@ def build_site(site: Path, demos: Iterable[str]) -> None:
     with TemporaryDirectory() as work, prepared.empty_server(Path(work, "server")) as app:
         start = {"answers": prepared.lists(app), **prepared.node_sources()}
         manifest = {
-            "engine": {name: _add(site, name, data) for name, data in _engine(Path(work))},
-            "start": _add(site, "start.json", _json(start)),
+            "engine": {name: _write_asset(site, name, data) for name, data in _engine(Path(work))},
+            "start": _write_asset(site, "start.json", _json(start)),
             "demos": {
-                name: _add(site, f"demo-{name}.json", _json(demo))
+                name: _write_asset(site, f"demo-{name}.json", _json(demo))
                 for name in demos
                 if (demo := prepared.demo(app, name))
             },
@@ -66,7 +66,7 @@ def build_site(site: Path, demos: Iterable[str]) -> None:
     (site / ".nojekyll").touch()  # Without this file, GitHub Pages omits files that begin with "_".
 
 
-def _add(site: Path, name: str, content: bytes) -> dict[str, object]:
+def _write_asset(site: Path, name: str, content: bytes) -> dict[str, object]:
     """Write `content` as a gzipped asset, and return its path and size for the manifest.
 
     The file name does not end in ".gz", because some web hosts would then decompress it.

@@ -10,11 +10,11 @@ from pathlib import Path
 from ringscope.system import IS_BROWSER, IS_WINDOWS
 
 #: The seconds to wait between attempts to replace a file, which a virus scanner may briefly hold.
-_PAUSES = (0.01, 0.03, 0.1, 0.3, 0.6) if IS_WINDOWS else ()
+_RETRY_SECONDS = (0.01, 0.03, 0.1, 0.3, 0.6) if IS_WINDOWS else ()
 #: How many seconds a file may stay locked after the process that locked it was killed.
 LOCK_LINGERS = 2 if IS_WINDOWS else 0
 #: The Windows codes ERROR_ACCESS_DENIED and ERROR_SHARING_VIOLATION. Errors of `open` have None.
-_HELD = 5, 32, None
+_FILE_IN_USE_CODES = 5, 32, None
 
 
 def move_over(draft: Path, file: Path) -> None:
@@ -22,7 +22,7 @@ def move_over(draft: Path, file: Path) -> None:
 
     If a `PermissionError` is raised, its `filename` is `file` instead of `draft`.
     """
-    for pause in *_PAUSES, None:
+    for pause in *_RETRY_SECONDS, None:
         try:
             draft.replace(file)
         except PermissionError as error:
@@ -34,11 +34,11 @@ def move_over(draft: Path, file: Path) -> None:
             return
 
 
-def reason_of(error: OSError) -> str:
+def describe_os_error(error: OSError) -> str:
     """Return the system's message for `error`, plus a hint if Windows may have the file in use."""
     reason = error.strerror or str(error)
     is_denied = isinstance(error, PermissionError) and error.filename is not None
-    if IS_WINDOWS and is_denied and getattr(error, "winerror", None) in _HELD:
+    if IS_WINDOWS and is_denied and getattr(error, "winerror", None) in _FILE_IN_USE_CODES:
         return f"{reason.rstrip('.')}; if another program has the file open, close it"
     return reason
 
@@ -116,3 +116,6 @@ def cache_folders(shared: bool = False) -> list[Path]:
 def is_writable(folder: Path) -> bool:
     """Return whether files can be created in `folder`, after creating it if necessary."""
     return can_create_in(next(filter(os.path.exists, (folder, *folder.parents)), folder))
+
+
+reason_of = describe_os_error  # its name in release 0.11

@@ -11,12 +11,12 @@ from typing import Literal
 from ringscope.system import IS_WINDOWS
 
 #: The CPU seconds between the soft time limit and the hard limit, which always kills the process.
-_LAST_SECONDS = 5
+_GRACE_SECONDS = 5
 #: The seconds between two checks of a process's own CPU time and memory on Windows.
-_LOOK_SECONDS = 0.1
+_POLL_SECONDS = 0.1
 #: The Windows exit codes for exceeding the time limit (ERROR_NOT_ENOUGH_QUOTA, as a job object
 #: uses) and the memory limit (ERROR_COMMITMENT_LIMIT).
-_NO_TIME, _NO_MEMORY = 1816, 1455
+_EXIT_OUT_OF_TIME, _EXIT_OUT_OF_MEMORY = 1816, 1455
 #: The connection limit on Windows, where eventlet uses `select`, which fails beyond 512 sockets. A
 #: socket that is both read and written counts twice, and the workers need some sockets too.
 _WINDOWS_CONNECTIONS = 200
@@ -36,22 +36,22 @@ def limit_this_process(seconds: int, memory: int) -> None:
         # which is inexact and counts only user-mode time. The thread enforces both time and memory
         # limits, even if job objects are not available.
         with suppress(OSError):
-            win32.enter_job(seconds and seconds + _LAST_SECONDS, memory)
+            win32.enter_job(seconds and seconds + _GRACE_SECONDS, memory)
 
         def watch() -> None:
             while True:
                 if seconds and time.process_time() > seconds:
-                    os._exit(_NO_TIME)
+                    os._exit(_EXIT_OUT_OF_TIME)
                 if memory and win32.committed_memory() > memory:
-                    os._exit(_NO_MEMORY)
-                time.sleep(_LOOK_SECONDS)
+                    os._exit(_EXIT_OUT_OF_MEMORY)
+                time.sleep(_POLL_SECONDS)
 
         threading.Thread(target=watch, daemon=True).start()
     else:
         import resource
 
         for kind, soft, hard in (
-            (resource.RLIMIT_CPU, seconds, seconds + _LAST_SECONDS),
+            (resource.RLIMIT_CPU, seconds, seconds + _GRACE_SECONDS),
             (resource.RLIMIT_DATA, memory, memory),
         ):
             # macOS rejects memory limits, and every system rejects raising the hard limit.
@@ -63,7 +63,13 @@ def limit_this_process(seconds: int, memory: int) -> None:
 def limit_exceeded(code: int) -> Literal["time", "memory"] | None:
     """Return which limit ended a process with the return code `code`, or None if none is known."""
     if sys.platform == "win32":
-        return "time" if code == _NO_TIME else "memory" if code == _NO_MEMORY else None
+        return (
+            "time"
+            if code == _EXIT_OUT_OF_TIME
+            else "memory"
+            if code == _EXIT_OUT_OF_MEMORY
+            else None
+        )
     return "time" if code == -signal.SIGXCPU else None
 
 

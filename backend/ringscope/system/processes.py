@@ -12,9 +12,9 @@ from functools import cache
 from typing import Any, NamedTuple
 
 #: The seconds between two checks of whether the parent process is still running.
-_LOOK_SECONDS = 0.5
+_POLL_SECONDS = 0.5
 #: Windows exit codes from this value on report a crash, and are usually written in hexadecimal.
-_CRASHES = 0xC0000000
+_FIRST_CRASH_CODE = 0xC0000000
 
 
 class Parent(NamedTuple):
@@ -107,7 +107,7 @@ def wait_for_parent() -> None:
             win32.wait_for_process(parent().process)
     else:
         while os.getppid() == parent().process:
-            time.sleep(_LOOK_SECONDS)
+            time.sleep(_POLL_SECONDS)
 
 
 def lower_priority() -> None:
@@ -131,11 +131,14 @@ def kill_group(process: "subprocess.Popen[bytes]") -> None:
     process.kill()
 
 
-def ending_of(code: int) -> str:
+def describe_exit(code: int) -> str:
     """Describe a process's return code in a phrase such as "ended with exit code 1"."""
-    if code >= _CRASHES:
+    if code >= _FIRST_CRASH_CODE:
         return f"crashed with status 0x{code:X}"
     if code >= 0:
         return f"ended with exit code {code}"
     hint = "; perhaps memory was short" if -code == getattr(signal, "SIGKILL", None) else ""
     return f"ended with signal {-code} ({signal.strsignal(-code)}){hint}"
+
+
+ending_of = describe_exit  # its name in release 0.11

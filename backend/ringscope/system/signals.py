@@ -20,7 +20,7 @@ KEY_SIGNALS = [signal.SIGINT]
 if sys.platform == "win32":
     KEY_SIGNALS.append(signal.SIGBREAK)
 #: The milliseconds between two checks for Ctrl-C or for the CPU time limit on Windows.
-_LOOK_MILLISECONDS = 100
+_POLL_MILLISECONDS = 100
 
 
 class TimeLimitError(Exception):
@@ -49,7 +49,7 @@ def time_limit(seconds: float) -> Iterator[None]:
 
         before = signal.signal(signal.SIGTERM, look)
         try:
-            with win32.signalling(signal.SIGTERM, _LOOK_MILLISECONDS):
+            with win32.signalling(signal.SIGTERM, _POLL_MILLISECONDS):
                 try:
                     yield
                 finally:
@@ -74,5 +74,5 @@ def result_of(future: "Future[Result]") -> Result:
     """Wait for `future` and return its result. Ctrl-C interrupts the wait, even on Windows."""
     while IS_WINDOWS and not future.done():
         with suppress(TimeoutError):
-            future.exception(_LOOK_MILLISECONDS / 1000)
+            future.exception(_POLL_MILLISECONDS / 1000)
     return future.result()

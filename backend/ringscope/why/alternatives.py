@@ -24,7 +24,7 @@ from ringscope.why.minimal_causes import Actions
 OPERATION_TICKS = 5
 #: Copying this many events from the original run costs about as much as one idle tick.
 _EVENTS_PER_TICK = 4
-_FOLLOWED = frozenset({ActionRejected, *AnswerTracker.events})
+_TRACKED_EVENTS = frozenset({ActionRejected, *AnswerTracker.events})
 
 
 class _Request(NamedTuple):
@@ -61,7 +61,7 @@ class CallTracker:
     """
 
     def __init__(self, scenario: Scenario | None = None) -> None:
-        self._judged = AnswerTracker(scenario) if scenario and scenario.workload else None
+        self._answer_tracker = AnswerTracker(scenario) if scenario and scenario.workload else None
         self.calls: dict[str, dict[int, Call]] = defaultdict(dict)
         self.ids: dict[int, RequestId] = {}
         self._transactions: dict[RequestId, int] = {}
@@ -76,9 +76,9 @@ class CallTracker:
     def on_tick(self, tick: ComputedTick) -> None:
         """Record the operations that started, ended or were rejected in `tick`."""
         self._tick, self._is_finished = tick.number, tick.cluster.finished
-        self._take([event for event in tick.events if type(event) in _FOLLOWED])
+        self._take([event for event in tick.events if type(event) in _TRACKED_EVENTS])
 
-    def begin_like(self, other: "CallTracker", tick: int) -> int:
+    def copy_events_before(self, other: "CallTracker", tick: int) -> int:
         """Copy the events that `other` recorded before `tick`, and return how many there were."""
         count = bisect_left(other._events, tick, key=lambda event: event.tick)
         self._take(other._events[:count])
@@ -87,8 +87,8 @@ class CallTracker:
     def _take(self, events: Sequence[AnyEvent]) -> None:
         self._events += events
         for event in events:
-            if self._judged:
-                self._judged.on_event(event)
+            if self._answer_tracker:
+                self._answer_tracker.on_event(event)
             if isinstance(event, OperationStarted):
                 request_id = self.ids[event.transaction] = self._next_id(event)
                 self._transactions[request_id] = event.transaction
@@ -130,8 +130,8 @@ class CallTracker:
 
         Call this only after the last tick, because the result is cached.
         """
-        if self._judged:
-            return self._judged.objects[key].answers(self.calls[key])
+        if self._answer_tracker:
+            return self._answer_tracker.objects[key].answers(self.calls[key])
         if key not in self._answers:
             self._answers[key] = check_answers(self.calls[key].values())
         return self._answers[key]
@@ -146,8 +146,8 @@ class CallTracker:
         if self._requests[asked] > 1:
             return Actions()
         coordinator, line = self.calls[key][transaction].client, OPERATIONS[kind].of
-        if self._judged:
-            request = self._judged.workload.request
+        if self._answer_tracker:
+            request = self._answer_tracker.workload.request
             return Actions(request(tick, kind, key, operands, via) for via in (None, coordinator))
         return Actions(line(tick, key, operands, value, via) for via in (None, coordinator))
 
@@ -167,7 +167,7 @@ class Alternatives:
     def __init__(
         self, rerun: Rerun, calls: CallTracker, wanted: Collection[RequestId], max_work: float
     ) -> None:
-        self._rerun, self._own_calls, self._wanted = rerun, calls, sorted(wanted, key=_tick)
+        self._rerun, self._original_calls, self._wanted = rerun, calls, sorted(wanted, key=_tick)
         self._work_left = self._work_for_timeouts = max_work
         self.is_limited = max_work < inf
         shared = rerun.cache.alternatives
@@ -212,7 +212,9 @@ class Alternatives:
         calls = self._known[change] = CallTracker(self._rerun.scenario)
         for index, tick in enumerate(play()):
             if index == 0:
-                self._work_left -= calls.begin_like(self._own_calls, tick.number) / _EVENTS_PER_TICK
+                self._work_left -= (
+                    calls.copy_events_before(self._original_calls, tick.number) / _EVENTS_PER_TICK
+                )
             self.count_work(tick)
             calls.on_tick(tick)
             while waiting and calls.is_settled(waiting[-1]):

@@ -28,7 +28,7 @@ from ringscope.why.facts.fact import Fact, Fates
 from ringscope.why.facts.incidents import FaultActive, PeersChanged
 from ringscope.why.facts.membership import MembersNoticed, Notice
 from ringscope.why.facts.otherwise import MaybeLuck
-from ringscope.why.minimal_causes import Causes, actions_of, all_do
+from ringscope.why.minimal_causes import Causes, actions_of, all_have_impact
 
 _Fact = TypeVar("_Fact", bound=Fact)
 
@@ -78,13 +78,13 @@ def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[
     ]
     # A `StepCrash` fault needs no step, because the crash that it causes has one.
     shown = [incident for incident in shown if not isinstance(incident.fault, StepCrash)]
-    for fact in merged(
+    for fact in merge_facts(
         fault_fact(incident) if incident.fault else change_fact(incident) for incident in shown
     ):
         yield new_step(fact, part)
 
 
-def merged(facts: Iterable[_Fact]) -> list[_Fact]:
+def merge_facts(facts: Iterable[_Fact]) -> list[_Fact]:
     """Merge facts that differ only in their peers into one fact that lists all these peers."""
     alike: dict[str, list[_Fact]] = defaultdict(list)
     for fact in facts:
@@ -100,7 +100,7 @@ def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
     return tuple(map(str, actions_of(causes)))
 
 
-def doubts(
+def doubt_facts(
     causes: Causes, tick: int, transaction: int = 0, name: str = "", pair: Sequence[int] = ()
 ) -> list[MaybeLuck]:
     """Return a list with one fact that names the doubtful causes, or [] if there are none.
@@ -112,7 +112,7 @@ def doubts(
     return [MaybeLuck(tick, pair, lines, bool(causes.roots), transaction, name)] if lines else []
 
 
-def noticed(
+def notice_facts(
     how: Notice,
     events: Iterable[MembershipEvent],
     members: Container[int],
@@ -148,7 +148,9 @@ def endings(rerun: Rerun, until: float = inf) -> list[Action]:
     actions = [*rerun.scenario.timeline, *rerun.injected]
     return [
         *dict.fromkeys(
-            action for action in actions if action.tick <= until and all_do([action], "ends")
+            action
+            for action in actions
+            if action.tick <= until and all_have_impact([action], "ends")
         )
     ]
 
@@ -158,7 +160,7 @@ def blocks_turns(incident: Incident, peer: int) -> bool:
     return isinstance(incident.action, SpeedFault) and incident.action.peer == peer
 
 
-def is_left_to_chance(incident: Incident) -> bool:
+def is_random_fault(incident: Incident) -> bool:
     """Return whether the incident is a network fault that randomly loses or delays messages."""
     obstacle = find_obstacle(incident) if isinstance(incident.fault, NetworkFault) else None
     return obstacle is not None and bool(obstacle.loss or obstacle.delay)
@@ -189,7 +191,7 @@ class CauseTracker(IncidentTracker):
         if tick.cluster.network.kind_effects.by_kind:
             self._hits[tick.number] = dict(tick.cluster.network.hits)
 
-    def own(self, incidents: Iterable[Incident]) -> list[Incident]:
+    def find_equivalents(self, incidents: Iterable[Incident]) -> list[Incident]:
         """Return this tracker's equivalents of `incidents`, which come from another tracker.
 
         Incidents compare by identity, so those of two passes over the same run are never equal.
@@ -247,3 +249,10 @@ def last_memory_loss(incidents: IncidentTracker, peer: int, until: int) -> Incid
     """
     down = incidents.last(peer, until, "crashed", "leaving", "left")
     return down or incidents.last(peer, until, *STARTS)
+
+
+# Their names in release 0.11.
+merged = merge_facts
+doubts = doubt_facts
+noticed = notice_facts
+is_left_to_chance = is_random_fault

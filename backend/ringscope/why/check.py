@@ -50,7 +50,7 @@ from ringscope.why.facts.verdicts import (
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
 from ringscope.why.minimal_causes import Actions, Causes, minimal_actions, takes_all
-from ringscope.why.misfit import misfit
+from ringscope.why.misfit import explain_misfit
 from ringscope.why.operation import outcome_of, running_operation
 from ringscope.why.traced_operation import TracedRun
 
@@ -60,9 +60,9 @@ Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]
 #: The most actions that are searched for a cause. More would need too many reruns.
 _MAX_ACTIONS = 40
 #: The most log lines or crashes, and the most defects, that an explanation lists.
-_LISTED, _DEFECTS = 4, 2
+_MAX_LISTED, _MAX_DEFECTS = 4, 2
 #: The properties that state that the member lists are correct.
-_OF_LISTS = ("completeness", "accuracy")
+_LIST_PROPERTIES = ("completeness", "accuracy")
 
 
 class _GradedRun:
@@ -147,7 +147,7 @@ def explain_check(
     if check.passed is not False:
         question = "Why did “{}” pass?" if check.passed else "Why is “{}” not decided?"
         answer = [CheckJudged(tick, (), check.id, check.reason)]
-        steps = _log(check) if check.passed else []
+        steps = _log_steps(check) if check.passed else []
         return new_explanation(run.rerun, question.format(check.title), answer, steps, tick=tick)
 
     written = [action for action in inputs.scenario.timeline if action.tick < until]
@@ -163,11 +163,13 @@ def explain_check(
     chain = _chain(inputs, run, check, bool(causes))
     outgrown = CheckOutgrown(tick, (), check.id, lines, chain.right)
     if chain.right:
-        outgrown, more = misfit(outgrown, chain.operation, run.events, run.events_without(causes))
+        outgrown, more = explain_misfit(
+            outgrown, chain.operation, run.events, run.events_without(causes)
+        )
         if outgrown.how == "quorum" and chain.operation:
             more += _last_stops(run, chain.operation.started, causes)
         chain = chain._replace(steps=[*more, *chain.steps])
-    steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log(check))
+    steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log_steps(check))
     operation = chain.operation
     # The grader names the tick of a log line, but a timeout is certain only at its end.
     tick = max([tick, *(step.tick for step in steps), operation.ended or 0 if operation else 0])
@@ -189,7 +191,7 @@ def explain_check(
             else CauseUnknown(tick, (), _MAX_ACTIONS)
         )
         if advise and inputs.scenario.capabilities.may_crash:
-            defects = advise(inputs, check.id)[:_DEFECTS]
+            defects = advise(inputs, check.id)[:_MAX_DEFECTS]
             notes = [
                 DefectFound(tick, (), check.id, defect.title, defect.text) for defect in defects
             ]
@@ -228,9 +230,9 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
     if has_causes:
         judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
         if {verdict.name for verdict in judged if verdict.standing == "holds"}.issuperset(
-            _OF_LISTS
+            _LIST_PROPERTIES
         ):
-            return _Chain(right=_OF_LISTS)
+            return _Chain(right=_LIST_PROPERTIES)
     pair = run.pairs.pair_behind(check, rerun.until - 1)
     with suppress(QueryError):  # One peer stopped before the other started.
         return _pair_chain(rerun, pair) if pair else _Chain()
@@ -271,7 +273,8 @@ def _last_stops(
     stops = [incident for incident in run.incidents.until(tick) if incident.kind in ABSENCES]
     return [
         *incident_steps(
-            [incident for incident in stops if incident.action not in excluded][-_LISTED:], "cause"
+            [incident for incident in stops if incident.action not in excluded][-_MAX_LISTED:],
+            "cause",
         )
     ]
 
@@ -290,6 +293,6 @@ def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
     return _Chain([listing.state, *listing.trail_end()], listing.between())
 
 
-def _log(check: Check) -> list[ExplanationStep]:
-    first = sorted(check.evidence, key=lambda line: line.tick)[:_LISTED]
+def _log_steps(check: Check) -> list[ExplanationStep]:
+    first = sorted(check.evidence, key=lambda line: line.tick)[:_MAX_LISTED]
     return [new_step(LogLine(entry.tick, (), entry.line, entry.text.strip())) for entry in first]

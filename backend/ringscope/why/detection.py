@@ -10,7 +10,7 @@ from ringscope.history.message_tracker import MessageTracker, TracedMessage, on_
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
 from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
-from ringscope.why.causes import blocks_turns, doubts, incident_steps, lines_of
+from ringscope.why.causes import blocks_turns, doubt_facts, incident_steps, lines_of
 from ringscope.why.explanation import (
     Explanation,
     ExplanationStep,
@@ -21,7 +21,7 @@ from ringscope.why.explanation import (
 )
 from ringscope.why.facts.membership import DetectionVerb as DetectionVerb
 from ringscope.why.facts.membership import LastHeartbeat, MemberDetected, MemberSilent, NoHeartbeat
-from ringscope.why.found_detection import FoundDetection, ToldDetection
+from ringscope.why.found_detection import DetectionParts, FoundDetection
 from ringscope.why.heartbeats import HeartbeatHistory
 from ringscope.why.minimal_causes import Causes, minimal_causes
 from ringscope.why.nodes.node_detection import NodeDetection
@@ -52,7 +52,7 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
             rerun, scenario, self.verb, self.observer, self.member, self.before, causes
         ).explain()
         question = f"Why did peer {self.observer} {self.verb} peer {self.member}?"
-        luck = doubts(found, steps[-1].tick, pair=(self.observer, self.member))
+        luck = doubt_facts(found, steps[-1].tick, pair=(self.observer, self.member))
         return new_explanation(rerun, question, answer, steps, luck, without=lines_of(found.roots))
 
 
@@ -61,7 +61,7 @@ class _HeartbeatDetection(FoundDetection):
 
     Attributes:
         _newest: The member's newest heartbeat that the observer knew before the detection.
-        _last_news: The tick in which the observer received that heartbeat.
+        _last_heartbeat_tick: The tick in which the observer received that heartbeat.
         _reached: The tick in which the member's counter reached that value.
         _late: The messages sent since then that did not arrive in time for the detection.
         _newer: The late messages that carried a newer heartbeat.
@@ -83,7 +83,7 @@ class _HeartbeatDetection(FoundDetection):
         self._heartbeats = HeartbeatHistory(member, self._protocol)
         self._observers_heartbeats = HeartbeatHistory(observer, self._protocol)
         super().__init__(rerun, scenario, verb, observer, member, before, causes)
-        self._last_news = self._heartbeats.known_since(self._observer, self._tick - 1)
+        self._last_heartbeat_tick = self._heartbeats.known_since(self._observer, self._tick - 1)
         self._newest = self._heartbeats.known(self._observer, self._tick - 1)
         self._reached = self._heartbeats.reached(self._newest)
         self._messages = self._messages_since(self._reached)
@@ -99,7 +99,7 @@ class _HeartbeatDetection(FoundDetection):
         ]
         self._missing = [message for message in self._newer if message.target == self._observer]
 
-    def explain(self) -> ToldDetection:
+    def explain(self) -> DetectionParts:
         """Return the answer, the steps and the root causes of the suspicion or removal."""
         return self._explain_leave() or self._explain_silence()
 
@@ -118,7 +118,7 @@ class _HeartbeatDetection(FoundDetection):
 
     # --- the member left -------------------------------------------------------------------------
 
-    def _explain_leave(self) -> ToldDetection | None:
+    def _explain_leave(self) -> DetectionParts | None:
         """Explain a removal that the member's goodbye message caused. Return None otherwise."""
         goodbyes = [
             message
@@ -135,11 +135,11 @@ class _HeartbeatDetection(FoundDetection):
         about = self._tick, (self._observer,), self._verb, self._member
         effect = new_step(MemberDetected(*about), "effect", goodbyes)
         answer = MemberDetected(*about, by_goodbye=True)
-        return ToldDetection([answer], [root, effect], Causes(roots, []))
+        return DetectionParts([answer], [root, effect], Causes(roots, []))
 
     # --- no newer heartbeat came -----------------------------------------------------------------
 
-    def _explain_silence(self) -> ToldDetection:
+    def _explain_silence(self) -> DetectionParts:
         """Explain which heartbeat was the last to arrive, and why no newer heartbeat followed."""
         found = self._causes()
         causes = proven = found.roots
@@ -152,10 +152,16 @@ class _HeartbeatDetection(FoundDetection):
         steps = [*roots, self._last_heartbeat()]
         if self._missing or not roots or not down:
             steps.append(self._no_heartbeat("missing" if roots or self._newer else "root"))
-        about = self._tick, (self._observer,), self._member, self._last_news, lines_of(proven)
+        about = (
+            self._tick,
+            (self._observer,),
+            self._member,
+            self._last_heartbeat_tick,
+            lines_of(proven),
+        )
         answer = MemberSilent(*about), self._verdict(causes, self._reached)
         effect = new_step(self._detected(self._verb, self._tick), "effect")
-        return ToldDetection(answer, [*in_order(steps, self._suspicion()), effect], found)
+        return DetectionParts(answer, [*in_order(steps, self._suspicion()), effect], found)
 
     def _causes(self) -> Causes:
         """Find the root causes of the member's silence.
@@ -169,7 +175,7 @@ class _HeartbeatDetection(FoundDetection):
         near = [down] if down is not None and down.began > self._reached else []
         near += [
             fault
-            for fault in incidents.faults_during(self._last_news, tick)
+            for fault in incidents.faults_during(self._last_heartbeat_tick, tick)
             if blocks_turns(fault, self._member) or blocks_turns(fault, self._observer)
         ]
         sent_by_observer = [message for message in self._late if message.source == self._observer]
@@ -181,16 +187,17 @@ class _HeartbeatDetection(FoundDetection):
     def _last_heartbeat(self) -> ExplanationStep:
         route = self._heartbeats.route(self._messages, self._observer, self._tick - 1)
         via = [message.source for message in route[1:]]
-        fact = LastHeartbeat(self._last_news, (self._observer,), self._member, via)
+        fact = LastHeartbeat(self._last_heartbeat_tick, (self._observer,), self._member, via)
         return new_step(fact, "cause", route)
 
     def _no_heartbeat(self, part: Part) -> ExplanationStep:
         """Return the step that says why no newer heartbeat reached the observer."""
         observer, member = self._observer, self._member
-        tick, about = min(self._last_news + 1, self._tick), ((observer,), observer, member)
+        tick = min(self._last_heartbeat_tick + 1, self._tick)
+        about = ((observer,), observer, member)
         fates = partial(self._incidents.fates, until=self._tick)
         if missing := self._missing:
-            first = max(missing[0].tick, self._last_news)
+            first = max(missing[0].tick, self._last_heartbeat_tick)
             return new_step(NoHeartbeat(first, *about, "hindered", fates(missing)), part, missing)
         if not self._knows_newer(member):
             return new_step(NoHeartbeat(tick, (member,), observer, member, "stopped"), part)
@@ -205,7 +212,7 @@ class _HeartbeatDetection(FoundDetection):
         observer, heartbeats = self._observer, self._heartbeats
         chances = [
             (peer, tick)
-            for tick in range(self._last_news, self._tick)
+            for tick in range(self._last_heartbeat_tick, self._tick)
             for peer in range(1, heartbeats.peers(tick) + 1)
             if heartbeats.reported(peer, tick) > self._newest
             and not self._incidents.absence(peer, tick)
@@ -224,11 +231,15 @@ class _HeartbeatDetection(FoundDetection):
 
     def _suspicion(self) -> list[ExplanationStep]:
         """Return a step for the suspicion that preceded this removal, or [] if there was none."""
-        earlier = [tick for tick in self._suspicions if self._last_news < tick < self._tick]
+        earlier = [
+            tick for tick in self._suspicions if self._last_heartbeat_tick < tick < self._tick
+        ]
         if self._verb == "suspect" or not earlier:
             return []
         return [new_step(self._detected("suspect", earlier[0]))]
 
     def _detected(self, verb: DetectionVerb, tick: int) -> MemberDetected:
         limit = self._scenario.t_fail if verb == "suspect" else self._scenario.t_cleanup
-        return MemberDetected(tick, (self._observer,), verb, self._member, self._last_news, limit)
+        return MemberDetected(
+            tick, (self._observer,), verb, self._member, self._last_heartbeat_tick, limit
+        )

@@ -15,7 +15,7 @@ from ringscope.why.facts.membership import DetectionJudged, DetectionVerb
 from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes, minimal_causes
 
 
-class ToldDetection(NamedTuple):
+class DetectionParts(NamedTuple):
     """The answer, the steps and the causes that explain a suspicion or removal."""
 
     answer: Sequence[AnyFact]
@@ -129,3 +129,6 @@ class FoundDetection:
             return True
         seen = int(cluster.group.last_seen[self._observer - 1, self._member - 1])
         return seen < 0 or (self._verb == "suspect" and self._tick - seen > self._scenario.t_fail)
+
+
+ToldDetection = DetectionParts  # its name in release 0.11

@@ -10,7 +10,7 @@ from ringscope.history.properties.calm import recovery_ticks
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.why.alternatives import CallTracker
-from ringscope.why.causes import fault_fact, incident_steps, noticed
+from ringscope.why.causes import fault_fact, incident_steps, notice_facts
 from ringscope.why.explanation import Explanation, in_order, new_explanation, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CopiesRestored
@@ -19,8 +19,8 @@ from ringscope.why.facts.otherwise import OperationsUnchanged
 from ringscope.why.minimal_causes import Actions, actions_of
 
 #: The most operations with a changed outcome that get a step.
-_LISTED = 4
-_FOLLOWED = frozenset({MembersSuspected, MembersRemoved, MembersJoined, CopyStored})
+_MAX_OPERATION_STEPS = 4
+_REACTION_EVENTS = frozenset({MembersSuspected, MembersRemoved, MembersJoined, CopyStored})
 
 
 class WhyIncident(msgspec.Struct, frozen=True, tag=True):
@@ -41,7 +41,9 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
             dispatcher.dispatch(span.events)
             last = span.number
             if last >= self.tick:
-                later += [e for e in span.events if type(e) in _FOLLOWED and e.tick >= self.tick]
+                later += [
+                    e for e in span.events if type(e) in _REACTION_EVENTS and e.tick >= self.tick
+                ]
         begun = [incident for incident in incidents.all if incident.began == self.tick]
         over = [fault for fault in incidents.faults if fault.ended == self.tick]
         if not (begun or over):
@@ -53,7 +55,7 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
             others = _other_outcomes(rerun, calls, Actions(actions), self.tick)
             numbers = [got.transaction for got in others]
             answer.append(OperationsUnchanged(last, (), tuple(map(str, actions)), numbers))
-            effects += others[:_LISTED]
+            effects += others[:_MAX_OPERATION_STEPS]
         steps = in_order(
             incident_steps(begun), ends, (new_step(effect, "effect") for effect in effects)
         )
@@ -88,9 +90,11 @@ def _reactions(
     peers = [incident.peer for incident in begun if incident.peer and not incident.fault]
     if not peers:
         return
-    yield from noticed("suspected", (e for e in later if isinstance(e, MembersSuspected)), peers)
-    yield from noticed("removed", (e for e in later if isinstance(e, MembersRemoved)), peers)
-    yield from noticed("added", (e for e in later if isinstance(e, MembersJoined)), peers)
+    yield from notice_facts(
+        "suspected", (e for e in later if isinstance(e, MembersSuspected)), peers
+    )
+    yield from notice_facts("removed", (e for e in later if isinstance(e, MembersRemoved)), peers)
+    yield from notice_facts("added", (e for e in later if isinstance(e, MembersJoined)), peers)
     end = min(
         (incident.began for incident in incidents.all if incident.began > begun[0].began),
         default=None,
@@ -120,7 +124,7 @@ def _other_outcomes(
         return []
     for index, span in enumerate(rerun.spans_without(without, tick, until)):
         if index == 0:
-            others.begin_like(calls, span.events[0].tick)
+            others.copy_events_before(calls, span.events[0].tick)
         others.on_tick(span)
     found = []
     for number, request in calls.ids.items():

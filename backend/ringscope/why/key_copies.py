@@ -12,7 +12,7 @@ from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.message_tracker import MessageTracker, TracedMessage
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
-from ringscope.why.causes import CauseTracker, incident_steps, merged, noticed
+from ringscope.why.causes import CauseTracker, incident_steps, merge_facts, notice_facts
 from ringscope.why.explanation import (
     Explanation,
     ExplanationStep,
@@ -100,7 +100,7 @@ class KeyCopies:
             for event in self._events
             if event.tick >= self._newest.tick
         ]
-        first, *later = merged(facts)
+        first, *later = merge_facts(facts)
         changes = map(new_step, [first, *later[1 - _CHANGES :]])
         return in_order(changes, incident_steps(self._stops, "cause"), self.repair_steps())
 
@@ -126,8 +126,8 @@ class KeyCopies:
         since = self._stops[-1].began if self._stops else self._newest.tick
         gone = [stop.peer for stop in self._stops if stop.began == since and stop.peer]
         removals = (removal for removal in self._removals if removal.tick >= since)
-        yield from map(new_step, noticed("removed", removals, gone, self.now.peers))
-        first = max(story_ticks(self._rerun, self._last).start, self._writing)
+        yield from map(new_step, notice_facts("removed", removals, gone, self.now.peers))
+        first = max(story_ticks(self._rerun, self._last).start, self._write_start_tick)
         named, received = self._messages(range(first, self._last + 1))
         since = max(since, first) if self._stops else first
         sent = [
@@ -152,10 +152,8 @@ class KeyCopies:
         arrived = arrived[-_CALLS:]
         if arrived and has_handlers(self._rerun.scenario):
             ticks = range(arrived[0].tick, self._last + 1)
-            handlers, ids = (
-                HandlerTracker(ticks, self.now.lacking),
-                {message.id for message in arrived},
-            )
+            handlers = HandlerTracker(ticks, self.now.lacking)
+            ids = {message.id for message in arrived}
             handlers.play(self._rerun, max(message.arrival or 0 for message in arrived) + 1)
             calls = handlers.calls(ticks.start, self._last)
             yield from call_steps(
@@ -163,7 +161,7 @@ class KeyCopies:
             )
 
     @property
-    def _writing(self) -> int:
+    def _write_start_tick(self) -> int:
         """The tick in which the write of the newest copy began."""
         writer = self._rerun.cache.operations.get(self._newest.version[1])
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick

@@ -25,7 +25,7 @@ from ringscope.why.minimal_causes import Actions, minimal_causes
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, changed_members
 from ringscope.why.nodes.handler_steps import call_steps, trigger_of, unhandled
-from ringscope.why.nodes.node_detection import last_news
+from ringscope.why.nodes.node_detection import last_update_step
 from ringscope.why.nodes.story import place_of, story_ticks
 
 #: The most list changes that get a step, and the most handler calls in a join attempt's chain.
@@ -99,10 +99,8 @@ class Listing:
             raise QueryError(f"no peer {member} has started in the first {last + 1} ticks")
         self._changes = changes = [change for change in self._changes if change[0] >= start.began]
         since, is_listed = changes[-1] if changes else (None, False)
-        is_up, last_change = (
-            not self._is_down(member),
-            incidents.last(member, last, *STARTS, *ABSENCES),
-        )
+        is_up = not self._is_down(member)
+        last_change = incidents.last(member, last, *STARTS, *ABSENCES)
         was_right = (
             is_listed != is_up
             and len(changes) > 1
@@ -154,7 +152,7 @@ class Listing:
         steps += [self._change_step(index) for index in range(first, len(self._changes))]
         if self._handlers and self.state.is_listed and self.state.undid is None:
             ticks = story_ticks(self._rerun, self._last)
-            steps.append(last_news(self._handlers, self._observer, self._member, ticks))
+            steps.append(last_update_step(self._handlers, self._observer, self._member, ticks))
         return in_order(steps, call_steps(self._trail), self._missing.steps())
 
     def trail_end(self) -> list[AnyFact]:

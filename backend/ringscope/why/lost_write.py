@@ -7,7 +7,7 @@ from ringscope.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.history.properties.missing_writes import find_lost_write
 from ringscope.protocol.store.messages import NO_VERSION, Version
 from ringscope.simulation.rerun import Rerun
-from ringscope.why.causes import CauseTracker, incident_steps, merged
+from ringscope.why.causes import CauseTracker, incident_steps, merge_facts
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts.clients import ClientAsked, CopiesChanged
 from ringscope.why.facts.store import WriteLost
@@ -44,7 +44,7 @@ def lost_write_steps(
         elif change and (loss := _loss(copy, change)):
             facts.append(loss)
             winners |= {change.version} if isinstance(change, CopyStored) else set()
-    changes_by_tick = sorted(merged(facts), key=lambda fact: fact.tick)
+    changes_by_tick = sorted(merge_facts(facts), key=lambda fact: fact.tick)
     steps = map(new_step, [asked, *changes_by_tick[:1], *changes_by_tick[1:][-_CHANGES:]])
     if not copies:  # The write was confirmed only because a higher version already existed.
         winners.add(max((e.version for e in stored if e.tick <= gone), default=NO_VERSION))

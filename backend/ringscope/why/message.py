@@ -18,7 +18,7 @@ from ringscope.events import (
     MessagesSent,
     OperationEnded,
 )
-from ringscope.faults.messages import faults_of_one
+from ringscope.faults.messages import single_message_faults
 from ringscope.history.incidents import ABSENCES, STARTS
 from ringscope.history.message_tracker import (
     MessageTracker,
@@ -63,7 +63,7 @@ from ringscope.why.facts.store import ReplicasReplied, ReplicasSilent, RepliesUs
 from ringscope.why.nodes import has_handlers
 from ringscope.why.nodes.handler_calls import HandlerTracker, SentMessage
 from ringscope.why.nodes.handler_steps import call_fact, trigger_of
-from ringscope.why.store.missed_write import CARRIERS
+from ringscope.why.store.missed_write import COPY_MESSAGE_TYPES
 from ringscope.why.store.missing_replies import rejection
 from ringscope.why.store.rounds import no_reply_reason
 
@@ -116,7 +116,7 @@ class _Delivery:
         self._has_handlers = has_handlers(scenario)
         self._message = self._follow(rerun, wanted)
         is_own = self._layer == "store" or scenario.capabilities.gossip
-        self._of_node = self._watch(rerun) if self._has_handlers and is_own else None
+        self._node_message = self._watch(rerun) if self._has_handlers and is_own else None
 
     def _watch(self, rerun: Rerun) -> SentMessage:
         """Rerun the user's code to find the handler calls that sent and received the message."""
@@ -219,8 +219,10 @@ class _Delivery:
         message = self._message
         about = (message.source,), message.id, message.kind, message.target, message.transaction
         carried = partial(MessageCarried, message.tick, *about)
-        if self._of_node:
-            return carried(self._of_node.content.details(), trigger_of(self._of_node.sender).clause)
+        if self._node_message:
+            return carried(
+                self._node_message.content.details(), trigger_of(self._node_message.sender).clause
+            )
         if message.layer == "membership":
             return carried(self._kinds[message.kind].carries.format(int((self._sent >= 0).sum())))
         carried = partial(carried, keys=tuple(message.keys_concerned(self._operations)))
@@ -313,8 +315,8 @@ class _Delivery:
             return [*fate, self._moved("in-flight")]
         if down := self._incidents.absence(message.target, message.arrival):
             return [*fate, TargetDown(*self._end, change_fact(down))]
-        if self._of_node:
-            return [*fate, self._handling(self._of_node, message.arrival)]
+        if self._node_message:
+            return [*fate, self._handling(self._node_message, message.arrival)]
         changes = self._list_changes() if message.layer == "membership" else self._store_changes()
         return fate + ([*changes] or [TargetReacted(*self._end, "nothing")])
 
@@ -354,7 +356,7 @@ class _Delivery:
         """Yield facts on what the receiver did with a message of the built-in store."""
         message, target = self._message, self._message.target
         content = self._content
-        carried = {*content.copies} if isinstance(content, CARRIERS) else set()
+        carried = {*content.copies} if isinstance(content, COPY_MESSAGE_TYPES) else set()
         if isinstance(content, WriteRequest):
             carried = {(content.key, content.copy)}
         for event in self._at_arrival:
@@ -383,4 +385,7 @@ def _faults_of(message: TracedMessage, sent: Iterable[TracedMessage]) -> Sequenc
     if message.is_lost or message.is_copy or message.source == message.target:
         return ()
     alike = [other for other in sent if (other.kind, other.source, other.target) == which]
-    return [fault.text for fault in faults_of_one(message.tick, *which, alike.index(message) + 1)]
+    return [
+        fault.text
+        for fault in single_message_faults(message.tick, *which, alike.index(message) + 1)
+    ]

@@ -142,7 +142,7 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
     return found
 
 
-def all_do(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
+def all_have_impact(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
     """Return whether every action is a fault with one of these impacts, such as "starts"."""
     return all(isinstance(action, Fault) and action.does in impacts for action in actions)
 
@@ -205,3 +205,6 @@ def fewest(are_enough: Callable[[list[_Item]], bool], items: list[_Item]) -> lis
         # An item may have been needed only because of one that has been dropped since.
         size = size // 2 or int(len(items) < before)
     return items
+
+
+all_do = all_have_impact  # its name in release 0.11

@@ -10,14 +10,14 @@ from msgspec.structs import replace
 from ringscope.events import AnyEvent, CopyStored
 from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.simulation.play import EventDispatcher
-from ringscope.why.causes import merged
+from ringscope.why.causes import merge_facts
 from ringscope.why.check_subjects import has_to_fail_by_crashes
 from ringscope.why.explanation import ExplanationStep, new_step
 from ringscope.why.facts.clients import CopiesChanged
 from ringscope.why.facts.verdicts import CheckOutgrown
 
 
-def misfit(
+def explain_misfit(
     fact: CheckOutgrown,
     operation: OperationView | None,
     events: Sequence[AnyEvent],
@@ -36,10 +36,8 @@ def misfit(
     """
     if operation is None:
         return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []
-    fact, answered = (
-        replace(fact, operation=operation.kind),
-        {answer.peer for answer in operation.answers},
-    )
+    fact = replace(fact, operation=operation.kind)
+    answered = {answer.peer for answer in operation.answers}
     others = OperationTracker()
     EventDispatcher([others]).dispatch(without)
     same = (
@@ -55,8 +53,13 @@ def misfit(
         first = {
             e.peer: e for e in reversed(stored) if e.peer in new and e.tick < operation.started
         }
-        copies = merged(CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values())
+        copies = merge_facts(
+            CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values()
+        )
         return replace(fact, how="quorum", peers=new), [*map(new_step, copies)]
     if len(answered) != (count := len({answer.peer for answer in usual.answers})):
         return replace(fact, how="count", peers=sorted(answered), usual=count), []
     return fact, []
+
+
+misfit = explain_misfit  # its name in release 0.11

@@ -17,7 +17,7 @@ from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.obstacles import find_obstacle
 from ringscope.history.properties.single_copy import Call
 from ringscope.why.alternatives import CallTracker, WorkLimitError
-from ringscope.why.causes import doubts, incident_steps, is_left_to_chance, lines_of, lost_disk
+from ringscope.why.causes import doubt_facts, incident_steps, is_random_fault, lines_of, lost_disk
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
@@ -34,7 +34,7 @@ from ringscope.why.minimal_causes import (
     Causes,
     actions_of,
     all_causes,
-    all_do,
+    all_have_impact,
     fewest,
     minimal_causes,
     takes_all,
@@ -43,7 +43,7 @@ from ringscope.why.results import shown_result
 from ringscope.why.traced_operation import TracedOperation
 
 #: At most this many of the latest restarts without `KEEP` are tried again with `KEEP`.
-_DISKS = 4
+_MAX_RESTARTS_TRIED = 4
 
 
 class OutcomeCauses(NamedTuple):
@@ -83,7 +83,7 @@ class ExplainedOutcome(ABC):
         self._id = run.calls.ids[ended.transaction]
         wrong = run.calls.checked_answers(ended.key).wrong if run.is_linearizable else {}
         self.wrong, self.is_stuck = wrong.get(ended.transaction), is_stuck
-        self._given = found and found._replace(roots=run.incidents.own(found.roots))
+        self._given = found and found._replace(roots=run.incidents.find_equivalents(found.roots))
 
     @abstractmethod
     def between(self) -> list[ExplanationStep]:
@@ -154,7 +154,7 @@ class ExplainedOutcome(ABC):
 
     def notes(self) -> list[AnyFact]:
         """Return caveats about the root causes, and other changes that would have helped."""
-        luck = doubts(self._found, self._ended.tick, self._ended.transaction)
+        luck = doubt_facts(self._found, self._ended.tick, self._ended.transaction)
         return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
 
     def left_out(self) -> list[AnyFact]:
@@ -164,7 +164,7 @@ class ExplainedOutcome(ABC):
     def cures(self) -> list[AnyFact]:
         """Return suggested fixes for an operation that timed out, such as a longer timeout."""
         is_delayed = self._ended.outcome == "timeout" and _delay_of(self._faults) > 0
-        return [*self._with_more_time()] if self._is_calm_timeout or is_delayed else []
+        return [*self._with_more_time()] if self._is_fault_free_timeout or is_delayed else []
 
     # --- root causes -----------------------------------------------------------------------------
 
@@ -216,7 +216,7 @@ class ExplainedOutcome(ABC):
                 down = incidents.last(incident.peer, incident.began, *ABSENCES)
                 if down and down.action and self._is_as_bad_without(Actions([down.action])):
                     return True
-        return any(map(is_left_to_chance, roots))
+        return any(map(is_random_fault, roots))
 
     def _coordinator_stop(self) -> list[Incident]:
         stop = self._traced.incidents.last(self._ended.coordinator, self._ended.tick, *ABSENCES)
@@ -229,7 +229,7 @@ class ExplainedOutcome(ABC):
         # exception: a peer that stays down cannot answer, but that is no reason to blame its
         # restart.
         calls = self._run.alternatives.without(actions, self._id)
-        return self._is_as_bad(calls, silence_is_better=not all_do(actions, "starts"))
+        return self._is_as_bad(calls, silence_is_better=not all_have_impact(actions, "starts"))
 
     def _is_as_bad(self, calls: CallTracker, silence_is_better: bool = False) -> bool:
         other, ended = calls.find(self._id), self._ended
@@ -272,7 +272,7 @@ class ExplainedOutcome(ABC):
         return over if over + recovery_ticks(self._run.rerun.scenario) <= self._started else None
 
     @property
-    def _is_calm_timeout(self) -> bool:
+    def _is_fault_free_timeout(self) -> bool:
         """Whether the operation timed out without a root cause, or long after all had ended."""
         return self._ended.outcome == "timeout" and (
             self._long_over is not None or not self._faults
@@ -319,7 +319,7 @@ class ExplainedOutcome(ABC):
             other = play(subset).find(self._id) if subset else None
             return bool(other and other.answered) and not self._is_as_bad(play(subset))
 
-        needed = fewest(ends_well, restarts[-_DISKS:])
+        needed = fewest(ends_well, restarts[-_MAX_RESTARTS_TRIED:])
         other = play(needed).find(self._id) if needed else None
         if other is None or other.ended is None or other.outcome is None:
             return [], []

@@ -74,7 +74,9 @@ class TracedRun:
         self.by_version: dict[tuple[str, Version], list[CopyStored]] = defaultdict(list)
         self.by_value: dict[tuple[str, str | None], list[CopyStored]] = defaultdict(list)
         self.created: dict[str, list[CopyStored]] = defaultdict(list)
-        self.traced = [TracedOperation(self, started) for started in _find(rerun, [*transactions])]
+        self.traced = [
+            TracedOperation(self, started) for started in _find_operations(rerun, [*transactions])
+        ]
         self._follow()
         wanted = [self.calls.ids[operation.started.transaction] for operation in self.traced]
         self.alternatives = Alternatives(rerun, self.calls, wanted, max_work)
@@ -213,9 +215,9 @@ class TracedOperation:
     @cached_property
     def stored(self) -> list[CopyStored]:
         """The events in which a peer stored the operation's key, up to the operation's end."""
-        return self.by_its_end(self.run.stored[self.started.key])
+        return self.stored_by_end(self.run.stored[self.started.key])
 
-    def by_its_end(self, stored: list[CopyStored]) -> list[CopyStored]:
+    def stored_by_end(self, stored: list[CopyStored]) -> list[CopyStored]:
         """Return the events in `stored` up to the operation's end. They must be sorted by tick."""
         return stored[: bisect_right(stored, self.last_tick, key=lambda event: event.tick)]
 
@@ -226,9 +228,9 @@ class TracedOperation:
         of the same value.
         """
         run, key = self.run, self.started.key
-        same = self.by_its_end(run.by_version[key, copy.version]) or [
+        same = self.stored_by_end(run.by_version[key, copy.version]) or [
             event
-            for event in self.by_its_end(run.by_value[key, copy.value])
+            for event in self.stored_by_end(run.by_value[key, copy.value])
             if event.version < copy.version
         ]
         if not same:
@@ -256,7 +258,7 @@ class TracedOperation:
         self.listed = ring.listed if ring else frozenset()
 
 
-def _find(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarted]:
+def _find_operations(rerun: Rerun, transactions: Sequence[int]) -> Iterator[OperationStarted]:
     known, wanted = rerun.cache.operations, {*transactions}
     for _ in () if wanted <= known.keys() else rerun.spans():
         if wanted <= known.keys():

@@ -17,7 +17,7 @@ from ringscope.simulation.rerun import ComputedTick, QueryError, Rerun
 from ringscope.why.causes import (
     CauseTracker,
     disturbances,
-    doubts,
+    doubt_facts,
     endings,
     incident_steps,
     lines_of,
@@ -38,7 +38,14 @@ from ringscope.why.facts.verdicts import PropertyViolated
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
 from ringscope.why.lost_write import lost_write_steps
-from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes, all_do, takes_all
+from ringscope.why.minimal_causes import (
+    Actions,
+    Causes,
+    actions_of,
+    all_causes,
+    all_have_impact,
+    takes_all,
+)
 from ringscope.why.nodes.claim_story import claim_steps, error_steps
 from ringscope.why.nodes.counterexample import Counterexample, find_counterexample
 from ringscope.why.operation import outcome_of
@@ -47,7 +54,7 @@ from ringscope.why.traced_operation import TracedRun
 #: The properties that a node's author defines: invariants and liveness conditions.
 CLAIMS = ("invariant", "eventually")
 #: The most crashes and leaves that are shown when no root cause was found.
-_STOPS = 6
+_MAX_STOPS = 6
 #: The peer to which all other peers send their join requests.
 _INTRODUCER = 1
 
@@ -91,7 +98,7 @@ class ExplainedViolation:
         if name not in known:
             raise QueryError(f"this run has no property {name[:40]!r}; it has {', '.join(known)}")
         self._rerun, self._name, self._incidents = rerun, name, CauseTracker()
-        change, events = self._judge(rerun.spans(), self._incidents)
+        change, events = self._check_property(rerun.spans(), self._incidents)
         if change is None or change.standing != "violated":
             raise QueryError(f"{name} is not violated in the first {rerun.until} ticks")
         self.tick, self._verdict = change.tick - 1, change
@@ -163,7 +170,7 @@ class ExplainedViolation:
         # If there is no root cause, crashes and leaves still help to understand the run.
         so_far = self._incidents.until(self.tick)
         stops = [incident for incident in so_far if incident.kind in ABSENCES and not roots][
-            -_STOPS:
+            -_MAX_STOPS:
         ]
         steps = in_order(incident_steps(roots), incident_steps(stops, "cause"), subject.steps)
         # State the verdict only once: in the last step if there is a better summary for the answer,
@@ -177,7 +184,7 @@ class ExplainedViolation:
             f"Why is the property {self._name} violated?",
             [first, *why[:1]],
             steps,
-            [*why[1:], *doubts(self.causes, self.tick, name=self._name), *subject.notes],
+            [*why[1:], *doubt_facts(self.causes, self.tick, name=self._name), *subject.notes],
             tick=self.tick,
             key=self._verdict.key,
             transaction=self._transaction,
@@ -269,7 +276,7 @@ class ExplainedViolation:
             return [ViolatedAnyway(self.tick, (), lines, self._name)]
         return [] if every else [NoFaultYet(self.tick, ())]
 
-    def _judge(
+    def _check_property(
         self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None
     ) -> tuple[PropertyChange | None, Sequence[AnyEvent]]:
         """Check the property over `spans`, and return its first violation with that span's events.
@@ -298,7 +305,7 @@ class ExplainedViolation:
         - Only one action was left out, and it neither starts a peer nor ends a fault. Leaving out a
           restart or a `HEAL` can keep a property undecided for ever, which proves nothing.
         """
-        change, _ = self._judge(self._rerun.spans_without(actions, 0, until))
+        change, _ = self._check_property(self._rerun.spans_without(actions, 0, until))
         if change and change.kind == "missing-write" and change.peers:
             return False
         if (
@@ -307,7 +314,7 @@ class ExplainedViolation:
             and len(actions) == 1
             and change.kind != "unchecked"
         ):
-            return all_do(actions, "starts", "ends")
+            return all_have_impact(actions, "starts", "ends")
         return change is None or (change.standing != "holds" and change.kind != "unchecked")
 
 

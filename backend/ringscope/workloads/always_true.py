@@ -21,7 +21,7 @@ _LAZY = frozenset({"map", "filter", "zip", "enumerate", "reversed", "iter"})
 #: Mutable collections, which may be emptied between their assignment to a variable and its test.
 _MUTABLE = ast.List, ast.Set, ast.Dict, ast.ListComp, ast.SetComp, ast.DictComp
 #: How many levels of helper calls and variables are followed. The limit also stops recursion.
-_DEPTH = 6
+_MAX_DEPTH = 6
 
 
 class ClassSource:
@@ -41,7 +41,7 @@ class ClassSource:
     ) -> None:
         self._members, self._texts, self._text_of = members, texts, text_of
 
-    def find_cure(self, check: Any) -> str:
+    def describe_always_true(self, check: Any) -> str:
         """Describe the first always-true condition in the function `check` or in its helpers.
 
         Returns a clause with the location and a suggested fix, or "" if there is no such condition.
@@ -105,7 +105,7 @@ class _Function:
     def helpers(self) -> Iterator["_Function"]:
         """Yield the user's functions and methods that this function refers to."""
         for node in ast.walk(self._tree):
-            if helper := self._source.function(self._named(node)):
+            if helper := self._source.function(self._resolve(node)):
                 yield helper
 
     def flaws(self, is_check: bool) -> Iterator[tuple[ast.expr, str]]:
@@ -117,25 +117,29 @@ class _Function:
             if isinstance(node, ast.Assert) and (reason := self._why_true(node.test)):
                 yield node.test, reason
             if isinstance(node, ast.Assert | ast.If | ast.IfExp):
-                yield from self._in_parts(node.test)
+                yield from self._flaws_in_parts(node.test)
         for result in self._results if is_check else ():
             # Other always-true results are not booleans, so they are rejected at run time.
             if result and self._is_truth_value(result):
-                yield from self._in_parts(result)
+                yield from self._flaws_in_parts(result)
 
-    def _in_parts(self, test: ast.expr) -> Iterator[tuple[ast.expr, str]]:
+    def _flaws_in_parts(self, test: ast.expr) -> Iterator[tuple[ast.expr, str]]:
         match test:
             case ast.Constant():  # `return True` and `assert x and "why"` are fine.
                 pass
             case ast.UnaryOp(op=ast.Not(), operand=operand):
-                yield from self._in_parts(operand)
+                yield from self._flaws_in_parts(operand)
             case _ if reason := self._why_true(test):
                 yield test, reason
             case ast.BoolOp(op=ast.And(), values=values):
                 for value in values:
-                    yield from () if isinstance(value, ast.JoinedStr) else self._in_parts(value)
+                    yield from (
+                        () if isinstance(value, ast.JoinedStr) else self._flaws_in_parts(value)
+                    )
             case ast.Call(args=[ast.GeneratorExp(elt=each) | ast.ListComp(elt=each)]):
-                yield from self._in_parts(each) if self._builtin(test) in ("all", "any") else ()
+                yield from (
+                    self._flaws_in_parts(each) if self._builtin(test) in ("all", "any") else ()
+                )
 
     def _is_truth_value(self, result: ast.expr) -> bool:
         match result:
@@ -147,7 +151,7 @@ class _Function:
                 return self._builtin(result) in ("all", "any", "bool")
         return isinstance(result, ast.Compare | ast.UnaryOp)
 
-    def _why_true(self, test: ast.expr | None, depth: int = _DEPTH) -> str:
+    def _why_true(self, test: ast.expr | None, depth: int = _MAX_DEPTH) -> str:
         """Return why `test` is always true and how to fix it, or "" if it may be false."""
         match test if depth else None:
             case ast.Tuple(elts=items) if _has_item(items):
@@ -182,7 +186,7 @@ class _Function:
             case ast.Name(id=name) if name in self._variables:
                 given = self._variables[name]
                 return "" if isinstance(given, _MUTABLE) else self._why_true(given, depth - 1)
-            case ast.Name() | ast.Attribute() as name if _is_function(self._named(name)):
+            case ast.Name() | ast.Attribute() as name if _is_function(self._resolve(name)):
                 return f"{ast.unparse(name)} is not called; add the parentheses"
         return ""
 
@@ -194,7 +198,7 @@ class _Function:
                 return self._why_true(value, depth)
             case name, _ if name in _LAZY:
                 return f"{name} returns an iterator; put it into all(...)"
-        member = self._named(call.func)
+        member = self._resolve(call.func)
         helper = self._source.function(member) if _is_function(member) else None
         if not (helper and helper.function is _plain(member) and helper._ends_with_result):
             return ""
@@ -209,18 +213,18 @@ class _Function:
 
     def _only_asserts(self, node: ast.expr) -> bool:
         """Return whether `node` calls a helper that returns nothing, as in `check() or True`."""
-        helper = isinstance(node, ast.Call) and self._source.function(self._named(node.func))
+        helper = isinstance(node, ast.Call) and self._source.function(self._resolve(node.func))
         return isinstance(helper, _Function) and not any(helper._results)
 
     # --- names ----------------------------------------------------------------------------------
 
-    def _named(self, node: ast.AST) -> Any:
+    def _resolve(self, node: ast.AST) -> Any:
         """Return the global or class member that the expression `node` refers to, or None."""
         match node:
             case ast.Name(id=name) if name not in self._variables:
                 return self.function.__globals__.get(name)
             case ast.Attribute(value=ast.Name() | ast.Subscript(value=ast.Name()), attr=name):
-                owner = self._named(node.value)
+                owner = self._resolve(node.value)
                 if owner is not None:
                     return getattr(owner, "__dict__", {}).get(name)
                 return self._source.member(name)

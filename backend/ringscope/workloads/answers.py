@@ -5,7 +5,7 @@ from collections import deque
 from enum import Enum
 
 #: The maximum number of characters of an answer that a message shows.
-_SHOWN = 60
+_MAX_SHOWN_CHARS = 60
 
 _encode = json.JSONEncoder(ensure_ascii=False, sort_keys=True).encode
 
@@ -19,7 +19,7 @@ def shown_answer(text: str) -> str:
     """Format a JSON answer for a message: shorten it if it is long, and show null as "None"."""
     if text == "null":
         return "None"
-    return text if len(text) <= _SHOWN else text[: _SHOWN - 1] + "…"
+    return text if len(text) <= _MAX_SHOWN_CHARS else text[: _MAX_SHOWN_CHARS - 1] + "…"
 
 
 def element_order(value: object) -> tuple[bool, float, str]:

@@ -18,7 +18,7 @@ from ringscope.workloads.sums import is_sum_of_some
 from ringscope.workloads.workload import Operation
 
 #: The maximum number of set elements, or of contradicted operations, that a mistake lists.
-_NAMED = 3
+_MAX_LISTED = 3
 #: A user's model is read after each of this many first writes, to verify that it only grows.
 _WATCHED_WRITES = 200
 
@@ -77,20 +77,20 @@ class Converges(Checker):
         if not self._is_read(operation):
             self._add_write(operation)
         elif operation.outcome == "success":
-            mistake = self._too_much(operation) or self._repeated(operation)
+            mistake = self._check_upper_bound(operation) or self._check_duplicates(operation)
             if is_calm and not mistake:
-                mistake = self._too_little(operation, conditions)
-            if mistake := mistake or self._no_sum(operation, is_calm):
+                mistake = self._check_lower_bound(operation, conditions)
+            if mistake := mistake or self._check_sum(operation, is_calm):
                 return mistake
             first = self._read(self._first, operation)
             self.has_shown_write |= _value(operation) != first
             self.has_missed_write |= _value(operation) == first and bool(self._writes)
-            self.checked += is_calm and self._had_to_learn(operation, first, conditions)
+            self.checked += is_calm and self._depends_on_other_peer(operation, first, conditions)
         if operation.outcome == "success":
             self._successes.append(operation)
         return None
 
-    def _had_to_learn(self, read: Operation, first: Any, conditions: Conditions) -> bool:
+    def _depends_on_other_peer(self, read: Operation, first: Any, conditions: Conditions) -> bool:
         """Return whether `read` must differ from the initial value because of another peer."""
         if (self._read(self._least, read), self._seen.get(read.request, first)) == (first, first):
             return False
@@ -145,7 +145,7 @@ class Converges(Checker):
             self._write(model, write)
         return model
 
-    def _too_much(self, read: Operation) -> Mistake | None:
+    def _check_upper_bound(self, read: Operation) -> Mistake | None:
         most, got = self._read(self._with_running(), read), _value(read)
         if not self._running:
             self._check_growth(read, self._most.get(read.request, most), most)
@@ -159,7 +159,7 @@ class Converges(Checker):
             return Mistake(f"No client had sent {_names(got - most)}.")
         return Mistake(f"All that clients had sent comes to only {most}.")
 
-    def _repeated(self, read: Operation) -> Mistake | None:
+    def _check_duplicates(self, read: Operation) -> Mistake | None:
         """Return a mistake if a list has an element more often than clients have sent it."""
         answer = read.answer
         if not isinstance(answer, list) or len(answer) == len(_value(read)):
@@ -172,7 +172,7 @@ class Converges(Checker):
                 return Mistake(f"It has {_names({element})} {times} times, which was sent {only}.")
         return None
 
-    def _no_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
+    def _check_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
         """Return a mistake unless a counter is the sum of all due additions and some others."""
         got, first = _value(read), self._read(self._first, read)
         if type(first) is not int:
@@ -192,13 +192,13 @@ class Converges(Checker):
             return Mistake(f"It was {first} before any addition.")
         if got == int(got) and is_sum_of_some(int(got) - least, others):
             return None
-        amounts = join_words(sorted(filter(None, others.elements())), 2 * _NAMED)
+        amounts = join_words(sorted(filter(None, others.elements())), 2 * _MAX_LISTED)
         if not due:
             return Mistake(f"No choice among the additions of {amounts} comes to that.")
         return Mistake(
             f"The additions that are due come to {least}, and no choice among the others "
             f"({amounts}) makes up the rest.",
-            self._due_writes[-_NAMED:],
+            self._due_writes[-_MAX_LISTED:],
         )
 
     def _tally(
@@ -217,7 +217,7 @@ class Converges(Checker):
             self._effects[both] = self._read(model, read) - self._read(self._first, read)
         return self._effects[both]
 
-    def _too_little(self, read: Operation, conditions: Conditions) -> Mistake | None:
+    def _check_lower_bound(self, read: Operation, conditions: Conditions) -> Mistake | None:
         horizon = read.started - conditions.patience
         overtaken = self._looked_at and (self._successes[self._looked_at - 1].ended or 0) > horizon
         if conditions.calm_since != self._calm_since or overtaken:
@@ -248,7 +248,7 @@ class Converges(Checker):
             writes = self._due_writes
             others = [write for write in writes if write.peer != read.peer] or writes
             confirmed = f"What was confirmed by tick {horizon} comes to {least}"
-            return Mistake(f"{confirmed}, {calm}.", others[-_NAMED:])
+            return Mistake(f"{confirmed}, {calm}.", others[-_MAX_LISTED:])
         if got < seen:
             other = next(o for o in self._due if o.request == read.request and _value(o) > got)
             return Mistake(
@@ -306,5 +306,5 @@ def _names(elements: set[Any]) -> str:
     order = sorted(elements, key=element_order)
     return join_words(
         [element[0] if type(element) is tuple else answer_text(element) for element in order],
-        _NAMED,
+        _MAX_LISTED,
     )

@@ -23,7 +23,7 @@ from ringscope.workloads.vacuous import can_fail
 from ringscope.workloads.workload import Convergent, RefusedError, Workload
 
 #: Integers up to this size are exact in every language that reads JSON.
-_LARGEST = 2**53
+_MAX_EXACT_INT = 2**53
 _NUMBER = lazy_pattern(r"0|-?[1-9][0-9]{0,15}")
 _CHOICE = lazy_pattern(r"(?!(?i:via)$)-?\w+(-\w+)*")
 _SYNONYMS = {
@@ -57,7 +57,7 @@ class Argument(NamedTuple):
     def of(cls, parameter: Parameter, names: dict[str, Any]) -> "Argument":
         """Create an `Argument` from a parameter. A string annotation is evaluated in `names`."""
         hint = parameter.annotation
-        least = -_LARGEST if hint in (int, "int") else 0 if hint == Natural else None
+        least = -_MAX_EXACT_INT if hint in (int, "int") else 0 if hint == Natural else None
         return cls(parameter.name, least, hint in (str, "str"), _choices(hint, names))
 
     @property
@@ -198,7 +198,7 @@ class DeclaredWorkload:
         """Set `judge_cure` if a custom `judge` cannot fail or has an always-true condition."""
         idle = "can never find a mistake; return a sentence that says what is wrong"
         if self.cls.judge is not Workload.judge and (
-            flaw := source.find_cure(self.cls.judge) or idle * self.has_idle_judge
+            flaw := source.describe_always_true(self.cls.judge) or idle * self.has_idle_judge
         ):
             self.judge_cure = f"The function judge {flaw}."
 
@@ -295,7 +295,8 @@ class DeclaredWorkload:
         """
         key, writes = key if self.has_keys else self.subject, not self.operations[kind].reads
         # A search creates thousands of requests, and positional arguments are fastest.
-        return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)  # type: ignore[call-arg]
+        # type: ignore[call-arg]
+        return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)
 
     def arguments(self, kind: str, words: Sequence[str]) -> tuple[Any, ...]:
         """Convert the `words` of a scenario line to the operation's arguments, adding defaults.

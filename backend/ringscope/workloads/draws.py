@@ -14,7 +14,7 @@ USUAL_KEY = "x"
 #: How often to draw again when an operation is unsuitable, for example if it has no handler.
 _ATTEMPTS = 100
 #: The final reads start this many ticks before the end of the run, so that they can be answered.
-_LAST_TICKS = 8
+_FINAL_READ_TICKS = 8
 
 
 class Draws:
@@ -107,6 +107,6 @@ def with_workload(
             keys[action.key] = None
         yield action
     if issubclass(workload.cls, Convergent):
-        last = max(0, ticks - _LAST_TICKS)
+        last = max(0, ticks - _FINAL_READ_TICKS)
         reads = (workload.final_read(last, key, peer + 1) for key in keys for peer in range(peers))
         yield from filter(None, reads)

@@ -1,6 +1,6 @@
 /** Finds the differences between two runs, and describes each with one text for run A and one for run B. */
 import { attributeAt } from "../run/attributes";
-import { ageOf, blockOf, stateLabel } from "../run/peers";
+import { ageOf, blockSizeOf, stateLabel } from "../run/peers";
 import { plural } from "../run/phrasing";
 import { type Comparison, NOT_LISTED, type KeyView, type Mark, type PeerView, type Snapshot } from "../wire";
 
@@ -63,7 +63,7 @@ const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "co
 
 /** Return a function that gives a peer's member list, or null if the snapshot does not contain that list. */
 function memberLists(snapshot: Snapshot): (peer: number) => ReadonlySet<number> | null {
-  if (snapshot.ages === null || blockOf(snapshot) > 1) return () => null;
+  if (snapshot.ages === null || blockSizeOf(snapshot) > 1) return () => null;
   const numbers = snapshot.peers.map((peer) => peer.peer);
   return (peer) =>
     peer > numbers.length ? null : new Set(numbers.filter((other) => ageOf(snapshot, peer, other) !== NOT_LISTED));

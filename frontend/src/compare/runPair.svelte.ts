@@ -2,7 +2,7 @@
 import { compareRuns, ApiError } from "../run/api";
 import type { CompareRoute } from "../routing/routes";
 import { openRun } from "../run/socketSource";
-import { Cursor, NORMAL } from "../run/cursor.svelte";
+import { Cursor, NORMAL_SPEED } from "../run/cursor.svelte";
 import type { Run } from "../run/run.svelte";
 import type { Comparison } from "../wire";
 import {
@@ -117,7 +117,7 @@ export class RunPair extends Cursor {
     if (this.playing) this.playing = false;
     else {
       if (this.cursor >= this.end) this.cursor = 0;
-      this.play(NORMAL);
+      this.play(NORMAL_SPEED);
     }
   }
 }

@@ -7,7 +7,7 @@
   import { ApiError, prepareDebugger } from "../run/api";
   import type { Run } from "../run/run.svelte";
   import CopyField from "../ui/CopyField.svelte";
-  import { canLookInto } from "./looks";
+  import { canInspectCpp } from "./looks";
 
   let { run, options, label = "Debug here" }: { run: Run; options: string; label?: string } = $props();
 
@@ -28,7 +28,7 @@
   }
 </script>
 
-{#if canLookInto(run)}
+{#if canInspectCpp(run)}
   <div class="small" data-panel="debug">
     {#if command}
       <CopyField label="In a terminal, this stops there in gdb or lldb" what="command" text={command} />

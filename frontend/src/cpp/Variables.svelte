@@ -7,7 +7,7 @@
   import Table, { type Column } from "../ui/Table.svelte";
   import type { ListEntry, Variables } from "../wire";
   import DebugHere from "./DebugHere.svelte";
-  import { atTurn } from "./looks";
+  import { debugOptionsForTurn } from "./looks";
 
   let { run, peer }: { run: Run; peer: number } = $props();
 
@@ -56,7 +56,11 @@
         <Table caption="hashTable" quiet columns={KEYS} rows={table} empty="It is empty." />
       </details>
     {/if}
-    <DebugHere {run} options={atTurn(answer.after - 1, peer)} label="Debug its turn at tick {answer.after - 1}" />
+    <DebugHere
+      {run}
+      options={debugOptionsForTurn(answer.after - 1, peer)}
+      label="Debug its turn at tick {answer.after - 1}"
+    />
   {/if}
 </div>
 

@@ -1,7 +1,7 @@
 <script lang="ts">
   /** Shows the code coverage of a failure search: the lines that never ran, and the conditions that never varied. */
   import type { CodeCoverage } from "../wire";
-  import { codeCounts, gapKind, gapPlace } from "./gapWords";
+  import { codeCounts, gapKind, gapLocation } from "./gapWords";
 
   let { code }: { code: CodeCoverage } = $props();
 </script>
@@ -11,7 +11,7 @@
     <summary>{codeCounts(code)}</summary>
     <ul aria-label="What the search has left out">
       {#each code.gaps as gap, i (i)}
-        <li class="wrap"><span class="quiet">{gapPlace(gap)}, {gapKind(gap)}:</span> <code>{gap.text}</code></li>
+        <li class="wrap"><span class="quiet">{gapLocation(gap)}, {gapKind(gap)}:</span> <code>{gap.text}</code></li>
       {/each}
     </ul>
   </details>

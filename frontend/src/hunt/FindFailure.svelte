@@ -13,7 +13,7 @@
   import type { Finding } from "../wire";
   import CodeGaps from "./CodeGaps.svelte";
   import { failureSearch } from "./failureSearch.svelte";
-  import { explainExcuse, failureTitle } from "./findingWords";
+  import { explainExemption, failureTitle } from "./findingWords";
 
   let {
     name,
@@ -160,7 +160,7 @@
           <button class="box" onclick={() => openFinding(finding)}>
             <strong class="bad">{failureTitle(finding.broken.property)}</strong>
             <span class="wrap">{finding.broken.text}</span>
-            {#if finding.broken.excuse}<span class="quiet">{explainExcuse(finding.broken.excuse)}</span>{/if}
+            {#if finding.broken.excuse}<span class="quiet">{explainExemption(finding.broken.excuse)}</span>{/if}
             {#if finding.actions.length && finding.is_repeatable}<span class="quiet small">
                 These steps cause it, each at its tick:
               </span>{/if}

@@ -28,5 +28,5 @@ export const failureTitle = (property: string): string =>
  *
  * @param exemption A sentence that describes the circumstances in which the guarantee does not apply.
  */
-export const explainExcuse = (exemption: string): string =>
+export const explainExemption = (exemption: string): string =>
   `This is a known limit, not a bug. ${exemption} The store promises nothing in that case.`;

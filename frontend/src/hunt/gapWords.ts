@@ -16,7 +16,7 @@ export const gapNote = (gap: Gap): string =>
   gap.kind === "never-reached" ? gapKind(gap) : `${gapKind(gap)}: ${gap.text}`;
 
 /** Return the source location of a coverage gap, such as "node.py:12" or "node.py:12-15". */
-export const gapPlace = ({ file, line, last_line }: Gap): string =>
+export const gapLocation = ({ file, line, last_line }: Gap): string =>
   `${file}:${line}${last_line > line ? `-${last_line}` : ""}`;
 
 /** Return a summary of how many lines ran, and how many conditions were seen both true and false. */

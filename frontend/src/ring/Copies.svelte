@@ -3,7 +3,7 @@
   import { clip } from "../run/attributes";
   import type { Copy, FollowedKey } from "../run/followedKey";
   import { connectorPath } from "./connectors";
-  import { fromMiddle, MAX_HIGHLIGHTED, type Point, type RingGeometry, type RingNode } from "./ringLayout";
+  import { toPolar, MAX_HIGHLIGHTED, type Point, type RingGeometry, type RingNode } from "./ringLayout";
   import { type Box, boxAround, boxesAlong, placeTags } from "./tags";
   import { textWidth } from "./textWidth";
 
@@ -74,7 +74,7 @@
       : [];
     const carried = repairs.map(({ target, line }) => {
       const at = line.at(0.5);
-      const inwards = fromMiddle(frame, at).angle + Math.PI;
+      const inwards = toPolar(frame, at).angle + Math.PI;
       return {
         ...at,
         r: 2,

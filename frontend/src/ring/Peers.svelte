@@ -5,7 +5,7 @@
   import { address } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
   import type { PeerView } from "../wire";
-  import { type RingGeometry, type PeerLabel, LINE, markPlace, type RingNode, polar, spoke } from "./ringLayout";
+  import { type RingGeometry, type PeerLabel, LINE, peerMarkPosition, type RingNode, polar, spoke } from "./ringLayout";
   import MarkGlyph from "./MarkGlyph.svelte";
   import PeerGlyph from "./PeerGlyph.svelte";
   import type { PeerMark } from "./peerMarks";
@@ -119,7 +119,7 @@
       {/if}
     </g>
     {#each marks.get(peer) ?? [] as mark, i (i)}
-      {@const at = markPlace(node, i, frame)}
+      {@const at = peerMarkPosition(node, i, frame)}
       <g
         data-mark={mark.name}
         data-of={peer}

@@ -59,11 +59,11 @@
   import {
     arc,
     ringGeometry,
-    fromMiddle,
+    toPolar,
     LARGE,
     layoutNodes,
     markAt,
-    markPlace,
+    peerMarkPosition,
     MAX_HIGHLIGHTED,
     nearest,
     placeLabels,
@@ -319,7 +319,7 @@
   const obstacles = $derived.by((): Box[] => {
     const discs = nodes.filter(({ isDisc }) => isDisc);
     const signs = discs.flatMap((node) =>
-      (marks.get(node.peer) ?? []).map((_, i) => boxAround(markPlace(node, i, frame), 0.7 * frame.em)),
+      (marks.get(node.peer) ?? []).map((_, i) => boxAround(peerMarkPosition(node, i, frame), 0.7 * frame.em)),
     );
     const captionBox = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
     const arrows = [...lines, ...hops].flatMap(({ line }) => boxesAlong(line, frame));
@@ -339,7 +339,7 @@
     const fault = element.closest<SVGElement>("[data-fault-number]");
     if (fault) return { fault: faults[Number(fault.dataset["faultNumber"])]! };
     const legend = element.closest<SVGElement>("[data-legend]")?.dataset["legend"];
-    const { angle, distance } = fromMiddle(frame, pointer);
+    const { angle, distance } = toPolar(frame, pointer);
     if (distance > frame.radius - 1.4 * frame.em && distance < frame.radius + 1.4 * frame.em) {
       const node =
         frame.isCrowded &&

@@ -2,7 +2,7 @@
 import type { Detection } from "../run/detection";
 import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
-import { AFTERGLOW, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
+import { AFTERGLOW_TICKS, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
 import { namePeers, plural } from "../run/phrasing";
 import type { Judged } from "../run/results";
 import type { OperationView } from "../wire";
@@ -39,7 +39,7 @@ export function operationCaption(
     outcome === "failure" || isUncounted
       ? []
       : Array.from({ length: quorum && Math.max(quorum, yesVoters.length) }, (_, i) => yesVoters[i] ?? null);
-  const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW);
+  const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW_TICKS);
   const when = isAnotherTick ? [`${ended > now ? "later, " : ""}at tick ${ended}`] : [];
   const path = operation.path?.length ? [describePath(operation.path)] : [];
   const common = { subject: requestOf(operation), seats };

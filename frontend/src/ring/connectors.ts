@@ -2,7 +2,7 @@
 import { type Vote, votes } from "../run/history";
 import { plural } from "../run/phrasing";
 import { type Hop, MAX_PATH, type OperationView } from "../wire";
-import { along, type RingGeometry, type RingNode, fromMiddle, type Point, polar, TURN } from "./ringLayout";
+import { along, type RingGeometry, type RingNode, toPolar, type Point, polar, TURN } from "./ringLayout";
 
 interface Connector {
   readonly path: string;
@@ -25,7 +25,7 @@ export function connectorPath(
   clear: number,
   isRound = false,
 ): Connector {
-  const [angleA, angleB] = [fromMiddle(frame, a).angle, fromMiddle(frame, b).angle];
+  const [angleA, angleB] = [toPolar(frame, a).angle, toPolar(frame, b).angle];
   const shorter = ((angleB - angleA + 1.5 * TURN) % TURN) - TURN / 2;
   // A hop of slightly more than half a turn is drawn the long way round, so that it stays away from the next hops.
   const turn = isRound && clear > 0 && shorter > 0.38 * TURN ? shorter - TURN : shorter;

@@ -115,7 +115,7 @@ export function polar(frame: Pick<RingGeometry, "cx" | "cy">, angle: number, rad
 }
 
 /** Return a point's angle, clockwise from the top, and its distance from the center. This is the inverse of `polar`. */
-export function fromMiddle(
+export function toPolar(
   { cx, cy }: Pick<RingGeometry, "cx" | "cy">,
   { x, y }: Point,
 ): { angle: number; distance: number } {
@@ -214,7 +214,7 @@ export function markAt(
 }
 
 /** Return the position of a peer's mark with the given index. The marks form a row from the disc towards the center. */
-export const markPlace = ({ x, y, r, shown }: RingNode, index: number, { em }: RingGeometry): Point =>
+export const peerMarkPosition = ({ x, y, r, shown }: RingNode, index: number, { em }: RingGeometry): Point =>
   polar({ cx: x, cy: y }, shown, -(r + (1 + index * 1.35) * em));
 
 /**

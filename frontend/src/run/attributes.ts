@@ -63,7 +63,7 @@ export function tracksOf(changes: readonly AttributeChange[], cutOff: Readonly<R
 }
 
 /** Return the names of up to two attributes to show on the ring by default, preferring the role and the term. */
-export const tellingNames = (tracks: readonly Track[]): string[] =>
+export const defaultRingAttributes = (tracks: readonly Track[]): string[] =>
   tracks
     .filter((track) => isRoleOrTerm(track) || (track.varies && !isSize(track)))
     .slice(0, 2)

@@ -11,7 +11,7 @@ export const SPEEDS: readonly (readonly [speed: number, name: string])[] = [
   [80, "fast"],
   [0, "fastest"],
 ];
-export const NORMAL = SPEEDS[1]![0];
+export const NORMAL_SPEED = SPEEDS[1]![0];
 
 /** The number of ticks that the time axis shows when fully zoomed in. */
 const FEWEST_TICKS = 10;
@@ -82,7 +82,7 @@ export abstract class Cursor {
 
   togglePlay(): void {
     if (this.playing) this.playing = false;
-    else this.play(NORMAL);
+    else this.play(NORMAL_SPEED);
   }
 
   /**

@@ -36,7 +36,7 @@ const MIN_BATCH_SIZE = 8;
  *
  * Batches of operations, and operations on keys that were never created, are ignored because they would distract.
  */
-export function usualKey(operations: readonly OperationView[], tested: string | null): string | null {
+export function defaultFollowedKey(operations: readonly OperationView[], tested: string | null): string | null {
   const stored = new Set(operations.flatMap((operation) => (meaningOf(operation).needs_key ? [] : operation.key)));
   for (let end = operations.length; end > 0;) {
     const { started, kind } = operations[end - 1]!;

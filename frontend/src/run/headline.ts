@@ -19,7 +19,7 @@ import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 import { leadersOf, peersByValue, termOf } from "./attributes";
 import { propertiesAt, type PropertyRow } from "./history";
 import { conceptsOf } from "./node";
-import { ageOf, blockOf, isUp, others } from "./peers";
+import { ageOf, blockSizeOf, isUp, others } from "./peers";
 import { capitalize, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 
@@ -325,7 +325,13 @@ function describeAllListed({ shown }: HeadlineInput): Headline {
 
 /** Report if the live members have split into groups, each of which lists only its own members. */
 function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isViolation: boolean): Headline[] {
-  if (!agreement || agreement.standing === "holds" || agreement.isUntested || shown.ages === null || blockOf(shown) > 1)
+  if (
+    !agreement ||
+    agreement.standing === "holds" ||
+    agreement.isUntested ||
+    shown.ages === null ||
+    blockSizeOf(shown) > 1
+  )
     return [];
   const members = shown.peers.flatMap(({ peer, state }) => (state === "member" ? [peer] : []));
   const sides = new Map<string, number[]>();

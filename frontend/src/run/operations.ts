@@ -89,4 +89,4 @@ export const OUTCOME_WORDS: Readonly<Record<Ending, OutcomeWords>> = {
 };
 
 /** An operation stays visible on the ring for this many ticks after it ends. */
-export const AFTERGLOW = 6;
+export const AFTERGLOW_TICKS = 6;

@@ -165,12 +165,12 @@ export function agesOf(snapshot: Snapshot): Uint8Array | null {
 }
 
 /** Return how many peers share one row or column of the heartbeat age matrix. This is 1 except in large clusters. */
-export const blockOf = (snapshot: Snapshot): number =>
+export const blockSizeOf = (snapshot: Snapshot): number =>
   Math.max(1, Math.ceil(snapshot.peers.length / snapshot.ages_side));
 
 /** Return the first and the last peer that row or column `index` of the heartbeat age matrix covers. */
 export function peersOf(snapshot: Snapshot, index: number): readonly [number, number] {
-  const block = blockOf(snapshot);
+  const block = blockSizeOf(snapshot);
   return [index * block + 1, Math.min(snapshot.peers.length, (index + 1) * block)];
 }
 
@@ -180,7 +180,7 @@ export function peersOf(snapshot: Snapshot, index: number): readonly [number, nu
  * A large cluster stores one age per block of peers, so the result is then the greatest age in that block.
  */
 export function ageOf(snapshot: Snapshot, observer: number, member: number): number {
-  const block = blockOf(snapshot);
+  const block = blockSizeOf(snapshot);
   const index = (peer: number) => Math.floor((peer - 1) / block);
   return agesOf(snapshot)?.[index(observer) * snapshot.ages_side + index(member)] ?? NOT_LISTED;
 }

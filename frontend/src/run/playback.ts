@@ -26,7 +26,7 @@ export interface Playback {
 }
 
 /** The playback state of a run that has just been opened. */
-export const UNTOUCHED: Playback = {
+export const INITIAL_PLAYBACK: Playback = {
   held: null,
   awaited: null,
   hasPlayedOut: false,

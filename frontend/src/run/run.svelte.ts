@@ -53,18 +53,18 @@ import {
   setSpeed,
   ApiError,
 } from "./api";
-import { isRole, tellingNames, type Track, tracksOf } from "./attributes";
+import { isRole, defaultRingAttributes, type Track, tracksOf } from "./attributes";
 import { leaveBranchStart, modelOfBranch, takeBranchStart } from "./branchStart";
 import { type Challenge, challengeOf } from "./challenge";
-import { Cursor, NORMAL, SPEEDS } from "./cursor.svelte";
+import { Cursor, NORMAL_SPEED, SPEEDS } from "./cursor.svelte";
 import { continuedRun } from "./family";
-import { usualKey } from "./followedKey";
+import { defaultFollowedKey } from "./followedKey";
 import { type Headline, headlines } from "./headline";
 import { type MarkKind, operationIn, operationsAt, propertiesAt, ticksOf } from "./history";
 import { LatestQuery } from "./latestQuery.svelte";
 import { cellTable, type Concepts, conceptsOf, restrictTo, withAttributes, withLooks } from "./node";
-import { AFTERGLOW } from "./operations";
-import { blockOf, type PeerAppearance, peerAppearances } from "./peers";
+import { AFTERGLOW_TICKS } from "./operations";
+import { blockSizeOf, type PeerAppearance, peerAppearances } from "./peers";
 import {
   actsInBranch,
   type Command,
@@ -74,7 +74,7 @@ import {
   type Situation,
   stopsAfterAction,
   transition,
-  UNTOUCHED,
+  INITIAL_PLAYBACK,
 } from "./playback";
 import { expectedFailures, failedChecks, failureSince, passedChecks, scoreOf, verdictOf, withVerdict } from "./results";
 import type { OpenSource, RunSource, Topic } from "./source";
@@ -141,7 +141,7 @@ export class Run extends Cursor {
   readonly role: string | undefined = $derived(this.tracks.find(isRole)?.name);
   /** The names of the attributes that are shown beside each peer on the ring. */
   readonly ringAttributes: readonly string[] = $derived(
-    this.focus.attributes ?? (this.hasLook ? [] : tellingNames(this.tracks)),
+    this.focus.attributes ?? (this.hasLook ? [] : defaultRingAttributes(this.tracks)),
   );
   readonly cells = $derived(this.shown && cellTable(this.shown, this.tracks));
   /** How to draw each peer at the cursor: in its actual state, or as the selected observer sees it. */
@@ -263,7 +263,7 @@ export class Run extends Cursor {
   readonly isAtFailedCheck: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
   /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
-    const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW);
+    const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW_TICKS);
     if (recent.length > FEW_OPERATIONS) {
       // The run pauses after each operation that the user sends, so these operations are only a few ticks apart.
       const sent = this.info?.injected.at(-1);
@@ -290,7 +290,7 @@ export class Run extends Cursor {
     this.pickedKey ??
       (this.hasLook && !this.has.positions
         ? null
-        : usualKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null))),
+        : defaultFollowedKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null))),
   );
   /** The data needed to draw the ring at the cursor. Read this only after the first snapshot has arrived. */
   readonly moment = $derived.by(() => {
@@ -313,9 +313,9 @@ export class Run extends Cursor {
   isMomentShown: boolean;
 
   /** This is not a `$state`, because a component that is being destroyed would read an outdated value. */
-  private playback = UNTOUCHED;
+  private playback = INITIAL_PLAYBACK;
   /** A reactive copy of `playback` for the views. */
-  private shownPlayback = $state.raw(UNTOUCHED);
+  private shownPlayback = $state.raw(INITIAL_PLAYBACK);
   /** Whether playback is on hold while the user chooses an action. */
   readonly isHeld = $derived(this.shownPlayback.held !== null);
   /** Whether the page has paused the run because the effects of the user's action are over. */
@@ -328,7 +328,7 @@ export class Run extends Cursor {
   /** The request for a branch that is in progress, if any. */
   private opening: BranchBody | null = null;
   /** The speed that the user last chose, in ticks per second. */
-  private pace = $state(NORMAL);
+  private pace = $state(NORMAL_SPEED);
   /** Number of speed changes that the server has not answered yet. */
   private pendingSpeeds = 0;
   /** The newest model. It is copied to `model` in the next animation frame. */
@@ -356,7 +356,7 @@ export class Run extends Cursor {
     super();
     const start = takeBranchStart(id);
     this.next = start?.model ?? emptyModel(id);
-    this.playback = { ...UNTOUCHED, awaited: start?.awaited ?? null };
+    this.playback = { ...INITIAL_PLAYBACK, awaited: start?.awaited ?? null };
     if (tick !== null) this.next = reduce(this.next, { type: "seek", tick });
     this.model = this.next;
     this.source = open((message) => this.update(message));
@@ -438,7 +438,7 @@ export class Run extends Cursor {
   get observer(): number | null {
     const requested = this.focus.observer;
     if (requested === null || !this.shown) return requested;
-    return this.has.lists && this.shown.peers[requested - 1] && blockOf(this.shown) === 1 ? requested : null;
+    return this.has.lists && this.shown.peers[requested - 1] && blockSizeOf(this.shown) === 1 ? requested : null;
   }
 
   set observer(observer: number | null) {
@@ -526,7 +526,7 @@ export class Run extends Cursor {
       return;
     }
     this.seek(1);
-    this.play(this.speed || NORMAL);
+    this.play(this.speed || NORMAL_SPEED);
   }
 
   override goTo(tick: number): void {
@@ -598,9 +598,9 @@ export class Run extends Cursor {
   private readonly commands: Readonly<Record<Command, () => Promise<unknown> | void>> = {
     pause: () => this.control("pause"),
     resume: () => this.control("resume"),
-    slowDown: () => this.control("speed", NORMAL),
+    slowDown: () => this.control("speed", NORMAL_SPEED),
     finish: () => this.control("step", this.info!.ticks),
-    replay: () => this.play(this.speed || NORMAL),
+    replay: () => this.play(this.speed || NORMAL_SPEED),
     stopReplay: () => void (this.playing = false),
     rewind: () => this.seek(0),
     freezeView: () => this.seek(this.position - 1),
@@ -848,7 +848,7 @@ export class Run extends Cursor {
     try {
       const branch = await this.source.branch(requested);
       // At full speed the new ticks would be over before they are seen.
-      if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL);
+      if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL_SPEED);
       if (then !== "waits") {
         const { model, snapshot, grade } = this;
         const info = await resumeRun(branch.id);

@@ -5,7 +5,7 @@
  */
 import { showToast } from "../ui/toasts.svelte";
 import { journal } from "./journal";
-import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
+import { type EngineCall, type EngineMessage, type EngineStart, ALIVE_INTERVAL_MS } from "./messages";
 import { SANDBOX_PAGE } from "./sandboxPage";
 import { fetchFile, MANIFEST } from "./siteFiles";
 import workerUrl from "./worker?worker&url";
@@ -36,10 +36,10 @@ class Engine {
   private frame: HTMLIFrameElement | null = null;
   private port: MessagePort | null = null;
   private waiting: EngineCall[] = [];
-  private isKept = true;
+  private isJournalUsable = true;
 
   constructor() {
-    setInterval(() => (this.silence += PULSE / 1000), PULSE);
+    setInterval(() => (this.silence += ALIVE_INTERVAL_MS / 1000), ALIVE_INTERVAL_MS);
     addEventListener(
       "message",
       ({ source, data }) => source && source === this.frame?.contentWindow && this.crash(String(data)),
@@ -96,22 +96,22 @@ class Engine {
       [this.state, this.suspectsJournal] = ["ready", false];
       void this.keep(() => journal.compact(message.body));
       for (const call of this.waiting.splice(0)) this.send(...call);
-      this.tellAll(message);
+      this.broadcast(message);
     }
   }
 
   /** Run an operation on the journal, or return null once any has failed. Later writes would leave a gap in it. */
   private async keep<T>(use: () => Promise<T>): Promise<T | null> {
     try {
-      return this.isKept ? await use() : null;
+      return this.isJournalUsable ? await use() : null;
     } catch {
-      if (this.isKept)
+      if (this.isJournalUsable)
         showToast(
           "The browser's storage is full or blocked. Use Share to keep a run.",
           "New runs last only until you reload",
           "bad",
         );
-      this.isKept = false;
+      this.isJournalUsable = false;
       return null;
     }
   }
@@ -124,10 +124,10 @@ class Engine {
     this.port?.close();
     this.frame?.remove();
     [this.state, this.error, this.frame, this.waiting] = ["failed", text, null, []];
-    this.tellAll({ kind: "failed", to: "", text, body: new Uint8Array() });
+    this.broadcast({ kind: "failed", to: "", text, body: new Uint8Array() });
   }
 
-  private tellAll(message: EngineMessage): void {
+  private broadcast(message: EngineMessage): void {
     for (const receive of [...this.receivers.values()]) receive(message);
   }
 }

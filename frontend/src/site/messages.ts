@@ -30,4 +30,4 @@ export interface EngineMessage {
 }
 
 /** The time between two `alive` messages, in milliseconds. */
-export const PULSE = 500;
+export const ALIVE_INTERVAL_MS = 500;

@@ -1,7 +1,7 @@
 /** The engine's web worker. It starts Python with Pyodide, and forwards the page's calls to `BrowserEngine`. */
 import type { PyCallable, PyProxy } from "pyodide/ffi";
 import { kernelCalls } from "./kernelCalls";
-import { type EngineCall, type EngineMessage, type EngineStart, PULSE } from "./messages";
+import { type EngineCall, type EngineMessage, type EngineStart, ALIVE_INTERVAL_MS } from "./messages";
 
 /** `sleep(0)` yields through this channel, because a message arrives at once while a timer takes 4 ms. */
 const turns = new MessageChannel();
@@ -25,7 +25,7 @@ onmessage = async ({ data: { files, copy, journal }, ports: [port] }: MessageEve
   globalThis.fetch = async (url) =>
     new Response(files[String(url).split("/").at(-1)!], { headers: { "Content-Type": "application/wasm" } });
   onunhandledrejection = ({ reason }) => fail(reason);
-  setInterval(() => post("alive"), PULSE);
+  setInterval(() => post("alive"), ALIVE_INTERVAL_MS);
 
   try {
     const { loadPyodide } = (await load("pyodide.mjs")) as typeof import("pyodide");

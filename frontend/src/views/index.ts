@@ -1,6 +1,6 @@
 /** The registry of the dashboard's views of a run. To add a view, create a folder for it and list it in `VIEWS`. */
 import type { Component } from "svelte";
-import { blockOf } from "../run/peers";
+import { blockSizeOf } from "../run/peers";
 import type { Run } from "../run/run.svelte";
 import type { Topic } from "../run/source";
 import Attributes from "./attributes/Attributes.svelte";
@@ -58,7 +58,7 @@ export const VIEWS: readonly View[] = [
     View: Members,
     isPart: true,
     fits: (run) => run.has.lists,
-    canSort: (run) => blockOf(run.shown!) === 1,
+    canSort: (run) => blockSizeOf(run.shown!) === 1,
     caption: MATRIX_CAPTION,
   },
   {

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Lists the members that suspect `peer` or have removed it, with a "Why?" button for each. */
-  import { ageOf, blockOf } from "../run/peers";
+  import { ageOf, blockSizeOf } from "../run/peers";
   import type { Run } from "../run/run.svelte";
   import { plural } from "../run/phrasing";
   import { NOT_LISTED } from "../wire";
@@ -13,7 +13,7 @@
   const MAX_SHOWN = 12;
 
   const shown = $derived(run.shown!);
-  const isKnown = $derived(run.canAnswer("why") && shown.ages !== null && blockOf(shown) === 1);
+  const isKnown = $derived(run.canAnswer("why") && shown.ages !== null && blockSizeOf(shown) === 1);
   const listable = $derived(["failed", "left", "member", "leaving"].includes(shown.peers[peer - 1]?.state ?? ""));
   const observers = $derived(
     isKnown && listable

@@ -6,7 +6,7 @@
    */
   import { onDestroy, tick, untrack } from "svelte";
   import DebugHere from "../cpp/DebugHere.svelte";
-  import { atTurn } from "../cpp/looks";
+  import { debugOptionsForTurn } from "../cpp/looks";
   import { sentIn } from "../run/messages";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
@@ -210,7 +210,11 @@
                   {#if step.suspect}<code class="place small">{step.suspect}</code>{/if}
                 </button>
                 {#if run.step === i && step.peers[0]}
-                  <DebugHere {run} options={atTurn(step.tick, step.peers[0])} label="Debug peer {step.peers[0]} here" />
+                  <DebugHere
+                    {run}
+                    options={debugOptionsForTurn(step.tick, step.peers[0])}
+                    label="Debug peer {step.peers[0]} here"
+                  />
                 {/if}
                 {#if isStage && run.step !== i}
                   <!-- In the full-page panel, only the open step shows links to its messages. -->

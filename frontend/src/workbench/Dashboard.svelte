@@ -8,7 +8,7 @@
   import type { Headline } from "../run/headline";
   import { openRun } from "../run/socketSource";
   import type { Run } from "../run/run.svelte";
-  import { handleRunKey, noteClick } from "./shortcuts";
+  import { handleRunKey, rememberClickedButton } from "./shortcuts";
   import Layout from "./Layout.svelte";
   import ReplayPanel from "./source/ReplayPanel.svelte";
   import ScenarioPanel from "./source/ScenarioPanel.svelte";
@@ -80,7 +80,7 @@
 </script>
 
 <svelte:window
-  onpointerdown={noteClick}
+  onpointerdown={rememberClickedButton}
   onkeydown={(event) => run.focus.story === null && ready && handleRunKey(run, event)}
 />
 {#if story && run.focus.story !== null}

@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Warning banners for a file that fails to load, for C++ build problems, and for a nondeterministic node. */
-  import { canLookInto } from "../cpp/looks";
+  import { canInspectCpp } from "../cpp/looks";
   import Review from "../cpp/Review.svelte";
   import { ApiError, readDeterminism } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
@@ -35,7 +35,7 @@
     <strong class="lines">{error}</strong> <span>This run stays until the file loads again.</span>
   </p>
 {/each}
-{#if canLookInto(run)}<Review {run} />{/if}
+{#if canInspectCpp(run)}<Review {run} />{/if}
 {#if difference}<p class="banner" role="alert">{difference}</p>{/if}
 
 <style>

@@ -27,7 +27,7 @@ export const isRepeatedClick = (event: MouseEvent): boolean => event.detail >= S
 let clickedButton: Element | null = null;
 
 /** Remember which button was clicked, so that `handleRunKey` can stop the space key from pressing it again. */
-export function noteClick({ target }: PointerEvent): void {
+export function rememberClickedButton({ target }: PointerEvent): void {
   clickedButton = target instanceof Element ? target.closest("button") : null;
 }
 

@@ -269,7 +269,7 @@ def test_detector_fires_on_its_input_and_marks_reasons_that_are_specific_to_cpp(
     name, edit = IN_LOGS[detector]
     log = CourseLog(name, read_log("\n".join(edit(perfect[name]))))
     checks = [*grade_official(log, scenarios[name]).checks, *grade_strict(log).checks]
-    lost = [LostCheck.of(log, check, wording.OF_A_NODE) for check in checks if not check.passed]
+    lost = [LostCheck.of(log, check, wording.PYTHON_NAMES) for check in checks if not check.passed]
     found = [loss for check in lost for loss in explain._find_causes(check, None)]
     assert detector in {loss.detector for loss in found}
     reasons = {reason for loss in found for reason in loss.cause.reasons}

@@ -73,4 +73,4 @@ LINE = FaultyLine("MP2Node.cpp", 7, "clientCreate", "", "")
 )
 def test_sanitizer_crash_counts_only_if_close_in_time_to_the_original_crash(tick, believed) -> None:
     log = BytesIO(f"131\n\n [0] APP\n 1.0.0.0:0 [{tick}] array[3] is read".encode())
-    assert CrashReport(LINE, [LINE]).believed(last_tick(log), [227]) == believed
+    assert CrashReport(LINE, [LINE]).applicable_part(last_tick(log), [227]) == believed

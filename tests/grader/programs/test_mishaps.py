@@ -17,7 +17,7 @@ from tests.waiting import ENDLESS_SECONDS
 from ringscope.grader import Batch, GraderError, find_submissions
 from ringscope.grader.programs import sandbox as sandbox_module
 from ringscope.grader.programs.janitor import remove
-from ringscope.grader.programs.mishaps import symptom_of
+from ringscope.grader.programs.mishaps import find_machine_problem
 from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible
@@ -144,11 +144,16 @@ def test_a_sandbox_that_stops_working_stops_the_grading(submission, monkeypatch)
 
 def test_machine_failures_are_distinguished_from_student_errors_in_the_output(monkeypatch):
     monkeypatch.setattr("shutil.which", lambda _: None)
-    assert symptom_of(-signal.SIGSEGV, "MP1Node.cpp:1: fatal error: a.h: No such file") == ""
-    assert symptom_of(1, "fatal error: error writing to /tmp/a.s: Disk quota exceeded") == NO_ROOM
-    assert symptom_of(2, "/bin/sh: 1: g++-9: not found") == "this machine has no g++-9"
+    assert (
+        find_machine_problem(-signal.SIGSEGV, "MP1Node.cpp:1: fatal error: a.h: No such file") == ""
+    )
+    assert (
+        find_machine_problem(1, "fatal error: error writing to /tmp/a.s: Disk quota exceeded")
+        == NO_ROOM
+    )
+    assert find_machine_problem(2, "/bin/sh: 1: g++-9: not found") == "this machine has no g++-9"
     with pytest.raises(GraderError, match=r"no g\+\+"):
-        symptom_of(2, "make: g++: No such file or directory")
+        find_machine_problem(2, "make: g++: No such file or directory")
 
 
 @pytest.mark.slow

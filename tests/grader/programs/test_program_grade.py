@@ -14,9 +14,9 @@ from ringscope.grader.programs.program_grade import (
     ProgramResults,
     Spread,
     are_points_certain,
-    overall,
     summarize_runs,
     summarize_submission,
+    worst_verdict,
 )
 from ringscope.grader.programs.submissions import Submission
 from ringscope.intake import Student
@@ -83,9 +83,9 @@ def test_full_marks_in_all_runs_pass() -> None:
 
 
 def test_overall_verdict_ranks_fail_before_lucky_before_pass() -> None:
-    assert overall(["pass", "lucky", "fail", "pass"]) == "fail"
-    assert overall(["pass", "lucky"]) == "lucky"
-    assert overall(["pass"]) == "pass"
+    assert worst_verdict(["pass", "lucky", "fail", "pass"]) == "fail"
+    assert worst_verdict(["pass", "lucky"]) == "lucky"
+    assert worst_verdict(["pass"]) == "pass"
 
 
 def test_a_program_that_is_not_built_has_no_points() -> None:

@@ -144,7 +144,7 @@ def test_large_frame_is_sent_only_after_the_previous_frame_was_read(
     setup.session.step()
     setup.broadcast.send_frame("run")
     assert len(setup.sender.frames("ann")) == 1
-    monkeypatch.setattr("ringscope.server.runs.broadcast._LARGE_FRAME", 100)
+    monkeypatch.setattr("ringscope.server.runs.broadcast._LARGE_FRAME_BYTES", 100)
     setup.session.step()
     setup.broadcast.send_frame("run")
     assert len(setup.sender.frames("ann")) == 1

@@ -224,7 +224,7 @@ def test_a_tick_that_fails_in_a_worker_breaks_the_run_with_a_reason(
 
     thread = Thread(target=worked)
     thread.start()
-    monkeypatch.setattr(Worker, "_started", lambda _: Channel(ours))
+    monkeypatch.setattr(Worker, "_ensure_started", lambda _: Channel(ours))
     advance = Cluster.advance
 
     def advance_until_the_third(cluster: Cluster, until: int) -> list[AnyEvent]:

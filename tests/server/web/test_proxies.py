@@ -9,7 +9,7 @@ from tests.server.web.test_auth import request, status
 
 from ringscope.server.web.auth import AuthMiddleware, address_of, parse_site
 from ringscope.server.web.factory import Config
-from ringscope.server.web.proxies import hosted_address, trusting
+from ringscope.server.web.proxies import hosted_address, trust_proxies
 
 URL = "https://hub.example/proxy/5000"
 
@@ -75,7 +75,7 @@ def test_local_origin_set_by_a_proxy_is_accepted_only_for_same_origin_requests(
     ("sender", "client"), [("172.17.0.1", "10.0.0.7"), ("10.9.9.9", "10.9.9.9")]
 )
 def test_x_forwarded_for_is_used_only_from_a_trusted_proxy(sender, client):
-    app = trusting(lambda environ, _: address_of(environ), ["172.16.0.0/12"])
+    app = trust_proxies(lambda environ, _: address_of(environ), ["172.16.0.0/12"])
     assert app({"REMOTE_ADDR": sender, "HTTP_X_FORWARDED_FOR": "1.1.1.1, 10.0.0.7"}, None) == client
 
 

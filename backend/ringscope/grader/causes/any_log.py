@@ -126,7 +126,7 @@ def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
     binary = [
         line
         for line in lost.lines
-        if _NOT_UTF8.search(line.text) and any(word in line.text for word in _phrases(lost))
+        if _NOT_UTF8.search(line.text) and any(word in line.text for word in _graded_phrases(lost))
     ]
     if lost.is_official and binary:
         yield LossCause(
@@ -143,7 +143,7 @@ def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-def _phrases(lost: LostCheck) -> tuple[str, ...]:
+def _graded_phrases(lost: LostCheck) -> tuple[str, ...]:
     if lost.log.test in MEMBERSHIP_TESTS:
         return ("joined", "removed", "failed")
     return (f"{lost.log.test} success", f"{lost.log.test} fail", lost.log.test.upper())

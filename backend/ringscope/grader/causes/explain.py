@@ -8,13 +8,13 @@ from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.grader.causes import store_defects
 from ringscope.grader.causes.defects import DEBUG_OUTPUT
-from ringscope.grader.causes.links.heartbeat import before_crash, heartbeat
+from ringscope.grader.causes.links.heartbeat import diagnose_before_crash, heartbeat
 from ringscope.grader.causes.links.operation import operation
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.causes.stages import Found, id_of
-from ringscope.grader.causes.wording import OF_THE_COURSE, OfCpp, OfLog
+from ringscope.grader.causes.wording import CPP_NAMES, OfCpp, OfLog
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.records import UNNAMED, Record
 from ringscope.phrasing import escape_undecoded
@@ -37,7 +37,7 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
     """
     if any(check.explanation and LostCheck.of(log, check).is_official for check in section.checks):
         log = store_defects.with_right_roles(log)
-    names = live.names if live else OF_THE_COURSE
+    names = live.names if live else CPP_NAMES
     return Section.of([_explain(LostCheck.of(log, check, names), live) for check in section.checks])
 
 
@@ -47,9 +47,9 @@ def explain_crash(crash: Cause, live: LiveRun) -> Cause:
     The finding of the earlier defect also mentions the crash.
     """
     is_followed = live.is_plain and live.log.test in MEMBERSHIP_TESTS
-    if not (earlier := is_followed and before_crash(live)):
+    if not (earlier := is_followed and diagnose_before_crash(live)):
         return crash
-    cause = _told(Found(id_of(heartbeat), earlier), live)
+    cause = _to_cause(Found(id_of(heartbeat), earlier), live)
     return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
 
 
@@ -60,8 +60,8 @@ def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
     by_finding = {result.cause.finding: result for result in _find_causes(lost, live)}
     results = list(by_finding.values())[:MAX_CAUSES]
     causes = [result.cause for result in results]
-    reported = [_told(result, live) for result in results]
-    shown, omitted = _evidence(causes, check.evidence)
+    reported = [_to_cause(result, live) for result in results]
+    shown, omitted = _choose_evidence(causes, check.evidence)
     first = next((line for cause in causes for line in cause.lines), None)
     peers = dict.fromkeys([*known.peers, *(peer for cause in causes for peer in cause.peers)])
     keys = dict.fromkeys([*known.keys, *(key for cause in causes for key in cause.keys)])
@@ -92,7 +92,7 @@ def _find_causes(lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
                 return
 
 
-def _told(found: Found, live: LiveRun | None) -> Cause:
+def _to_cause(found: Found, live: LiveRun | None) -> Cause:
     """Convert a detector's result to the `Cause` stored in a grade, escaping invalid UTF-8."""
     detector, loss = found
     lines = [shown.line if isinstance(shown, Record) else shown for shown in loss.telling]
@@ -109,7 +109,7 @@ def _told(found: Found, live: LiveRun | None) -> Cause:
         detector=detector,
     )
     is_proven = detector in (id_of(heartbeat), id_of(operation)) or loss.defect == DEBUG_OUTPUT
-    return _in_code(cause, live, is_proven) if live else cause
+    return _with_location(cause, live, is_proven) if live else cause
 
 
 def _is_possible(reason: str, live: LiveRun | None) -> bool:
@@ -118,7 +118,7 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
     return live.names.is_cpp if isinstance(reason, OfCpp) else not isinstance(reason, OfLog)
 
 
-def _in_code(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
+def _with_location(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
     """Return `cause` with its location in the student's code added, if that can be found.
 
     `is_proven` means that the cause was observed directly. Otherwise a single reason is only the
@@ -136,7 +136,7 @@ def _in_code(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
     return replace(cause, finding=f"{cause.finding} {origin}".strip(), reasons=reasons, place=place)
 
 
-def _evidence(
+def _choose_evidence(
     causes: Sequence[LossCause], others: Sequence[LogEvidence]
 ) -> tuple[tuple[LogEvidence, ...], int]:
     """Choose at most `MAX_EVIDENCE` log lines to show, from `causes` and then from `others`.

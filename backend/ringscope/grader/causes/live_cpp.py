@@ -23,7 +23,7 @@ from ringscope.grader.causes.live_run import (
     View,
     place_of,
 )
-from ringscope.grader.causes.wording import OF_THE_COURSE
+from ringscope.grader.causes.wording import CPP_NAMES
 from ringscope.grader.logs.records import Record, StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
@@ -33,11 +33,11 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
 from ringscope.simulation.inputs import RunInputs
 
-_LOGGING = wire.TEXT, wire.MEMBER, wire.RESULT
+_LOGGING_RECORDS = wire.TEXT, wire.MEMBER, wire.RESULT
 #: The maximum number of helper functions between the line that chooses a target and `ENsend`.
-_HELPERS = 2
+_MAX_HELPER_DEPTH = 2
 #: The template's functions that call the student's code. They are not worth naming as callers.
-_OF_THE_LOOP = "nodeStart", "nodeLoop", "checkMessages"
+_MAIN_LOOP_FUNCTIONS = "nodeStart", "nodeLoop", "checkMessages"
 
 
 class LiveCppRun(LiveRun):
@@ -48,7 +48,7 @@ class LiveCppRun(LiveRun):
     """
 
     has_introducer = True
-    names = OF_THE_COURSE
+    names = CPP_NAMES
     code: CppCode
     _FUNCTIONS: ClassVar[Mapping[str, Sequence[str]]] = {
         "join": ("MP1Node::introduceSelfToGroup", "MP1Node::nodeStart"),
@@ -98,7 +98,7 @@ class LiveCppRun(LiveRun):
             if not (self._has_mp1 or raw.channel == wire.MP2):
                 continue
             sent = Sent(tick, peer, target, raw.kind, raw.transaction, raw.payload, raw.stack, turn)
-            (self.of_store if raw.channel == wire.MP2 else self.gossip).append(sent)
+            (self.store_messages if raw.channel == wire.MP2 else self.gossip).append(sent)
             turn.sent.append(sent)
             self._messages[raw] = sent
         for record in call.records:
@@ -111,14 +111,14 @@ class LiveCppRun(LiveRun):
                 is_too_large = not 0 <= size <= wire.MAX_PAYLOAD
                 self.refused.append(Refused(tick, peer, target, size, stack, is_too_large, turn))
         if lines := [event for event in call.events if isinstance(event, PeerLogged)]:
-            stacks = [record[-1] for record in call.records if record[0] in _LOGGING]
+            stacks = [record[-1] for record in call.records if record[0] in _LOGGING_RECORDS]
             if len(stacks) != len(lines):  # Text for stats.log creates no line in dbg.log.
                 stacks = [b""] * len(lines)
             for line, stack in zip(lines, stacks, strict=True):
                 self._by_text[f"{line.address} [{line.tick}] {line.text}"].append((turn, stack))
 
     @cached_property
-    def of_membership(self) -> Sequence[Sent]:
+    def membership_messages(self) -> Sequence[Sent]:
         """The messages sent on the network of the membership layer (MP1)."""
         return self.gossip
 
@@ -141,7 +141,7 @@ class LiveCppRun(LiveRun):
     # --- The code ---------------------------------------------------------------------------------
 
     @cached_property
-    def _texts(self) -> Mapping[str, str]:
+    def _source_texts(self) -> Mapping[str, str]:
         assert self.code.sources is not None
         return {file: without_comments(text) for file, text in self.code.sources.modules.items()}
 
@@ -152,7 +152,7 @@ class LiveCppRun(LiveRun):
         is defined, the result has an empty `place`.
         """
         for name in self._FUNCTIONS[task]:
-            for file, text in self._texts.items():
+            for file, text in self._source_texts.items():
                 if found := re.search(
                     rf"\b{name}\s*\([^;{{]*\{{(\s*(return[^;(]*;\s*)?\}})?", text
                 ):
@@ -169,16 +169,16 @@ class LiveCppRun(LiveRun):
 
         Helper functions that send messages for several callers are skipped.
         """
-        stacks = {sent.stack for sent in (*self.gossip, *self.of_store)} | {message.stack}
+        stacks = {sent.stack for sent in (*self.gossip, *self.store_messages)} | {message.stack}
         places, others = self.code.lines.of(message.stack), [*map(self.code.lines.of, stacks)]
-        for depth, place in enumerate(places[:_HELPERS], 1):
+        for depth, place in enumerate(places[:_MAX_HELPER_DEPTH], 1):
             if all(
                 other[: depth + 1] == places[: depth + 1]
                 for other in others
                 if other[:depth] == places[:depth]
             ):
                 return str(place)
-        return "".join(map(str, places[: _HELPERS + 1][-1:]))
+        return "".join(map(str, places[: _MAX_HELPER_DEPTH + 1][-1:]))
 
     def writer(self, message: Sent) -> str:
         """Return the `file:line` that passed `message` to the network, skipping header files."""
@@ -211,12 +211,14 @@ class LiveCppRun(LiveRun):
 
         Returns "" if there are no or several callers, or if the caller is the template's main loop.
         """
-        stacks = map(self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.of_store)})
+        stacks = map(
+            self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.store_messages)}
+        )
         callers = {
             outer for stack in stacks for inner, outer in pairwise(stack) if str(inner) == place
         }
         only = callers.pop() if len(callers) == 1 else None
-        return str(only) if only and only.function not in _OF_THE_LOOP else ""
+        return str(only) if only and only.function not in _MAIN_LOOP_FUNCTIONS else ""
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's source lines that match the regular expression `pattern`.
@@ -227,7 +229,7 @@ class LiveCppRun(LiveRun):
         lines = self.code.lines
         return [
             Line(str(place), lines.quote(place))
-            for file, text in self._texts.items()
+            for file, text in self._source_texts.items()
             if not basename(file).startswith(other)
             for number, line in enumerate(text.split("\n"), 1)
             if re.search(pattern, line) and (place := lines.own(file, number))

@@ -25,7 +25,7 @@ from ringscope.events import (
     OperationStarted,
 )
 from ringscope.exports.debug_log import DebugLog
-from ringscope.grader.causes.wording import OF_A_NODE
+from ringscope.grader.causes.wording import PYTHON_NAMES
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.records import Record
 from ringscope.simulation.cluster import Cluster
@@ -188,18 +188,18 @@ class LiveRun:
     Attributes:
         end: The last tick for which messages and turns are recorded.
         gossip: The messages of the membership layer.
-        of_store: The messages of the store layer. A Python node may use either layer for either
-            purpose.
+        store_messages: The messages of the store layer. A Python node may use either layer for
+            either purpose.
         turns: The turns of each peer. A Python node has none, as its log shows its true members.
         rings: For each peer, a (tick, peers in the ring) pair for every change of its `ring`.
         has_introducer: Whether peers join with the course's JOINREQ and JOINREP messages and write
             the log themselves. This is true for C++.
         is_plain: Whether the run has no faults apart from those of the course's test.
-        is_calm: Whether `is_plain` holds and only messages to crashed peers are lost.
+        is_lossless: Whether `is_plain` holds and only messages to crashed peers are lost.
     """
 
     has_introducer = False
-    names = OF_A_NODE
+    names = PYTHON_NAMES
     _FUNCTIONS: ClassVar[Mapping[str, Sequence[str]]] = {
         "join": ("start",),
         "ring": ("members_changed",),
@@ -212,10 +212,10 @@ class LiveRun:
         self.inputs, self.code = inputs, scenario.code
         conditions = RunConditions.of(scenario)
         self.is_plain = not (scenario.timeline or inputs.actions)
-        self.is_calm = self.is_plain and conditions.is_lossless
+        self.is_lossless = self.is_plain and conditions.is_lossless
         self.end = min(conditions.crash_tick + OBSERVED_TICKS, scenario.ticks - 1)
         self.gossip: list[Sent] = []
-        self.of_store: list[Sent] = []
+        self.store_messages: list[Sent] = []
         self.refused: list[Refused] = []
         self.turns: dict[int, list[Turn]] = defaultdict(list)
         self.rings: dict[int, list[tuple[int, Sequence[int]]]] = defaultdict(list)
@@ -242,7 +242,7 @@ class LiveRun:
             case MessagesSent() if event.tick <= self.end:
                 numbers = event.transactions or [0] * len(event.kinds)
                 rows = zip(event.sources, event.targets, event.kinds, numbers, strict=True)
-                sent = self.of_store if event.layer == "store" else self.gossip
+                sent = self.store_messages if event.layer == "store" else self.gossip
                 sent += (
                     Sent(event.tick, int(source), int(target), kind, number)
                     for source, target, kind, number in rows
@@ -259,9 +259,9 @@ class LiveRun:
     # --- The run ----------------------------------------------------------------------------------
 
     @cached_property
-    def of_membership(self) -> Sequence[Sent]:
+    def membership_messages(self) -> Sequence[Sent]:
         """The messages that may carry membership updates. For a Python node, any message may."""
-        return sorted([*self.gossip, *self.of_store], key=lambda message: message.tick)
+        return sorted([*self.gossip, *self.store_messages], key=lambda message: message.tick)
 
     @property
     def with_mp1(self) -> "LiveRun":

@@ -13,7 +13,7 @@ from ringscope.course.shell import containing
 from ringscope.exports.debug_log import LogLine
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.defects import Defect
-from ringscope.grader.causes.wording import OF_THE_COURSE, Names
+from ringscope.grader.causes.wording import CPP_NAMES, Names
 from ringscope.grader.logs.course_log import CourseLog, LoggedRequest
 from ringscope.grader.logs.records import (
     UNNAMED,
@@ -113,7 +113,7 @@ class LostCheck(NamedTuple):
     names: Names
 
     @classmethod
-    def of(cls, log: CourseLog, check: Check, names: Names = OF_THE_COURSE) -> "LostCheck":
+    def of(cls, log: CourseLog, check: Check, names: Names = CPP_NAMES) -> "LostCheck":
         """Create a `LostCheck`, deriving `is_official` and `part` from the id of `check`."""
         is_official = not check.id.startswith("strict.")
         part = check.id.split(".", 1 if is_official else 2)[-1]
@@ -131,13 +131,13 @@ class LostCheck(NamedTuple):
         if log.test in ("read", "update"):
             for step in _STEPS.get(self.part, (self.part,)):
                 if (request := log.steps[step]) is not None:
-                    yield request, f"step {step} ({_name(request)})"
+                    yield request, f"step {step} ({_describe_request(request)})"
             return
         invalid = self.part in ("2", "invalid.replicas", "invalid.coordinator")
         for request in log.requests.of(log.operation_kind or "create"):
             # The official count of all successes includes those for the invalid key.
             if (request.key == INVALID_KEY) == invalid or self.part == "1":
-                yield request, _name(request)
+                yield request, _describe_request(request)
 
     def must_fail(self, request: LoggedRequest) -> bool:
         """Return whether `request` is step 3.1, which must fail as two of its replicas are down."""
@@ -192,7 +192,7 @@ class LostCheck(NamedTuple):
         ]
 
 
-def _name(request: LoggedRequest) -> str:
+def _describe_request(request: LoggedRequest) -> str:
     return f"the {request.operation.kind} of {request.key} at tick {request.tick}"
 
 

@@ -28,7 +28,7 @@ from ringscope.phrasing import capitalize, peer_set
 #: The number of silent ticks after which the course's template removes a member.
 TREMOVE = 20
 #: Entries that are never refreshed all expire at the same age, give or take this many ticks.
-JITTER = 2
+JITTER_TICKS = 2
 _SHORT_ADDRESS = re.compile(r"Node -?\d+:")
 
 
@@ -174,7 +174,7 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
 def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
     """Detect that a live member is removed before the usual timeout can have expired."""
     false = lost.log.group.false_removals
-    if false and false[0].tick < TREMOVE - JITTER and counts_false_removals(lost):
+    if false and false[0].tick < TREMOVE - JITTER_TICKS and counts_false_removals(lost):
         reasons = [
             "the timeout is too short for the time between two heartbeats",
             wording.WRONG_AGE,
@@ -212,7 +212,7 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
         if (removed := group.removals.get(joined.peer, {}).get(joined.member)) and removed in false
     }
     usual = median_low(ages.values() or [0])
-    expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER]
+    expired = [removed for removed, age in ages.items() if abs(age - usual) <= JITTER_TICKS]
     if nearly_all(expired, entries):
         yield LossCause(
             defects.LIVE_REMOVED,
@@ -258,3 +258,6 @@ def never_erased(lost: LostCheck) -> Iterator[LossCause]:
             ],
             again,
         )
+
+
+JITTER = JITTER_TICKS  # its name in release 0.11

@@ -35,7 +35,7 @@ MAX_UNNOTICED = 3
 
 
 _UNLOGGED_JOIN = OfCpp("logNodeAdd is missing where members come with a JOINREP or with gossip")
-_NO_NEWS = OfCpp("the JOINREP and the gossip are not sent, or leave out members")
+_NO_UPDATES = OfCpp("the JOINREP and the gossip are not sent, or leave out members")
 _NOT_ADDED = "the members in them are read wrongly, or are not added"
 _WHY_REMOVED = (wording.SLOW_GOSSIP, wording.NOT_RENEWED, wording.WRONG_AGE)
 _NEVER_LISTED = "the failed peer was never in their lists"
@@ -117,7 +117,7 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     known = [peer for peer in lonely if peer in added]
     starts = [s for s in lost.log.records.of(StartedRecord) if s.peer in lonely]
     text = f"{capitalize(peer_set(lonely))} never logged that another peer joined"
-    reasons = [_NO_NEWS, _NOT_ADDED, _UNLOGGED_JOIN]
+    reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
     if lonely == [INTRODUCER]:
         reasons = [OfCpp("the introducer does not call logNodeAdd when it handles a JOINREQ")]
     elif known == lonely:
@@ -130,14 +130,14 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
     elif not known:
         text += f", and no other peer added {pronoun(lonely)}"
         reasons = [OfCpp("the JOINREQ does not arrive or is not understood"), _UNLOGGED_JOIN]
-    if any(peer in joins and len(_times_joined(lost, peer)) > 1 for peer in lonely):
+    if any(peer in joins and len(_self_joins(lost, peer)) > 1 for peer in lonely):
         reasons.append(
             OfCpp("logNodeAdd gets the same address twice, or its addresses are swapped")
         )
     yield LossCause(defects.JOINS_MISSING, f"{text}.", reasons, starts, lonely)
 
 
-def _times_joined(lost: LostCheck, peer: int) -> list[JoinedRecord]:
+def _self_joins(lost: LostCheck, peer: int) -> list[JoinedRecord]:
     return [join for join in lost.log.records.of(JoinedRecord) if join.peer == join.member == peer]
 
 
@@ -160,7 +160,7 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
     absent = all_peers.difference(*incomplete.values())
     if absent and len(incomplete) > 1:
         text += f" All of these lack {peer_set(absent)}."
-    reasons = [_NO_NEWS, _NOT_ADDED, _UNLOGGED_JOIN]
+    reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
     if any(set(group.removals.get(peer, ())) & (all_peers - known[peer]) for peer in incomplete):
         text += " Such members are removed later, so they were in the list."
         reasons = [_UNLOGGED_JOIN]
@@ -340,7 +340,9 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
     ]
     # The official rules count an early removal as the removal of the failed peer. So it costs
     # points only if the removal is logged again.
-    if early and (not lost.is_official or (counts_repetitions(lost) and _repeated(lost, early))):
+    if early and (
+        not lost.is_official or (counts_repetitions(lost) and _is_any_repeated(lost, early))
+    ):
         yield LossCause(
             defects.LIVE_REMOVED,
             f"{capitalize(peer_set(r.peer for r in early))} removed "
@@ -353,7 +355,7 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
         )
 
 
-def _repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
+def _is_any_repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
     """Return whether any of these removals is logged more than once by the same peer."""
     times = Counter(
         (removal.peer, removal.member) for removal in lost.log.records.of(RemovedRecord)
@@ -382,7 +384,7 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
     if len(pairs) == 1 and logged:
         text += f" and still logged a line at tick {max(logged)}"
-    pattern, reasons = _pattern(lost, pairs)
+    pattern, reasons = _describe_pattern(lost, pairs)
     if _is_listed_twice(lost, first):
         pattern += " It had logged twice that this member joined."
         reasons = ["the member is in the list twice, and the spare entry times out", *reasons]
@@ -400,7 +402,7 @@ def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
     return times[removed.peer, removed.member] > 1 and 2 * times.total() < 3 * len(times)
 
 
-def _pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
+def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
     """Return a sentence on what the false removals have in common, and their possible reasons.
 
     `pairs` has a (removing peer, removed member) pair for each removal. The sentence may be empty.
@@ -537,10 +539,10 @@ def unnoticed(lost: LostCheck) -> Iterator[LossCause]:
         for failure in group.failed.values()
     )
     for failure, missing in islice((pair for pair in found if pair[1]), MAX_UNNOTICED):
-        yield _unnoticed(lost, failure, missing)
+        yield _missing_removal_cause(lost, failure, missing)
 
 
-def _unnoticed(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> LossCause:
+def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list[int]) -> LossCause:
     group = lost.log.group
     joins, removals = group.joins, group.removals
     done = [r for table in removals.values() for m, r in table.items() if m == failure.peer]

@@ -34,40 +34,40 @@ def _always(lost: LostCheck) -> bool:
     return True
 
 
-def _of_membership(lost: LostCheck) -> bool:
+def _is_membership_check(lost: LostCheck) -> bool:
     return lost.log.test in MEMBERSHIP_TESTS
 
 
-def _of_members_that_are_due(lost: LostCheck) -> bool:
+def _is_due_membership_check(lost: LostCheck) -> bool:
     """Return whether this is a membership check and the program ran long enough to pass it.
 
     If the program stopped earlier, that alone explains the missing joins or removals.
     """
     wait = 0 if lost.part == "join" else member_defects.TREMOVE
     due = lost.log.conditions.crash_tick + wait
-    return _of_membership(lost) and not lost.log.stopped_before(due)
+    return _is_membership_check(lost) and not lost.log.stopped_before(due)
 
 
-def _of_store(lost: LostCheck) -> bool:
-    return not _of_membership(lost)
+def _is_store_check(lost: LostCheck) -> bool:
+    return not _is_membership_check(lost)
 
 
-def _of_the_stores_end(lost: LostCheck) -> bool:
-    return _of_store(lost) and lost.part in ("end", "silence")
+def _is_store_end_check(lost: LostCheck) -> bool:
+    return _is_store_check(lost) and lost.part in ("end", "silence")
 
 
-def _of_operations(lost: LostCheck) -> bool:
-    return _of_store(lost) and not _of_the_stores_end(lost)
+def _is_operation_check(lost: LostCheck) -> bool:
+    return _is_store_check(lost) and not _is_store_end_check(lost)
 
 
-def _of_steps(lost: LostCheck) -> bool:
-    return _of_operations(lost) and lost.log.test in ("read", "update")
+def _is_step_check(lost: LostCheck) -> bool:
+    return _is_operation_check(lost) and lost.log.test in ("read", "update")
 
 
 STAGES = (
     # A live run shows more than the log, so its diagnosis is final.
-    LiveStage(_of_membership, settles=True, detectors={heartbeat: ANY}),
-    LiveStage(_of_store, settles=True, detectors={operation: ANY}),
+    LiveStage(_is_membership_check, settles=True, detectors={heartbeat: ANY}),
+    LiveStage(_is_store_check, settles=True, detectors={operation: ANY}),
 
     # Problems that any log can have.
     LogStage(_always, settles=True, detectors={any_log.changed_driver: ANY}),
@@ -79,7 +79,7 @@ STAGES = (
     }),
 
     # Membership logs: first defects that affect the whole log, then those of single members.
-    LogStage(_of_members_that_are_due, settles=True, detectors={
+    LogStage(_is_due_membership_check, settles=True, detectors={
         member_defects.no_group: ANY,
         member_defects.short_addresses: REMOVALS,
         member_defects.unknown_members: ("join", *REMOVALS),
@@ -92,7 +92,7 @@ STAGES = (
         member_defects.never_erased: ("accuracy", "once"),
     # Repeated removals never follow from another defect, so they are always reported.
     }, besides=LogStage(members.counts_repetitions, {member_defects.never_erased: ANY})),
-    LogStage(_of_members_that_are_due, detectors={
+    LogStage(_is_due_membership_check, detectors={
         members.other_number_of_peers: (*REMOVALS, "join"),
         members.lost_beginning: ("join",),
         members.no_joins: ("join",),
@@ -117,18 +117,18 @@ STAGES = (
     }),
 
     # Store logs: first defects that affect the whole log, then those of single requests.
-    LogStage(_of_the_stores_end, detectors={
+    LogStage(_is_store_end_check, detectors={
         store_log.no_operations: ANY,
         members.lines_after_failure: ANY,
         store_defects.no_answers: ANY,
     }),
-    LogStage(_of_steps, detectors={
+    LogStage(_is_step_check, detectors={
         store_log.too_few_operations: ANY,
         store_log.too_many_operations: ANY,
         store_log.sorted_as_text: ANY,
         store_log.misread_times: ANY,
     }),
-    LogStage(_of_operations, settles=True, detectors={
+    LogStage(_is_operation_check, settles=True, detectors={
         store_defects.no_answers: ANY,
         store_defects.other_kind: ANY,
         store_defects.keyless_fail: EXISTING,
@@ -144,17 +144,17 @@ STAGES = (
         store_defects.stores_nothing: EXISTING,
         store_defects.shared_transactions: ANY,
     }),
-    LogStage(_of_operations, detectors={
+    LogStage(_is_operation_check, detectors={
         store_log.no_operations: ANY,
         store_log.never_created: ANY,
         store_log.redundant_copies: ("stabilisation",),
         store_log.stale_copies: ("stored",),
         store_log.misaddressed_creates: ("replicas",),
     }),
-    RequestStage(_of_operations, requests=requests.unfinished, detectors={
+    RequestStage(_is_operation_check, requests=requests.unfinished, detectors={
         requests.wrong_value: ANY,
     }),
-    RequestStage(_of_operations, requests=requests.finished, detectors={
+    RequestStage(_is_operation_check, requests=requests.finished, detectors={
         requests.copies_as_answers: (*REPLICAS, "coordinator"),
         requests.repeated_answers: (*REPLICAS, *REFUSALS, *INVALID, "coordinator", "must-fail"),
         requests.slow_replica: REPLICAS,
@@ -183,7 +183,7 @@ STAGES = (
         requests.missing_replicas: (*VALUES, *REPLICAS, "coordinator"),
         requests.few_refusals: REFUSALS,
     }),
-    LogStage(_of_operations, detectors={
+    LogStage(_is_operation_check, detectors={
         store_log.debug_lines: ANY,
         store_log.results_without_request: ANY,
     }),

@@ -36,9 +36,9 @@ from ringscope.grader.strict.mp2 import coordinator_mistake
 from ringscope.phrasing import capitalize, peer_set, pluralize, verb
 
 #: Maps each step to the next one, which ends its window. The last two windows have no end.
-_NEXT = {"1": "2", "2": "3.1", "3.1": "3.2", "3.2": "4"}
+_NEXT_STEP = {"1": "2", "2": "3.1", "3.1": "3.2", "3.2": "4"}
 #: The possible reasons why a replica or a coordinator answers an operation several times.
-_REPEATED = {
+_WHY_REPEATED = {
     "replica": (
         "the request is sent more than once, perhaps by stabilisation",
         "it is logged in two places",
@@ -161,7 +161,7 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         lines = [result for result in results if times[result.peer, result.transaction] > 1]
         if lines:
             peers = {line.peer for line in lines}
-            reasons = list(_REPEATED[role])
+            reasons = list(_WHY_REPEATED[role])
             if role == "coordinator" and not request.replies:
                 reasons.append(
                     OfCpp("replicas log with its address, and pass true for isCoordinator")
@@ -206,7 +206,7 @@ def success_without_quorum(
     """Detect that the coordinator logs success without a quorum in step 3.1, which must fail."""
     if lost.must_fail(request) and request.successes and _lacks_quorum(lost, request):
         first = request.successes[0]
-        accepted = request.accepted_before(first.tick)
+        accepted = request.accepted_by(first.tick)
         yield request_cause(
             request,
             defects.NO_QUORUM,
@@ -252,7 +252,10 @@ def quorum_survives(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
 
 
 def _why_other_peers(lost: LostCheck) -> list[str]:
-    return ring_defects(lost.log) or [wording.RINGS_DIFFER, wording.not_find_nodes(lost.names)]
+    return ring_defects(lost.log) or [
+        wording.RINGS_DIFFER,
+        wording.wrong_targets_reason(lost.names),
+    ]
 
 
 def _lacks_quorum(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -628,13 +631,13 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
             defects.REPEATED_RESULTS if again else defects.LATE_RESULTS,
             f"A result of the request of tick {other.tick} came at tick {result.tick}"
             f"{at_lines([result])}, so the grader counts it for {name}.",
-            _REPEATED["coordinator"] if again else _WHY_LATE,
+            _WHY_REPEATED["coordinator"] if again else _WHY_LATE,
             [result, *request.lines()],
         )
 
 
 def _window_end(lost: LostCheck, request: LoggedRequest) -> int | None:
-    for step, following in _NEXT.items():
+    for step, following in _NEXT_STEP.items():
         if request is lost.log.steps[step]:
             after = lost.log.steps[following]
             return None if after is None else after.tick
@@ -721,7 +724,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     rings = (is_step and ring_defects(log)) or []
     if (log.group.first_failure or request.tick) >= request.tick:
         stored = f" It was stored at {peer_set(creators)}."
-        return stored, rings or [wording.RINGS_DIFFER, wording.not_find_nodes(lost.names)]
+        return stored, rings or [wording.RINGS_DIFFER, wording.wrong_targets_reason(lost.names)]
     return "", [
         f"{lost.names.stabilise} does not run when the ring changes",
         "it does not send the key to every new replica",
@@ -736,7 +739,7 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         return
     quorum = lost.log.conditions.quorum(request.operation.kind)
     for result in request.successes[:1]:
-        accepted = request.accepted_before(result.tick)
+        accepted = request.accepted_by(result.tick)
         if len(accepted) < quorum and not has_one_address(request):
             yield request_cause(
                 request,
@@ -777,7 +780,7 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
     reasons: Sequence[str] = _REPLIES_LOST
     if fail.tick <= reached:
         reasons = ["it gives up before their replies can arrive, two ticks after the request"]
-    elif _needs_all(lost, request):
+    elif _needs_all_replicas(lost, request):
         reasons = _NEEDS_ALL
     elif fail.tick == reached + 1:
         reasons = [
@@ -790,7 +793,7 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
     return list(reasons)
 
 
-def _needs_all(lost: LostCheck, request: LoggedRequest) -> bool:
+def _needs_all_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
     """Return whether the coordinator seems to require success from all replicas, not a quorum.
 
     That is assumed if all replicas succeeded in every successful step, but not in `request`.
@@ -878,7 +881,7 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
             "it does not log a fail when a quorum has refused",
             wording.BAD_COUNTER,
         ]
-    elif _needs_all(lost, request):
+    elif _needs_all_replicas(lost, request):
         reasons = _NEEDS_ALL
     yield request_cause(
         request,

@@ -56,7 +56,7 @@ class Stage(Generic[D]):
         """Yield the causes that this stage's detectors find, running each detector on demand."""
         raise NotImplementedError
 
-    def _asked(self, lost: LostCheck, of_any_part: bool = False) -> list[D]:
+    def _select_detectors(self, lost: LostCheck, of_any_part: bool = False) -> list[D]:
         return [
             detector
             for detector, parts in (self.detectors.items() if self.applies(lost) else ())
@@ -69,7 +69,7 @@ class LogStage(Stage[LogDetector]):
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
         """Yield the causes that the detectors find in the log. `live` is not used."""
-        for detector in self._asked(lost):
+        for detector in self._select_detectors(lost):
             yield from (Found(id_of(detector), cause) for cause in detector(lost))
 
 
@@ -79,7 +79,7 @@ class LiveStage(Stage[LiveDetector]):
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
         """Yield the causes found in `live`, unless it is None or the user added faults to it."""
         if live is not None and live.is_plain:
-            for detector in self._asked(lost):
+            for detector in self._select_detectors(lost):
                 yield from (Found(id_of(detector), cause) for cause in detector(lost, live))
 
 
@@ -98,7 +98,7 @@ class RequestStage(Stage[RequestDetector]):
 
         Later detectors skip a request that is explained, since they would only find consequences.
         """
-        detectors = self._asked(lost, of_any_part=lost.is_official)
+        detectors = self._select_detectors(lost, of_any_part=lost.is_official)
         left = self.requests(lost) if detectors else []
         for detector in detectors:
             found = [

@@ -34,7 +34,7 @@ from ringscope.phrasing import peer_set, pluralize, verb
 
 #: In about 30 of the course's creates, the coordinator is also a replica. If at least this many
 #: such creates are expected and none occurs, we rule out chance (the odds are 1 in 160,000).
-NO_CHANCE = 12
+MIN_EXPECTED_CREATES = 12
 
 _RING_EMPTY = OfCpp("updateRing does not fill the ring, as in the template")
 _NO_MEMBERSHIP = (
@@ -195,7 +195,9 @@ def other_key(lost: LostCheck) -> Iterator[LossCause]:
         request for request, _ in lost.requests if not request.replies or not request.results
     ]
     wrong = [
-        r for r in wrong if any(_stands_in(lost, r, request) for request in lacking[:MAX_EVIDENCE])
+        r
+        for r in wrong
+        if any(_is_missing_line(lost, r, request) for request in lacking[:MAX_EVIDENCE])
     ]
     if wrong:
         yield LossCause(
@@ -225,7 +227,7 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
     return [f"{not_kept}, and replicas send the key in place of the value", *garbled]
 
 
-def _stands_in(lost: LostCheck, result: ResultRecord, request: LoggedRequest) -> bool:
+def _is_missing_line(lost: LostCheck, result: ResultRecord, request: LoggedRequest) -> bool:
     """Return whether `result` could be a line that `request` lacks, logged with the wrong key."""
     if not 0 <= result.tick - request.tick <= ANSWER_LIMIT:
         return False
@@ -484,7 +486,7 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
 
 def _is_never_a_replica(log: CourseLog) -> bool:
     creates = [create for create in log.requests.of("create") if create.accepted]
-    enough = len(creates) * log.copies >= NO_CHANCE * log.group.peers
+    enough = len(creates) * log.copies >= MIN_EXPECTED_CREATES * log.group.peers
     first_replies = (
         (create, reply) for create in creates for reply in create.replies[: log.copies]
     )
@@ -629,3 +631,6 @@ def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
                     lines,
                 )
                 return
+
+
+NO_CHANCE = MIN_EXPECTED_CREATES  # its name in release 0.11

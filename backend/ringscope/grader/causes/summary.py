@@ -69,14 +69,14 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
     Crashes and early stops come first. All checks must belong to the same rubric.
     """
     found: dict[str, ToMend] = {}
-    for check in in_mending_order(checks):
+    for check in in_fixing_order(checks):
         if (lost := check.max - check.points) <= 0:
             continue
         causes = _causes(check)
-        shared = lost if len({_defect(cause) for cause in causes}) > 1 else 0
+        shared = lost if len({_defect_key(cause) for cause in causes}) > 1 else 0
         scenario = scenario_of_check(check)
         for cause in causes:
-            item = found.get(_defect(cause)) or ToMend(cause, scenario, (), 0, 0)
+            item = found.get(_defect_key(cause)) or ToMend(cause, scenario, (), 0, 0)
             reasons = tuple(dict.fromkeys([*item.cause.reasons, *cause.reasons]))
             item = replace(item, cause=replace(item.cause, reasons=reasons))
             if check.id not in item.checks:
@@ -84,11 +84,11 @@ def what_to_mend(checks: Iterable[Check]) -> list[ToMend]:
                 item = replace(
                     item, checks=ids, points=item.points + lost, shared=item.shared + shared
                 )
-            found[_defect(cause)] = item
+            found[_defect_key(cause)] = item
     return sorted(found.values(), key=lambda item: item.cause.kind not in ("crash", "stop"))
 
 
-def _defect(cause: Cause) -> str:
+def _defect_key(cause: Cause) -> str:
     """Return a key that identifies the cause's defect: its id, or else its title.
 
     Causes in grade books of releases up to 0.10 have no id.
@@ -96,7 +96,7 @@ def _defect(cause: Cause) -> str:
     return cause.id or cause.title
 
 
-def in_mending_order(checks: Iterable[Check]) -> list[Check]:
+def in_fixing_order(checks: Iterable[Check]) -> list[Check]:
     """Sort checks so that each follows those that it depends on, such as removals after joins."""
     indexes = {name: index for index, name in enumerate(_ORDER)}
     return sorted(checks, key=lambda check: indexes.get(check.id, len(indexes)))
@@ -144,3 +144,6 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
 
 def _may_be_crash(cause: Cause) -> bool:
     return cause.kind in ("crash", "stop", "unseen-stop")
+
+
+in_mending_order = in_fixing_order  # its name in release 0.11

@@ -30,7 +30,7 @@ class Names(NamedTuple):
         return f"client{kind.title()}" if self.is_cpp else kind
 
 
-OF_THE_COURSE = Names(
+CPP_NAMES = Names(
     is_cpp=True,
     tick="nodeLoopOps",
     stabilise="stabilizationProtocol",
@@ -40,7 +40,7 @@ OF_THE_COURSE = Names(
     members="memberList",
     store="hash table",
 )
-OF_A_NODE = Names(
+PYTHON_NAMES = Names(
     is_cpp=False,
     tick="tick",
     stabilise="members_changed",
@@ -60,7 +60,7 @@ class OfLog(str):
     """A reason that is shown only if there is no live run, because a run would have revealed it."""
 
 
-def not_find_nodes(names: Names) -> str:
+def wrong_targets_reason(names: Names) -> str:
     """Return the reason to show when a request goes to peers that are not its key's replicas."""
     return f"the request goes to other peers than {names.replicas} returns"
 
@@ -88,3 +88,9 @@ ONE_ADDRESS = (
     "replicas log with the sender's address instead of their own",
     "the coordinator asks only itself",
 )
+
+
+# Their names in release 0.11.
+OF_THE_COURSE = CPP_NAMES
+OF_A_NODE = PYTHON_NAMES
+not_find_nodes = wrong_targets_reason

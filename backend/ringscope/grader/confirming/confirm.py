@@ -36,7 +36,7 @@ from ringscope.grader.standing import Standing, with_named_branch
 from ringscope.intake import IntakeError
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.folder import REPLACED, files_of, read_solution
-from ringscope.nodes.cpp.hand_in import changes_of_the_run
+from ringscope.nodes.cpp.hand_in import changes_to_run_control
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import join_words, verb
@@ -46,7 +46,7 @@ from ringscope.scenario.with_node import course_scenarios
 
 _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
 _MAX_NAMED_CHANGES = 4
-_ERRORS_OF_MACHINE = GraderError, IntakeError, OSError, ScenarioError
+_MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
 
 
 class Confirmed(NamedTuple):
@@ -100,7 +100,7 @@ def confirm(
         with SeededProgram(files, jobs or usable_cores()) as program:
             by_name = {str(course_test(scenario)): scenario for scenario in scenarios}
             yield from _Confirmer(live, by_name, files, program, seeds).run(explains)
-    except (_ImpossibleError, *_ERRORS_OF_MACHINE) as error:
+    except (_ImpossibleError, *_MACHINE_ERRORS) as error:
         reason = getattr(error, "strerror", None) or error
         summary = (
             f"Not confirmed with the course's driver: {reason}. So other seeds, a full network "
@@ -127,13 +127,13 @@ def with_official_points(
         seeds = [report.seed, *(sorted(later) if report is reports[-1] else ())]
         decisive = official.worst_sections(seeds)
         pairs = zip(tests, sections_by_scenario(scenarios, report), strict=True)
-        sections = [_choose(live, decisive.get(test or "")) for test, live in pairs]
+        sections = [_choose_section(live, decisive.get(test or "")) for test, live in pairs]
         properties = [check for check in report.properties if check.id not in overruled]
         decided.append(replace(with_sections(scenarios, report, sections), properties=properties))
     return decided
 
 
-def _choose(live: Section, official: Section | None) -> Section:
+def _choose_section(live: Section, official: Section | None) -> Section:
     """Return `official` if its results differ, or else `live`, whose run the user can watch."""
     if official is None:
         return live
@@ -189,11 +189,11 @@ class _Confirmer:
             yield from self._add_runs(list(self._scenarios), MIN_RUNS)
             if not (official.failures or is_only_slow(self._live)):
                 yield from self._add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
-        except _ERRORS_OF_MACHINE:
+        except _MACHINE_ERRORS:
             if not official.failures:  # Otherwise the verdict is certain already.
                 raise
         if explains:
-            with suppress(*_ERRORS_OF_MACHINE):  # The verdict is valid without an explanation.
+            with suppress(*_MACHINE_ERRORS):  # The verdict is valid without an explanation.
                 notes = self._check_seed()
                 standing = explain_official_runs(standing, self._scenarios, official, self._program)
         yield self._conclude(standing, sources, notes)
@@ -283,7 +283,9 @@ class _Confirmer:
 
 
 def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
-    if changes := [f"{name} ({file}:{line})" for file, line, name in changes_of_the_run(sources)]:
+    if changes := [
+        f"{name} ({file}:{line})" for file, line, name in changes_to_run_control(sources)
+    ]:
         yield (
             f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'is', 'are')} not as "
             "in the editions of the course that Ringscope knows. The official runs here use your "

@@ -60,7 +60,7 @@ def decide_grading(
         tests = [scenario for scenario in scenarios if scenario.code is code and has_test(scenario)]
         if not tests or not (explains or needs_confirmation(tests[0])):
             continue
-        worst = worst_of([_only(tests, scenarios, report) for report in reports])
+        worst = worst_of([_restrict_report(tests, scenarios, report) for report in reports])
         standing = standing_in(tests, worst)
         if needs_confirmation(tests[0]):
             from ringscope.grader.confirming.confirm import confirm, with_official_points
@@ -91,7 +91,9 @@ def confirm_standing(
         yield step.standing
 
 
-def _only(chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report) -> Report:
+def _restrict_report(
+    chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report
+) -> Report:
     """Return `report` reduced to the sections of the `chosen` scenarios."""
     pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
     sections = [section for scenario, section in pairs if any(scenario is s for s in chosen)]

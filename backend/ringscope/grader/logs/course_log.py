@@ -237,7 +237,7 @@ class LoggedRequest:
         """The records in which the coordinator logged that the operation failed."""
         return [result for result in self.results if not result.ok]
 
-    def accepted_before(self, tick: int) -> set[int]:
+    def accepted_by(self, tick: int) -> set[int]:
         """Return the replicas that had logged success by the end of a tick."""
         return {reply.peer for reply in self.replies if reply.ok and reply.tick <= tick}
 

@@ -141,7 +141,7 @@ def collect_evidence(
     doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
     matching = []
     if scenario is not None and not any(log.rank for log in logs):
-        matching = [log for log in logs if may_be_of(log, scenario)]
+        matching = [log for log in logs if fits_scenario(log, scenario)]
     if scenario and matching and is_whole and scenario.name in ASSIGNMENT_OF:
         # A grade for the course covers all scenarios, so the name only identifies a log.
         logs = [log._replace(test=scenario.name) if log is matching[-1] else log for log in logs]
@@ -177,12 +177,12 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
     kind, name = scenario_assignment(scenario), scenario.name
     guess = log.guess if log.guess.why else guess_scenario(log.file)
     notes = []
-    if not may_be_of(log._replace(guess=guess), scenario):
+    if not fits_scenario(log._replace(guess=guess), scenario):
         notes = [f"graded as {name}, as asked; it looks like {guess.tests[0]}, because {guess.why}"]
     return LogSet(path, kind, {name: Evidence((log,))}, tuple(notes), scenario)
 
 
-def may_be_of(log: FoundLog, scenario: Scenario) -> bool:
+def fits_scenario(log: FoundLog, scenario: Scenario) -> bool:
     """Return whether the content of `log` is consistent with a run of `scenario`.
 
     This is always true for a scenario with a timeline, whose actions can add any lines to the log.
@@ -278,7 +278,7 @@ def _describe_choice(
         if not log.rank:
             other = (
                 f" and not as {requested.name}"
-                if requested and not may_be_of(log, requested)
+                if requested and not fits_scenario(log, requested)
                 else ""
             )
             yield (

@@ -31,7 +31,7 @@ _KEPT_WORDS = (*_MEMBERSHIP_WORDS, *_STORE_WORDS, *_OTHER_WORDS)
 _FOLDED_TO_ASCII = ("ſ".encode(), "ı".encode())
 
 #: Size of the blocks that are read, in bytes.
-BLOCK = 1 << 20
+BLOCK_BYTES = 1 << 20
 #: The length in bytes at which a line is truncated.
 MAX_LINE = 1 << 20
 #: The maximum number of relevant lines in a log, and their maximum total size in bytes. A run of
@@ -71,7 +71,7 @@ def read_log_file(file: BinaryIO) -> LogExcerpt:
     Raises `IntakeError` if there are too many such lines. Errors from reading `file` are passed on.
     """
     reader = _Reader()
-    while data := file.read(BLOCK):
+    while data := file.read(BLOCK_BYTES):
         reader.feed(data)
     return reader.finish()
 
@@ -277,3 +277,6 @@ def _tick_before(block: bytes, low: int, high: int, otherwise: int) -> int:
 
 def _is_magic(line: bytes) -> bool:
     return line.strip() == MAGIC.encode()
+
+
+BLOCK = BLOCK_BYTES  # its name in release 0.11

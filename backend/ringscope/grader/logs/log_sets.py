@@ -62,7 +62,7 @@ from ringscope.intake import (
     upwards,
 )
 from ringscope.intake.files import format_of
-from ringscope.intake.folder_names import own_part
+from ringscope.intake.folder_names import personal_part
 from ringscope.intake.owners import Owners, count_names, name_owner, reconcile_inputs
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
@@ -71,7 +71,7 @@ NO_LOGS = (
     "there are no logs of the course's scenarios in it, such as create.log; "
     "`ringscope grade-program` grades sources"
 )
-_OF_A_PROJECT = ("Makefile", ".cpp", ".py")
+_PROJECT_FILE_ENDINGS = ("Makefile", ".cpp", ".py")
 #: Matches the name of a log that was printed, pasted into a document or photographed, such as
 #: read.log.pdf.
 _DOCUMENT = re.compile(r"(?i)(.*?)(\.log)?(\.txt)?\.(pdf|docx?|rtf|odt|pages|png|jpe?g|heic)")
@@ -205,7 +205,7 @@ def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
     """Return the log sets in one student's files, treating each as a whole assignment."""
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
-    unread = [*_unread(tree, ()).values()]
+    unread = [*_describe_unreadable_files(tree, ()).values()]
     return _build_sets(
         [_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, is_course=True
     )
@@ -283,7 +283,7 @@ class _Finder:
 
     def _owner(self, origin: Path) -> Student:
         stem = Path(ARCHIVE_ENDING.sub("", origin.name)).stem
-        name = stem if self._index.called(stem) else owner_of(stem)
+        name = stem if self._index.find_by_name(stem) else owner_of(stem)
         return Student(name_owner(origin, name, self._index) or stem, "", "")
 
     def add_tree(self, origin: Path, files: FileTree, show: Callable[[str], str]) -> None:
@@ -293,16 +293,18 @@ class _Finder:
         """
         tree = by_student(files)
         logs = _find_logs(tree, self._scenario)
-        unread = _unread(tree, logs)
-        owners = Owners(tree, logs, partial(_can_be_one_students, logs), origin, self._index).find()
+        unread = _describe_unreadable_files(tree, logs)
+        owners = Owners(
+            tree, logs, partial(_may_belong_to_one_student, logs), origin, self._index
+        ).find()
         owned: dict[str | None, list[str]] = defaultdict(list)
         for path in sorted({*logs, *unread}):
             owned[next((up for up in upwards(path) if up in owners), None)].append(path)
         for home, student in owners.items():
             parts = {home: (student, owned[home])}
             work = [path for path in owned[home] if path in logs]
-            names_student = self._roster or student.platform or own_part(basename(home))
-            if not (names_student or _can_be_one_students(logs, work)):
+            names_student = self._roster or student.platform or personal_part(basename(home))
+            if not (names_student or _may_belong_to_one_student(logs, work)):
                 # Folders such as "old" and "new" contain runs that the user wants to compare, so
                 # each gets its own result.
                 parts = {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
@@ -319,8 +321,8 @@ class _Finder:
         read = (log.path for path in logs if path not in owned[None] for log in logs[path])
         inventory = Inventory.of(tree, [*owners, *read])
         # In a project with source files, several folders with logs are the runs of one student.
-        is_project = any(path.endswith(_OF_A_PROJECT) for path in inventory.unassigned)
-        names = {own_part(student.name) for student in owners.values()} - {""}
+        is_project = any(path.endswith(_PROJECT_FILE_ENDINGS) for path in inventory.unassigned)
+        names = {personal_part(student.name) for student in owners.values()} - {""}
         if self._roster or tree.downloads or (len(names) > 1 and not is_project):
             self._inventory = (self._inventory or Inventory()).plus(inventory)
 
@@ -379,7 +381,7 @@ def _build_sets(
     return [replace(found, notes=(*notes, *found.notes), student=student) for found in sets]
 
 
-def _unread(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
+def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
     """Return a sentence about each file that may contain logs but cannot be read.
 
     The key is the file's path. If the file's name points to a student in `folders`, as ann_read.pdf
@@ -454,7 +456,9 @@ def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[s
     return {folder: files} if is_one_student or len(owners.keys() - {folder}) < 2 else owners
 
 
-def _can_be_one_students(logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]) -> bool:
+def _may_belong_to_one_student(
+    logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]
+) -> bool:
     """Return whether the logs in `folders` could all belong to one student.
 
     They could if no scenario appears in two folders. Leftovers such as build/dbg.log are ignored.

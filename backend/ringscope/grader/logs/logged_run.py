@@ -50,7 +50,7 @@ from ringscope.phrasing import escape_undecoded, pluralize
 
 #: An operation without a result counts as lost if its coordinator fails within this many ticks.
 #: After a later failure, the result counts as missing from the log.
-_TIMEOUT = 10
+_LOST_WITHIN_TICKS = 10
 #: The maximum number of replica answers that are shown for one operation.
 MAX_ANSWERS = 64
 #: The largest integer that browsers represent exactly.
@@ -269,7 +269,7 @@ class _Peers:
         """Yield the membership events that `record` implies, and update which peers are running."""
         if isinstance(record, CreatedRecord):
             return
-        yield from self._start_named(record)
+        yield from self._start_mentioned_peers(record)
         if record.peer in self.failed:
             self.lines_after_failure += 1
         elif isinstance(record, JoinedRecord | RemovedRecord):
@@ -283,7 +283,7 @@ class _Peers:
         elif isinstance(record, LeftRecord):
             yield PeerLeaving(record.tick, record.peer)
 
-    def _start_named(self, record: Record) -> Iterator[AnyEvent]:
+    def _start_mentioned_peers(self, record: Record) -> Iterator[AnyEvent]:
         """Start the peers that `record` mentions, unless they are already running.
 
         A failed peer only restarts if it logs a start or adds itself to its member list.
@@ -414,13 +414,13 @@ class _Store:
             outcome: Literal["success", "failure"] = "success" if record.ok else "failure"
             yield self._ended(state, record.tick, record.value, outcome)
         if record.role == "server" and was_up:
-            yield from self._copy(record, state)
+            yield from self._copy_events(record, state)
 
     def on_failure(self, peer: int, tick: int) -> Iterator[AnyEvent]:
         """Forget the copies of a failed peer, and end its recent unanswered operations as lost."""
         self._held.pop(peer, None)
         for state in self._open.pop(peer, ()):
-            if tick - state.operation.tick <= _TIMEOUT:
+            if tick - state.operation.tick <= _LOST_WITHIN_TICKS:
                 self._lost += 1
                 yield self._ended(state, tick, state.operation.value, "lost")
 
@@ -434,7 +434,7 @@ class _Store:
             operation.peer, outcome, state.success_count, state.answer_count,
         )  # fmt: skip
 
-    def _copy(self, reply: ResultRecord, state: _RequestState | None) -> Iterator[AnyEvent]:
+    def _copy_events(self, reply: ResultRecord, state: _RequestState | None) -> Iterator[AnyEvent]:
         """Yield an event if `reply` shows that the replica stored, changed or dropped a copy."""
         held = self._held[reply.peer]
         if reply.ok and reply.kind != "read":

@@ -34,12 +34,12 @@ from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.mishaps import (
-    MIN_ROOM,
+    MIN_FREE_BYTES,
     NOT_STARTED,
     DisturbedError,
     GraderError,
-    check_room,
-    symptom_of,
+    check_disk_space,
+    find_machine_problem,
 )
 from ringscope.grader.programs.node_python import install_python
 from ringscope.grader.programs.object_cache import ObjectCache
@@ -74,11 +74,11 @@ from ringscope.grader.programs.sandbox import (
 )
 from ringscope.grader.programs.staff_files import check_assignment, check_staff_files
 from ringscope.grader.programs.staff_mp1 import (
+    account_for_mp1,
     better_grade,
-    doubted,
-    explained,
+    flag_staff_build_error,
+    has_blank_mp1,
     home_of_mp1,
-    is_blank,
     read_staff_mp1,
     with_staff_mp1,
 )
@@ -108,7 +108,7 @@ MAX_STOPPED = 2
 #: The decoder is created at import, because msgspec crashes if two threads decode a class for the
 #: first time simultaneously.
 _decode_results = msgspec.json.Decoder(list[ProgramResults]).decode
-_LACKS: Mapping[Assignment, str] = {
+_WRONG_ASSIGNMENT_REASONS: Mapping[Assignment, str] = {
     "mp1": "the assignment is MP1, and the node does not set self.members",
     "mp2": "the assignment is MP2, and the node handles none of create, read, update and delete",
 }
@@ -250,7 +250,7 @@ class Batch:
         secrets.update(submission.folder for submission in submissions)
         secrets.update([home_of_mp1(options.staff_mp1)] if options.staff_mp1 else [])
         try:
-            check_room(self.base)
+            check_disk_space(self.base)
             self._janitor = Janitor(self.base)
             self._sandboxes = Sandboxes(self.base, bubblewrap, secrets, jobs, self._janitor)
             probe = self.base / "compiler"
@@ -324,7 +324,11 @@ class Batch:
             grade = better_grade(grades[0], on_staff_mp1)
             # Without a skeleton, the student's changes to the framework may be to blame.
             is_on_staff = grade.staff_mp1 or self._skeleton
-            grades = [doubted(grade, on_staff_mp1, self._staff_mp1) if is_on_staff else grade]
+            grades = [
+                flag_staff_build_error(grade, on_staff_mp1, self._staff_mp1)
+                if is_on_staff
+                else grade
+            ]
         if folder in self._recalled and folder not in self._played:
             self.unchanged.append(submission.name)
         return grades
@@ -362,19 +366,19 @@ class Batch:
             reason = blank_unprintable(str(error))
             doubt = "" if isinstance(error, IncompleteError) else reason
         except OSError as error:
-            self._check_room()
+            self._check_disk_space()
             if is_of_the_machine(error):
                 raise GraderError(
                     f"grading has stopped, since this machine says: {error.strerror}; make room or "
                     "lower --jobs, and repeat the command"
                 ) from None
             reason = doubt = f"a file cannot be read: {error.strerror}"
-            self._doubt(folder, doubt)
+            self._report_disturbance(folder, doubt)
         finally:
             remove(folder)
         return [replace(self._unbuilt(submission, Build(False, reason, (), 0.0)), doubt=doubt)]
 
-    def _doubt(self, folder: Path, why: str) -> None:
+    def _report_disturbance(self, folder: Path, why: str) -> None:
         """Raise `DisturbedError` in a submission's first attempt, or record `why` in its second."""
         if folder not in self._doubts:
             raise DisturbedError(why)
@@ -390,7 +394,7 @@ class Batch:
             raise IncompleteError("it has a Makefile, but no solution of MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
-        return [explained(submission, files, found) if submission.kind == "mp2" else found]
+        return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
 
     def _results_with(
         self, files: Files, submission: Submission, folder: Path
@@ -400,7 +404,7 @@ class Batch:
         folder.chmod(0o711)
         write_files(files, work)
         results = self._options.results
-        stored = results / self._key(submission, work) if results else None
+        stored = results / self._cache_key(submission, work) if results else None
         if stored and not self._options.keep:
             with suppress(OSError, msgspec.DecodeError):
                 found = _decode_results(stored.read_bytes())
@@ -425,7 +429,7 @@ class Batch:
                 replace_file(stored, msgspec.json.encode(found))
         return found
 
-    def _key(self, submission: Submission, work: Path) -> str:
+    def _cache_key(self, submission: Submission, work: Path) -> str:
         """Return the cache key: a hash of the files, options and tools that affect the results."""
         options = self._options
         rules = __version__, options.runs, options.limits, options.edition, options.tests
@@ -456,7 +460,7 @@ class Batch:
         crashed = [
             scenario for scenario in scenarios if any(run.crashed for run in runs[scenario.name])
         ]
-        if crashed and not (submission.kind == "mp2" and is_blank(files)):
+        if crashed and not (submission.kind == "mp2" and has_blank_mp1(files)):
             write_files(files, sources := new_sandbox(folder / "sources"))
             install_scenarios(sources, crashed)
             limits = options.build_limits, options.limits
@@ -483,7 +487,7 @@ class Batch:
             try:
                 self._python = self._python or install_python(self.base / "python", self._sandboxes)
             except OSError as error:
-                self._check_room()
+                self._check_disk_space()
                 why = error.strerror or str(error)[:200]
                 raise GraderError(f"Python cannot be copied for the sandbox: {why}") from None
         with self._runner(folder) as run:
@@ -493,7 +497,7 @@ class Batch:
                 self._check_python(folder / "python", run)
         if built.built and submission.kind and submission.kind not in kinds:
             # Otherwise the student would get the points of the built-in protocol.
-            built = Build(False, _LACKS[submission.kind], (), built.seconds)
+            built = Build(False, _WRONG_ASSIGNMENT_REASONS[submission.kind], (), built.seconds)
         if not built.built:
             return [self._unbuilt(submission, built)]
         variants = [submission._replace(kind=kind) for kind in kinds]
@@ -600,24 +604,24 @@ class Batch:
         Raises `DisturbedError` to request a second attempt, or `GraderError` to stop grading.
         """
         outcome = self._sandboxes.run(command, sandbox, limits, printed, slot)
-        self._check_room()
+        self._check_disk_space()
         if folder is None or outcome.stopped or not outcome.code:
             return outcome
         output, is_retry = printed.read_text("utf-8", "replace"), folder in self._doubts
-        why = symptom_of(outcome.code, output) if outcome.started else NOT_STARTED
+        why = find_machine_problem(outcome.code, output) if outcome.started else NOT_STARTED
         # A compiler deletes its partial output, so the disk may no longer look full. Check that
         # there is space for the whole command.
         if why == NO_ROOM:
-            self._check_room(limits.space)
+            self._check_disk_space(limits.space)
         if why == NOT_STARTED and is_retry:
             raise GraderError(f"the sandbox does not start any more: {blank_unprintable(output)}")
         if why and not (why == KILLED and is_retry and outcome.seconds >= limits.cpu):
-            self._doubt(folder, why)
+            self._report_disturbance(folder, why)
         return outcome
 
-    def _check_room(self, needed: int = MIN_ROOM) -> None:
+    def _check_disk_space(self, needed: int = MIN_FREE_BYTES) -> None:
         try:
-            check_room(self.base, needed)
+            check_disk_space(self.base, needed)
         except GraderError as error:
             self._give_up(error)  # Stop all commands now, because their logs may be truncated too.
             raise

@@ -29,12 +29,12 @@ from ringscope.phrasing import blank_unprintable
 from ringscope.scenario import ScenarioError
 
 #: The maximum length of a quoted source line, and of the end of the error output that is read.
-_QUOTED, _LAST_WORDS = 160, 2000
+_MAX_QUOTED_CHARS, _STDERR_TAIL_BYTES = 160, 2000
 #: The maximum number of memory errors in a report.
 MAX_ERRORS = 3
 #: Crashes at most this many ticks apart count as the same crash, since the tick varies with the
 #: seed. The steps of the course's tests are 25 ticks apart.
-_SAME_TIME = 10
+_SAME_CRASH_TICKS = 10
 
 SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
 _OPTIONS = (
@@ -49,7 +49,7 @@ _OPTIONS = (
 _ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
 #: A script that runs the program, and prints the end of its stderr and the sanitizer's reports.
 _RUN = f"""rm -f ../tmp/report.* dbg.log
-ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_LAST_WORDS}
+ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_STDERR_TAIL_BYTES}
 echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
 """
 
@@ -112,7 +112,7 @@ class CrashReport(NamedTuple):
     fatal: FaultyLine | None
     damaging: Sequence[FaultyLine]
 
-    def believed(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
+    def applicable_part(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
         """Return the part of this report that applies to the graded runs, or None if none does.
 
         If the sanitized run crashed at a different time than all graded runs, its crash has another
@@ -122,7 +122,7 @@ class CrashReport(NamedTuple):
             tick: The last tick in the log of the sanitized run.
             crashes: The last tick of each graded run that crashed.
         """
-        if self.fatal is None or any(abs(tick - crash) <= _SAME_TIME for crash in crashes):
+        if self.fatal is None or any(abs(tick - crash) <= _SAME_CRASH_TICKS for crash in crashes):
             return self
         has_passed = tick > min(crashes)  # If so, it ran the code that made a graded run crash.
         return CrashReport(None, self.damaging) if has_passed and self.damaging else None
@@ -166,7 +166,7 @@ def find_crash(
         work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
         copy_tree(sources, work, (".o",))
         # Read the code now, before a Makefile can replace the files with links.
-        code = _own_code(work, lent)
+        code = _read_student_code(work, lent)
         sanitizing = with_compiler(run, compiler or find_compiler(), SANITIZERS)
         if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
@@ -180,14 +180,14 @@ def find_crash(
             with log_of(sandbox) as log:
                 tick = last_tick(log)
             report = read_crash(printed.read_text("utf-8", "replace"), code)
-            if report := report and report.believed(tick, confs[conf]):
+            if report := report and report.applicable_part(tick, confs[conf]):
                 found[conf] = report
             if stopped:
                 break
     return found
 
 
-def _own_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
+def _read_student_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
     return {
         path.name: path.read_bytes()
         for path in work.rglob("*")
@@ -208,7 +208,7 @@ def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
     lines = {name: text.splitlines() for name, text in code.items()}
     fatal = next(_faulty_lines(reports[-1:], _FATAL, lines), None)
     if fatal is not None:
-        fatal = fatal._replace(error=_abort_reason(last_words[-_LAST_WORDS:]) or fatal.error)
+        fatal = fatal._replace(error=_abort_reason(last_words[-_STDERR_TAIL_BYTES:]) or fatal.error)
     # One mistake, such as an invalid iterator, is reported for many lines of its function.
     damaging: dict[str, FaultyLine] = {}
     for line in _faulty_lines(reports, _DAMAGING, lines):
@@ -255,4 +255,4 @@ def _abort_reason(last_words: str) -> str:
 
 
 def _quote(text: str) -> str:
-    return blank_unprintable(text.strip()[:_QUOTED])
+    return blank_unprintable(text.strip()[:_MAX_QUOTED_CHARS])

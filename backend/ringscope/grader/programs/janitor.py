@@ -31,7 +31,7 @@ class Janitor:
         )
         self.close = weakref.finalize(self, self._process.communicate)
 
-    def tell(self, runs: bool, group: int, user: int | None) -> None:
+    def report(self, runs: bool, group: int, user: int | None) -> None:
         """Report that the process group `group` has started (`runs` is true) or ended.
 
         If `user` is given, all processes of that user id are killed together with the group.

@@ -9,7 +9,7 @@ from pathlib import Path
 from ringscope.nodes.cpp.machine import KILLED, fault_of_machine
 
 #: The minimum free disk space in bytes. With less, a program's log may be silently truncated.
-MIN_ROOM = 4 << 20
+MIN_FREE_BYTES = 4 << 20
 _MIN_FILES = 100
 NOT_STARTED = "its sandbox did not start"
 _NO_COMPILER = re.compile(
@@ -26,7 +26,7 @@ class DisturbedError(Exception):
     """A command failed, and the machine may have caused the failure rather than the submission."""
 
 
-def check_room(folder: Path, needed: int = MIN_ROOM) -> None:
+def check_disk_space(folder: Path, needed: int = MIN_FREE_BYTES) -> None:
     """Raise `GraderError` unless the disk of `folder` has `needed` bytes and some inodes free."""
     disk = os.statvfs(folder)
     has_space = disk.f_bavail * disk.f_frsize >= needed or not disk.f_blocks
@@ -43,7 +43,7 @@ def check_room(folder: Path, needed: int = MIN_ROOM) -> None:
         )
 
 
-def symptom_of(code: int, printed: str) -> str:
+def find_machine_problem(code: int, printed: str) -> str:
     """Return a reason to blame the machine for a failed command, or "" if there is none.
 
     `code` is the command's exit code, and `printed` is its output. Raises `GraderError` if the
@@ -56,3 +56,9 @@ def symptom_of(code: int, printed: str) -> str:
             raise GraderError("there is no g++ on this machine; install it, and repeat the command")
         return f"this machine has no {missing[1]}"
     return fault_of_machine(code, printed)
+
+
+# Their names in release 0.11.
+check_room = check_disk_space
+MIN_ROOM = MIN_FREE_BYTES
+symptom_of = find_machine_problem

@@ -16,7 +16,7 @@ from ringscope.nodes.loading.outline import Outline
 from ringscope.nodes.loading.sources import may_hide_files
 from ringscope.phrasing import join_words
 
-_OF_C = (".c", ".cc", ".cpp")
+_C_SOURCE_ENDINGS = (".c", ".cc", ".cpp")
 _TEST = re.compile(r"(test_.*|.*_test|tests?|conftest)\.py")
 
 
@@ -31,7 +31,9 @@ class NodeFiles:
     def __init__(self, tree: FileTree, paths: Sequence[str]) -> None:
         self._tree, self._paths, self._text = tree, paths, cache(self._read)
         self._names: dict[str, set[str]] = defaultdict(set)  # The entries of each folder.
-        self._with_c = {up for path in paths if path.endswith(_OF_C) for up in upwards(path)}
+        self._with_c = {
+            up for path in paths if path.endswith(_C_SOURCE_ENDINGS) for up in upwards(path)
+        }
         for path in paths:
             for entry in filter(None, upwards(path)):
                 self._names[parent_of(entry)].add(basename(entry))

@@ -28,7 +28,7 @@ from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
 
 #: The exit code after an error in the node. The course's tester treats it as a crash.
-_CRASHED = 255
+_CRASH_EXIT_CODE = 255
 
 
 def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
@@ -79,4 +79,4 @@ if __name__ == "__main__" and sys.argv[1:]:
         play(*sys.argv[1:])
     except ScenarioError as error:
         print("error:", *str(error).split(), file=sys.stderr)
-        sys.exit(_CRASHED)
+        sys.exit(_CRASH_EXIT_CODE)

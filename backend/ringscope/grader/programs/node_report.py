@@ -53,7 +53,7 @@ class NodeReport(msgspec.Struct, frozen=True):
         """Return the sorted ticks at which an operation started that did not succeed."""
         return sorted(operation_ticks(scenario) - Counter(self.succeeded))
 
-    def faults(self, scenario: Scenario, demands: Demands) -> list[str]:
+    def unmet_demands(self, scenario: Scenario, demands: Demands) -> list[str]:
         """Return a sentence for each requirement in `demands` that the run did not meet.
 
         A required property that is missing from the report counts as not met. Any other violated

@@ -117,7 +117,7 @@ class ObjectCache:
             if not kept.exists():
                 work = _sandbox_with(kept.with_suffix(""), sources)
                 if precompiles and _begins_with_header(f"{stem}.cpp", sources):
-                    self._lend_header(work, flags, sources[_HEADER], run, limits)
+                    self._link_precompiled_header(work, flags, sources[_HEADER], run, limits)
                     command += f" -include {_HEADER}"
                 _compile(command, work / f"{stem}.o", kept, run, limits)
                 self._store(kept)
@@ -129,7 +129,7 @@ class ObjectCache:
             return False
         with suppress(OSError):
             stored = cache.entry(self._toolchain, kept.name) / kept.name
-            if (warnings := cache.note_on(stored)) is not None:
+            if (warnings := cache.read_note(stored)) is not None:
                 kept.with_suffix(".txt").write_text(warnings, "utf-8")
                 shutil.copyfile(stored, kept)
                 return True
@@ -143,7 +143,7 @@ class ObjectCache:
             shutil.copyfile(kept, draft := cache.draft_of(stored))
             cache.keep(draft, stored, kept.with_suffix(".txt").read_text("utf-8", "replace"))
 
-    def _lend_header(
+    def _link_precompiled_header(
         self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
     ) -> None:
         """Link the precompiled header into `work`, compiling it first if necessary.

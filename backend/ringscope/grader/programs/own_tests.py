@@ -28,7 +28,7 @@ from ringscope.teaching.lessons.toml_spelling import read_toml, split_lines
 #: The prefix of the id of a hidden check, for which students see only the points.
 HIDDEN = "hidden."
 #: The properties that are checked if a test lists none.
-_USUAL: Mapping[Assignment, tuple[str, ...]] = {
+_DEFAULT_PROPERTIES: Mapping[Assignment, tuple[str, ...]] = {
     "mp1": ("completeness", "accuracy", "agreement"),
     "mp2": ("consistency",),
 }
@@ -121,7 +121,7 @@ def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> Own
     folder as `path`. Raises `IntakeError` if the file or a scenario is invalid.
     """
     try:
-        found = _parse(unwrap(read_file(path, MAX_FILE).reported(path.name)).reported(path.name))
+        found = _parse(unwrap(read_file(path, MAX_FILE).log_notes(path.name)).log_notes(path.name))
     except IntakeError as error:
         raise IntakeError(f"{path.name}: {error}") from None
     names = [*COURSE_SCENARIOS, *(test.name for test in found.test)]
@@ -175,13 +175,13 @@ def _convert(table: dict[str, Any], kind: type[_Table], where: str) -> _Table:
 
 def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
     try:
-        text = test.text or read_file(find(test.conf), MAX_FILE).reported(test.conf)
+        text = test.text or read_file(find(test.conf), MAX_FILE).log_notes(test.conf)
         scenario = parse_scenario(text, test.name)
     except ScenarioError as error:
         raise IntakeError(str(error)) from None
     except (IntakeError, OSError) as error:
         raise IntakeError(f"{test.conf}: {getattr(error, 'strerror', error)}") from None
-    NotedText("", tuple(scenario.notes)).reported(test.conf)
+    NotedText("", tuple(scenario.notes)).log_notes(test.conf)
     kind: Assignment = "mp2" if scenario.single_failure is None else "mp1"
     text = scenario.text if test.nodes else _for_framework(scenario)
     test = replace(test, text=text, assignment=test.assignment or kind)
@@ -199,7 +199,7 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
     """Return a copy of `test` with `properties` and `succeed` validated and filled in."""
     known = dict.fromkeys(prop.name for prop in (*PROPERTIES, *NODE_LIVENESS))
     try:
-        named = _USUAL[kind] if test.properties is None else test.properties
+        named = _DEFAULT_PROPERTIES[kind] if test.properties is None else test.properties
         properties = tuple(read_choice(name, known) for name in named)
     except UnreadableError as error:
         raise IntakeError(f"{test.conf}: each of its properties {error}") from None

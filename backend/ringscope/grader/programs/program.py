@@ -22,7 +22,7 @@ from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.sandbox import CommandResult, Runner, SandboxLimits, new_sandbox
 from ringscope.grader.programs.workspace import copy_tree, install_scenarios
-from ringscope.nodes.cpp.compiler_warnings import slips_in, warnings_in
+from ringscope.nodes.cpp.compiler_warnings import likely_typos_in, warnings_in
 from ringscope.phrasing import blank_unprintable
 
 #: The name of the executable that the course's Makefile builds, and its name in the C edition.
@@ -31,7 +31,7 @@ PROGRAM, _PROGRAM_IN_C = "Application", "app"
 _STALE = (PROGRAM, _PROGRAM_IN_C, "*.o", "dbg.log", "stats.log", "msgcount.log")
 
 #: The endings of files that are not copied into the sandbox of a run.
-_WITHOUT = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
+_NOT_COPIED = (".o", ".a", ".d", ".cpp", ".cc", ".h", ".hpp", ".pdf")
 #: How many lines of a program's output are shown, and how many characters of each line.
 _LINES, _CHARACTERS = 15, 300
 #: Matches an error of the compiler, the linker or make. Lines that begin with a space only quote
@@ -42,7 +42,7 @@ _ERROR = re.compile(
 )
 #: The pattern for the tick of a log line, and how many bytes at the end of a log are searched for
 #: the last tick.
-_TICK, _TAIL = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]"), 1 << 16
+_TICK, _TAIL_BYTES = re.compile(rb"(?m)^ (?:\S+ )?\[(\d{1,9})\]"), 1 << 16
 #: A command prefix that discards standard output as the course's scripts do, so that printing does
 #: not slow a program down.
 _QUIET = ("/bin/sh", "-c", 'exec "$@" >/dev/null', "sh")
@@ -101,7 +101,7 @@ def build(
     output += "\n".join(_lines(printed))
     warnings, slips = (
         tuple(blank_unprintable(str(warning)) for warning in find(output, names)[:_LINES])
-        for find in (warnings_in, slips_in)
+        for find in (warnings_in, likely_typos_in)
     )
     return result._replace(warnings=warnings, slips=slips)
 
@@ -119,8 +119,8 @@ def build_node(
         written = log.read(_CHARACTERS)
     kinds = [kind for kind in TESTS if kind.encode() in written]
     reason = "" if kinds else "the node neither sets self.members nor handles an operation"
-    if stopped := _stopped(outcome, limits, 0):
-        reason = _excess(stopped, limits)
+    if stopped := _stop_reason(outcome, limits, 0):
+        reason = _describe_exceeded_limit(stopped, limits)
     elif outcome.code:
         reason = "the node cannot be loaded"
     built = _build_result(reason, printed, outcome.seconds)
@@ -196,7 +196,7 @@ def run_scenario(
     Raises `IntakeError` or `OSError` if the program cannot be started.
     """
     work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
-    copy_tree(built, work, (*_WITHOUT, "dbg.log"))
+    copy_tree(built, work, (*_NOT_COPIED, "dbg.log"))
     install_scenarios(work, [test.scenario])
     command = [*(program or [f"./{PROGRAM}"]), f"testcases/{test.scenario.name}.conf"]
     if test.demands:
@@ -208,11 +208,13 @@ def run_scenario(
         digest = hashlib.file_digest(log, "sha256").hexdigest()
         size, tick = log.tell(), last_tick(log)
         log.seek(0)
-        stopped = _stopped(outcome, limits, size)
+        stopped = _stop_reason(outcome, limits, size)
         ended = f"stopped: {stopped}" if stopped else describe_exit(outcome.code, output)
         crashed = not stopped and not 0 <= outcome.code <= 128
         if stopped:
-            section = test.without_points(defects.WITHIN_LIMITS, _excess(stopped, limits))
+            section = test.without_points(
+                defects.WITHIN_LIMITS, _describe_exceeded_limit(stopped, limits)
+            )
         elif crashed and test.punishes_crash:
             words = [f"Its last words were: {' '.join(output[-2:])}"] if output else []
             seen = f"the program crashed ({ended})"
@@ -241,7 +243,7 @@ def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Se
     return blame_full_network(section, before, full_tick)
 
 
-def _excess(limit: str, limits: SandboxLimits) -> str:
+def _describe_exceeded_limit(limit: str, limits: SandboxLimits) -> str:
     if limit == "output":
         return f"the run was stopped for too much output into files ({limits.output >> 20} MB each)"
     return (
@@ -267,7 +269,7 @@ def log_of(sandbox: Path, name: str = "dbg.log") -> BufferedReader | BytesIO:
 
 def last_tick(log: BufferedReader | BytesIO) -> int:
     """Return the last tick that a log states, or -1 if there is none near the end of the file."""
-    log.seek(max(0, log.seek(0, os.SEEK_END) - _TAIL))
+    log.seek(max(0, log.seek(0, os.SEEK_END) - _TAIL_BYTES))
     ticks = _TICK.findall(log.read())
     return int(ticks[-1]) if ticks else -1
 
@@ -286,7 +288,7 @@ def describe_exit(code: int, output: tuple[str, ...] = ()) -> str:
     return f"signal {-code}"
 
 
-def _stopped(outcome: CommandResult, limits: SandboxLimits, logged: int) -> str:
+def _stop_reason(outcome: CommandResult, limits: SandboxLimits, logged: int) -> str:
     """Return why the program was stopped ("time", "output" or "interrupted"), or "" if it was not.
 
     `logged` is the size of the program's log in bytes.

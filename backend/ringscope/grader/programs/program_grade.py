@@ -202,7 +202,7 @@ def summarize_submission(
     built, results = found.build, found.runs
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in results.items())
     totals = _totals(results, runs - found.skipped)
-    verdict = overall([check.verdict for rates in scenarios for check in rates.checks])
+    verdict = worst_verdict([check.verdict for rates in scenarios for check in rates.checks])
     if not scenarios:
         verdict = "fail"
     has_passed = verdict == "pass"
@@ -210,7 +210,9 @@ def summarize_submission(
     # points.
     if submission.is_node:
         errors = ([run.crashed for run in done] for done in results.values())
-        verdict = overall([verdict, *(_of_runs(sum(crashed), len(crashed)) for crashed in errors)])
+        verdict = worst_verdict(
+            [verdict, *(_verdict_of_runs(sum(crashed), len(crashed)) for crashed in errors)]
+        )
     points = _COUNTED[count](totals)
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
@@ -313,11 +315,11 @@ def _crash_notes(found: ProgramResults) -> Iterator[str]:
         yield f"The program crashed in {join_words(names)}: {how}"
 
 
-def _of_runs(failed: int, runs: int) -> PassVerdict:
+def _verdict_of_runs(failed: int, runs: int) -> PassVerdict:
     return "pass" if not failed else "lucky" if failed < runs else "fail"
 
 
-def overall(verdicts: Sequence[PassVerdict]) -> PassVerdict:
+def worst_verdict(verdicts: Sequence[PassVerdict]) -> PassVerdict:
     """Return the worst of `verdicts`, where "fail" is worse than "lucky", and "pass" is best."""
     if "fail" in verdicts:
         return "fail"
@@ -347,7 +349,7 @@ def check_rate(checks: Sequence[Check]) -> CheckRate:
     lost = [(run, check) for run, check in enumerate(checks, start=1) if not check.passed]
     passed = runs - len(lost)
     low, high = wilson_interval(passed, runs)
-    verdict = _of_runs(len(lost), runs)
+    verdict = _verdict_of_runs(len(lost), runs)
     return CheckRate(
         id=first.id,
         title=first.title,
@@ -361,3 +363,6 @@ def check_rate(checks: Sequence[Check]) -> CheckRate:
         lost_in=lost[0][0] if lost else None,
         reason=blank_unprintable(lost[0][1].reason) if lost else "",
     )
+
+
+overall = worst_verdict  # its name in release 0.11

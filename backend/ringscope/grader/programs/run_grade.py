@@ -92,5 +92,5 @@ def program_tests(
 def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
     """Read a node's `NodeReport`, and return one check that passes if all `demands` are met."""
     report = msgspec.json.decode(written.read(), type=NodeReport)
-    faults = " ".join(report.faults(scenario, demands))
+    faults = " ".join(report.unmet_demands(scenario, demands))
     return Section.of([Check("", "", int(not faults), 1, not faults, faults)])

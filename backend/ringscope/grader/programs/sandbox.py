@@ -171,11 +171,9 @@ class Sandboxes:
         inside, wrapped, user_to_kill = sandbox, command, user
         if self.bubblewrap:
             visible = self._visible.options({**self._shared})
-            inside, wrapped, user_to_kill = (
-                _INSIDE,
-                [*_bubblewrap(sandbox, visible), *command],
-                None,
-            )
+            inside = _INSIDE
+            wrapped = [*_bubblewrap(sandbox, visible), *command]
+            user_to_kill = None
         private = str(inside / "tmp")
         with self._lock:
             began = time.monotonic()
@@ -199,7 +197,7 @@ class Sandboxes:
             )
             self._running.add(process)
             if self._janitor:
-                self._janitor.tell(runs=True, group=process.pid, user=user_to_kill)
+                self._janitor.report(runs=True, group=process.pid, user=user_to_kill)
             if self.stopped:
                 kill(process.pid)
         assert process.stdin is not None
@@ -219,7 +217,7 @@ class Sandboxes:
             with self._lock:
                 self._running.discard(process)
                 if self._janitor:
-                    self._janitor.tell(runs=False, group=process.pid, user=user_to_kill)
+                    self._janitor.report(runs=False, group=process.pid, user=user_to_kill)
             output.read(0)
             process.stdout.close()
         # Take the folder away from this user, who will next run another student's program.

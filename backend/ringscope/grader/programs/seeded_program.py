@@ -19,7 +19,12 @@ from ringscope.course.editions import NEWEST_EDITION
 from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.crash import SANITIZERS, CrashReport, find_crash
 from ringscope.grader.programs.janitor import Janitor
-from ringscope.grader.programs.mishaps import NOT_STARTED, GraderError, check_room, symptom_of
+from ringscope.grader.programs.mishaps import (
+    NOT_STARTED,
+    GraderError,
+    check_disk_space,
+    find_machine_problem,
+)
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.program import Build, ProgramRun, build, run_scenario
 from ringscope.grader.programs.run_grade import ProgramTest
@@ -71,7 +76,7 @@ class SeededProgram:
         with ExitStack() as cleanup:
             self._base = Path(tempfile.mkdtemp(prefix="ringscope-"))
             cleanup.callback(remove, self._base)
-            check_room(self._base)
+            check_disk_space(self._base)
             janitor = Janitor(self._base)
             cleanup.callback(janitor.close)
             self._sandboxes = Sandboxes(self._base, slots=self._jobs, janitor=janitor)
@@ -189,9 +194,13 @@ class SeededProgram:
             outcome = self._sandboxes.run(seeded, sandbox, limits, printed, slot)
         finally:
             self._slots.put(slot)
-        check_room(self._base)
+        check_disk_space(self._base)
         if outcome.code and not outcome.stopped and outcome.seconds < limits.cpu:
             output = printed.read_text("utf-8", "replace")
-            if symptom := symptom_of(outcome.code, output) if outcome.started else NOT_STARTED:
+            if (
+                symptom := find_machine_problem(outcome.code, output)
+                if outcome.started
+                else NOT_STARTED
+            ):
                 raise GraderError(symptom)
         return outcome

@@ -23,7 +23,7 @@ from ringscope.intake import IntakeError
 TryFiles = Callable[[Files, bool], tuple[Build, Sequence[str]]]
 
 #: Matches a build error in the code that students write, which a skeleton may leave unfinished.
-_OF_STUDENT = re.compile(r"MP[12]Node(\.cpp|::|['’])")
+_ERROR_IN_STUDENT_CODE = re.compile(r"MP[12]Node(\.cpp|::|['’])")
 _UPDATE_RING = re.compile(r"(?m)^\s*void\s+MP2Node::updateRing\s*\([^)]*\)\s*\{")
 _NO_RING, _RING = "ringscope: no ring", "ringscope: ring"
 #: C++ that replaces the behaviour of `updateRing`, to print whether MP1 has found enough members.
@@ -75,7 +75,11 @@ def check_staff_files(
         built, _ = try_files(files, False)
         lacking = (name for name in SUBMITTED_FILES if name not in files)
         why = built.error or built.reason
-        if not (built.built or _OF_STUDENT.search(why) or any(name in why for name in lacking)):
+        if not (
+            built.built
+            or _ERROR_IN_STUDENT_CODE.search(why)
+            or any(name in why for name in lacking)
+        ):
             raise IntakeError(
                 f"--skeleton does not build ({why}), so nobody was graded; name the assignment's "
                 "complete folder"

@@ -20,7 +20,7 @@ from ringscope.grader.programs.program_grade import ProgramGrade, ProgramResults
 from ringscope.grader.programs.submissions import Files, Submission
 from ringscope.grader.programs.workspace import included_files, source_text
 from ringscope.intake import IntakeError, open_tree
-from ringscope.nodes.cpp.hand_in import is_of_course
+from ringscope.nodes.cpp.hand_in import is_framework_file
 from ringscope.nodes.cpp.text import methods, without_comments
 from ringscope.phrasing import pluralize
 from ringscope.testcases import CPP_MAIN, solutions_among
@@ -33,7 +33,9 @@ _EMPTY_BODY = re.compile(r"[^{]*\{(return\w*;)?\}")
 #: The size in bytes above which a file is assumed not to be the template, without reading it.
 _MAX_TEMPLATE = 50_000
 _NOT_HANDED_IN = f"{CPP_MAIN} was not handed in"
-_CURE = "A store learns its peers from MP1, so hand in your finished MP1Node.cpp and MP1Node.h."
+_SUGGESTED_FIX = (
+    "A store learns its peers from MP1, so hand in your finished MP1Node.cpp and MP1Node.h."
+)
 
 
 def home_of_mp1(path: Path) -> Path:
@@ -65,16 +67,18 @@ def read_staff_mp1(path: Path | None) -> Files:
             raise IntakeError(
                 f"the staff's MP1 has no {name}; name a folder or zip with both MP1Node files"
             )
-    if is_blank(files):
+    if has_blank_mp1(files):
         raise IntakeError("the staff's MP1 is the blank template; name a finished one")
     written = {
-        name: file for name, file in files.items() if not (is_of_course(name) or "MP2Node" in name)
+        name: file
+        for name, file in files.items()
+        if not (is_framework_file(name) or "MP2Node" in name)
     }
     needed = (name for root in _MP1_FILES for name in included_files(root, written))
     return {name: written[name] for name in needed}
 
 
-def is_blank(files: Files) -> bool:
+def has_blank_mp1(files: Files) -> bool:
     """Return whether MP1Node.cpp is still the blank template, or false if the file is missing.
 
     It is blank if the two methods that students must write are empty and it never logs a join.
@@ -100,7 +104,7 @@ def with_staff_mp1(store: Submission, staff: Files) -> Submission:
     return store._replace(name=name, files={**store.files, **staff}, lent=tuple(staff))
 
 
-def explained(store: Submission, files: Files, found: ProgramResults) -> ProgramResults:
+def account_for_mp1(store: Submission, files: Files, found: ProgramResults) -> ProgramResults:
     """Adjust the results of a store that was built from `files` for the MP1 that it used.
 
     If the MP1 is missing or blank, the lost points are attributed to that, and not to the code in
@@ -109,21 +113,25 @@ def explained(store: Submission, files: Files, found: ProgramResults) -> Program
     """
     built = found.build
     if store.lent:
-        return replace(found, build=_silent_about(built, store.lent))
+        return replace(found, build=_hide_files(built, store.lent))
     if CPP_MAIN not in files and "MP1Node." in built.error:
-        checks = without_points(found.unbuilt, defects.AN_MP1, _NOT_HANDED_IN, [_CURE]).checks
+        checks = without_points(
+            found.unbuilt, defects.AN_MP1, _NOT_HANDED_IN, [_SUGGESTED_FIX]
+        ).checks
         built = built._replace(reason=f"{_NOT_HANDED_IN}, and a store needs an MP1", error="")
         return replace(found, build=built, unbuilt=checks, lacks_mp1=True)
-    if not is_blank(files):
+    if not has_blank_mp1(files):
         return found
     seen = "the MP1 is the blank template" if CPP_MAIN in store.files else _NOT_HANDED_IN
-    runs = {name: [_blaming(run, seen) for run in done] for name, done in found.runs.items()}
-    notes = [f"The store has no MP1: {seen}. {_CURE}", *found.notes]
-    built = _silent_about(built, _MP1_FILES)
+    runs = {
+        name: [_blame_missing_mp1(run, seen) for run in done] for name, done in found.runs.items()
+    }
+    notes = [f"The store has no MP1: {seen}. {_SUGGESTED_FIX}", *found.notes]
+    built = _hide_files(built, _MP1_FILES)
     return replace(found, build=built, runs=runs, notes=notes, lacks_mp1=True)
 
 
-def _silent_about(built: Build, names: Collection[str]) -> Build:
+def _hide_files(built: Build, names: Collection[str]) -> Build:
     """Return a copy of the build without warnings about the files `names` or quotes from them."""
     warnings, slips = (
         tuple(line for line in messages if not _is_about(line, names))
@@ -133,8 +141,8 @@ def _silent_about(built: Build, names: Collection[str]) -> Build:
     return built._replace(warnings=warnings, slips=slips, last_lines=lines)
 
 
-def _blaming(run: ProgramRun, seen: str) -> ProgramRun:
-    blamed = without_points(run.section.checks, defects.AN_MP1, seen, [_CURE]).checks
+def _blame_missing_mp1(run: ProgramRun, seen: str) -> ProgramRun:
+    blamed = without_points(run.section.checks, defects.AN_MP1, seen, [_SUGGESTED_FIX]).checks
     checks = [
         old if old.points >= old.max else replace(new, points=old.points)
         for old, new in zip(run.section.checks, blamed, strict=True)
@@ -181,7 +189,7 @@ def _describe_own(own: ProgramGrade) -> str:
     return f"{'fewer points' if has_hidden else pluralize(own.points, 'point')} on its own"
 
 
-def doubted(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
+def flag_staff_build_error(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
     """Return `grade`, marked as doubtful if the build for `lent` failed in the staff's files.
 
     `lent` is the grade of the same store on the staff's MP1, whose files are `staff`.
@@ -190,3 +198,9 @@ def doubted(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGra
         return grade
     doubt = f"the staff's MP1 must build with the unchanged framework, and does not ({lent.error})"
     return replace(grade, doubt=doubt)
+
+
+# Their names in release 0.11.
+explained = account_for_mp1
+doubted = flag_staff_build_error
+is_blank = has_blank_mp1

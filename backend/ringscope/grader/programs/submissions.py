@@ -26,7 +26,7 @@ from ringscope.intake import (
     read_roster,
 )
 from ringscope.intake.archives import ARCHIVE_ENDING
-from ringscope.intake.folder_names import is_section, own_part, without_ending
+from ringscope.intake.folder_names import is_section, personal_part, without_extension
 from ringscope.intake.owners import Owners, is_outside_tools, reconcile_inputs
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.intake.trees import parent_of, upwards
@@ -50,10 +50,10 @@ BOOK_STATE = ".ringscope-book"
 #: Matches the name of a folder that contains one assignment of a student.
 _ASSIGNMENT = re.compile(r"mp[12]\b|mp[12]_", re.IGNORECASE)
 #: The folder into which the course's script unpacks its own copy of the template.
-_OF_COURSE = re.compile(r"mp[12]-regen-data\b")
+_COURSE_TEMPLATE_FOLDER = re.compile(r"mp[12]-regen-data\b")
 _LIKE_A_SOLUTION = re.compile(r"mp[12]node", re.IGNORECASE)
 #: The maximum number of files that a message lists.
-_NAMED = 8
+_MAX_FILES_LISTED = 8
 
 
 class Submission(NamedTuple):
@@ -142,7 +142,7 @@ def find_class(
             here = FoundClass([], Inventory(unassigned=[folder.name]))
             # This is one student's broken archive, which must not stop the grading of the others.
             if ARCHIVE_ENDING.search(folder.name):
-                name, why = without_ending(folder.name), str(error)
+                name, why = without_extension(folder.name), str(error)
                 who = Student(student or name, "", "")
                 here = FoundClass([Submission(name, folder, who, {}, problem=why, doubt=why)])
             else:
@@ -240,7 +240,7 @@ def files_found(files: Files) -> str:
     if not files:
         return "no file was found"
     names = sorted(files, key=lambda path: (not _LIKE_A_SOLUTION.search(path), path))
-    return blank_unprintable(f"found: {join_words(names, _NAMED)}")
+    return blank_unprintable(f"found: {join_words(names, _MAX_FILES_LISTED)}")
 
 
 def _in_language(submitted: Sequence[Submission], language: Language) -> list[Submission]:
@@ -347,7 +347,7 @@ class _Layout:
         if not self.tree.students.keys().isdisjoint(upwards(folder)):
             return False
         children = [child for child in self._children[folder] if child in self.tree.folders]
-        names = {child: own_part(basename(child), with_dates=False) for child in children}
+        names = {child: personal_part(basename(child), with_dates=False) for child in children}
         solvers = {names[child] for child in children if child in holding} - {""}
         others = solvers if is_solved else {*names.values()} - {""}
         is_top = all(len(self._children[up]) == 1 for up in [*upwards(folder)][1:])
@@ -359,8 +359,13 @@ class _Layout:
         if language == "auto":
             language = "cpp" if self._skeleton else "any"
         owners = {"": Student(self._student, "", "")} if self._student else {}
-        owners = owners or Owners(self.tree, self.programs[""], self._fit, origin, roster).find()
-        label, found = without_ending(origin.resolve().name), list[Submission]()
+        owners = (
+            owners
+            or Owners(
+                self.tree, self.programs[""], self._have_distinct_kinds, origin, roster
+            ).find()
+        )
+        label, found = without_extension(origin.resolve().name), list[Submission]()
         for folder, student in owners.items():
             student = student._replace(
                 name=blank_unprintable(student.name), id=blank_unprintable(student.id)
@@ -387,19 +392,19 @@ class _Layout:
         if len(rows) != 1 or self.tree.downloads:
             return owned
         home = parent_of(rows[0]) if rows[0] in self.tree.files else rows[0]
-        is_named = bool(own_part(basename(home)))
+        is_named = bool(personal_part(basename(home)))
         return owned + [
             path
             for path in self.tree.files
             if not _LIKE_A_SOLUTION.search(basename(path))
-            if home in upwards(path) or not (is_named and own_part(Path(path).stem))
+            if home in upwards(path) or not (is_named and personal_part(Path(path).stem))
         ]
 
     def files(self, path: str) -> Files:
         """Return all files below the folder `path`, by their paths relative to that folder."""
         return {name[len(path) :].lstrip("/"): self.tree.files[name] for name in self._files[path]}
 
-    def _fit(self, programs: Sequence[str]) -> bool:
+    def _have_distinct_kinds(self, programs: Sequence[str]) -> bool:
         return len({*map(self._likely_kind, programs)}) == len(programs)
 
     def _likely_kind(self, program: str) -> str | None:
@@ -412,7 +417,11 @@ class _Layout:
         """Yield the reasons to suspect that `files` contain a solution that will not be graded."""
         for solution in SOLUTION.values():
             like = re.compile(rf"(?i){solution.removesuffix('.cpp')}[^/]*\.cpp(\.txt)?$")
-            found = [name for name in files if like.search(name) and not _OF_COURSE.match(name)]
+            found = [
+                name
+                for name in files
+                if like.search(name) and not _COURSE_TEMPLATE_FOLDER.match(name)
+            ]
             if found and not (self.programs[path] or self._skeleton):
                 yield "there are sources without a Makefile; --skeleton adds the course's"
                 return
@@ -431,10 +440,12 @@ class _Layout:
             files, notes = self._nodes.files(path, home), notes + self._nodes.notes(path)
         inner = [parent_of(name) for name in files if basename(name) in SOLUTION.values()]
         copies = [
-            folder for folder in dict.fromkeys(inner) if folder and not _OF_COURSE.match(folder)
+            folder
+            for folder in dict.fromkeys(inner)
+            if folder and not _COURSE_TEMPLATE_FOLDER.match(folder)
         ]
         if "" in inner and copies:
-            notes.append(f"Not graded: the sources in {join_words(copies, _NAMED)}.")
+            notes.append(f"Not graded: the sources in {join_words(copies, _MAX_FILES_LISTED)}.")
         # An archive inside a complete project is not treated as another submission.
         is_project = "" in inner and any(name in files for name in MAKEFILES)
         closed = [
@@ -446,7 +457,7 @@ class _Layout:
         # reads why there are no points, and submits again.
         doubts = [*closed, *(() if self._student else self._list_doubts(path, files))]
         return Submission(
-            name=without_ending(shown),
+            name=without_extension(shown),
             folder=origin if origin.name == path and origin.is_file() else origin / shown,
             student=student,
             files=files,

@@ -19,12 +19,12 @@ from ringscope.grader.programs.sandbox import (
 from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD, Compiler, compiler_commands
 
 #: The template of a wrapper script. It removes its own folder from PATH and runs the real compiler.
-_STAND_IN = """#!/bin/sh
+_WRAPPER = """#!/bin/sh
 PATH=${{PATH#*:}}
 {before} "$@" {after}
 """
-_OF_CPP, _OF_C = ("g++", "c++", "clang++"), ("gcc", "cc", "clang")
-_WITH_STAND_INS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
+_CPP_COMPILERS, _C_COMPILERS = ("g++", "c++", "clang++"), ("gcc", "cc", "clang")
+_WITH_WRAPPERS = ("/bin/sh", "-c", 'PATH="$PWD/../bin:$PATH"; exec "$@"', "sh")
 #: The file that a C++ wrapper creates in its folder, to record that it was called.
 _USED = "used"
 
@@ -52,13 +52,13 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
     C++ compilers are not changed.
     """
     scripts = {
-        name: _STAND_IN.format(before=f"exec {name}", after=flags) for name in _OF_C if flags
+        name: _WRAPPER.format(before=f"exec {name}", after=flags) for name in _C_COMPILERS if flags
     }
     if compiler:
         command = shlex.join([*compiler.command, DEFAULT_STANDARD])
         before = f'true 2>/dev/null >"${{0%/*}}/{_USED}"; exec {command}'
-        script = _STAND_IN.format(before=before, after=f"{shlex.join(compiler.flags)} {flags}")
-        scripts |= dict.fromkeys(_OF_CPP, script)
+        script = _WRAPPER.format(before=before, after=f"{shlex.join(compiler.flags)} {flags}")
+        scripts |= dict.fromkeys(_CPP_COMPILERS, script)
 
     def run_with(
         command: Sequence[str], sandbox: Path, limits: SandboxLimits, printed: Path
@@ -69,7 +69,7 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
             for name, text in scripts.items():
                 (sandbox / "bin" / name).write_text(text)
                 (sandbox / "bin" / name).chmod(0o755)
-        return run([*_WITH_STAND_INS, *command], sandbox, limits, printed)
+        return run([*_WITH_WRAPPERS, *command], sandbox, limits, printed)
 
     return run_with
 

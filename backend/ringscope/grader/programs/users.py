@@ -17,7 +17,7 @@ from ringscope.grader.programs.mishaps import GraderError
 USERS = range(60600, 61112)
 #: The candidate folders for the locks that all graders on a machine share. The first usable one is
 #: taken.
-_PLACES = ("/run", "/var/run", "/tmp")
+_LOCK_PARENTS = ("/run", "/var/run", "/tmp")
 
 
 class Users:
@@ -72,13 +72,15 @@ def users_with_processes() -> set[int]:
 
 
 def _lock_folder() -> Path:
-    for folder in (Path(parent, "ringscope-users") for parent in _PLACES):
+    for folder in (Path(parent, "ringscope-users") for parent in _LOCK_PARENTS):
         with suppress(OSError):
             folder.mkdir(0o700, exist_ok=True)
             found = folder.lstat()
             if stat.S_ISDIR(found.st_mode) and found.st_uid == 0 and os.access(folder, os.W_OK):
                 return folder
-    raise GraderError(f"none of {', '.join(_PLACES)} can hold the locks that keep graders apart")
+    raise GraderError(
+        f"none of {', '.join(_LOCK_PARENTS)} can hold the locks that keep graders apart"
+    )
 
 
 def _close(locks: list[int]) -> None:

@@ -9,12 +9,12 @@ from pathlib import Path
 
 _SYSTEM = ("bin", "sbin", "lib", "lib32", "lib64", "libx32", "usr", "nix", "gnu")
 #: The parts of /etc that compilers and interpreters need. The rest may hold a server's settings.
-_OF_ETC = (
+_NEEDED_IN_ETC = (
     "alternatives", "ld.so.*", "ld-musl*", "localtime", "passwd", "group", "os-release", "static",
     "clang*", "gcc*", "java*", "jvm*", "crypto-policies", "mono", "perl",
 )  # fmt: skip
 #: System folders that are always hidden, because people keep their own files in them.
-_NEVER = ("/usr/etc", "/usr/local/etc", "/usr/src", "/usr/local/src")
+_ALWAYS_HIDDEN = ("/usr/etc", "/usr/local/etc", "/usr/src", "/usr/local/src")
 _TOOLS = ("make", "g++", "gcc", "clang++")
 
 
@@ -25,7 +25,7 @@ class Visible:
     """
 
     def __init__(self, secrets: Iterable[Path] = ()) -> None:
-        named = (*secrets, *map(Path, _NEVER), Path(), Path(os.path.expanduser("~")))
+        named = (*secrets, *map(Path, _ALWAYS_HIDDEN), Path(), Path(os.path.expanduser("~")))
         tools = [Path(found).resolve().parent for found in map(shutil.which, _TOOLS) if found]
         needed = [*tools, Path("/usr/lib"), Path("/usr/include"), Path("/usr/local/bin")]
         # A folder that contains the compiler or libraries cannot be hidden. Secrets inside it can.
@@ -40,7 +40,7 @@ class Visible:
                 if above in found:
                     break
         self._links: list[str] = []
-        shown = [path for pattern in _OF_ETC for path in sorted(Path("/etc").glob(pattern))]
+        shown = [path for pattern in _NEEDED_IN_ETC for path in sorted(Path("/etc").glob(pattern))]
         for path in (Path("/", name) for name in _SYSTEM):
             if path.is_symlink():
                 self._links += ["--symlink", os.readlink(path), str(path)]

@@ -27,7 +27,7 @@ MAX_BYTES = 200 << 20
 MAX_FILES = 10_000
 _SOURCES = (".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp", ".cpp", ".cc", ".cxx")
 #: The maximum number of files that a note lists.
-_NAMED = 8
+_MAX_FILES_LISTED = 8
 
 
 class IncompleteError(IntakeError):
@@ -46,7 +46,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
             a solution, which must not be graded in its place.
         IntakeError: `kind` is None, so the assignment is unknown.
     """
-    own = _plain(own)
+    own = _regular_files(own)
     if not skeleton and not any(name in own for name in MAKEFILES):
         has_sources = any(name in own for name in SUBMITTED_FILES)
         hint = "; --skeleton adds the assignment's own files" if has_sources else ""
@@ -61,7 +61,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     if SOLUTION[kind] not in own:
         raise IncompleteError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
-    files = _plain(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
+    files = _regular_files(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # Take only source files from the student, and in particular never a Makefile.
     extra = {name: file for name, file in own.items() if name.endswith(_SOURCES)}
     extra = {
@@ -91,16 +91,18 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
     )
     if is_built:
         return notes
-    sources = {name: file for name, file in _plain(own).items() if name.endswith(_SOURCES)}
+    sources = {name: file for name, file in _regular_files(own).items() if name.endswith(_SOURCES)}
     if left_out := [name for name in sources if name not in files]:
         notes.append(
             "Left out, since only the MP1Node and MP2Node files and what they include are taken: "
-            f"{join_words(left_out, _NAMED)}."
+            f"{join_words(left_out, _MAX_FILES_LISTED)}."
         )
     others = (name for name in sources if files.get(name, own[name]) is not own[name])
     changed = [n for n in others if source_text(own[n]).split() != source_text(files[n]).split()]
     if changed:
-        notes.append(f"Replaced by the skeleton's, which differ: {join_words(changed, _NAMED)}.")
+        notes.append(
+            f"Replaced by the skeleton's, which differ: {join_words(changed, _MAX_FILES_LISTED)}."
+        )
     return [*map(blank_unprintable, notes)]
 
 
@@ -123,12 +125,12 @@ def files_to_copy(files: Files) -> dict[str, UserFile]:
 
     Raises `IntakeError` if they are too many or too large in total.
     """
-    plain = _plain(files)
+    plain = _regular_files(files)
     _check_size(len(plain), sum(file.size for file in plain.values()))
     return plain
 
 
-def _plain(files: Files) -> dict[str, UserFile]:
+def _regular_files(files: Files) -> dict[str, UserFile]:
     """Return `files` without devices, pipes, oversized files and links that leave the folder."""
     return {
         path: file

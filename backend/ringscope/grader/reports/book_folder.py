@@ -20,7 +20,7 @@ from ringscope.output import replace_file
 from ringscope.system.files import lock_folder
 
 _INDEX, _PAGE = "index.html", "students/{}.html"
-_FOR_STAFF = {
+_STAFF_FORMATS = {
     "grades.csv": "csv",
     "excel.csv": "excel",
     "grades.jsonl": "json",
@@ -49,7 +49,7 @@ class BookFolder:
         self._written: set[str] = set()
         with suppress(FileNotFoundError):
             self._written = {*self._journal.read_text("utf-8").splitlines()}
-        self._check([_INDEX, *_FOR_STAFF, *(f"{form}.csv" for form in IMPORTERS)])
+        self._check_replaceable([_INDEX, *_STAFF_FORMATS, *(f"{form}.csv" for form in IMPORTERS)])
         self.results.mkdir(0o700, parents=True, exist_ok=True)
         lock = ExitStack()
         self.close = weakref.finalize(self, lock.close)
@@ -74,9 +74,9 @@ class BookFolder:
 
         Raises `IntakeError`, and writes nothing, if this would overwrite a file that was edited.
         """
-        files = {name: _content(write) for name, write in _files(book)}
-        self._check(files)
-        self._written |= {_entry(name, content) for name, content in files.items()}
+        files = {name: _render(write) for name, write in _files(book)}
+        self._check_replaceable(files)
+        self._written |= {_journal_entry(name, content) for name, content in files.items()}
         replace_file(
             self._journal, "".join(f"{entry}\n" for entry in sorted(self._written)).encode()
         )
@@ -87,16 +87,16 @@ class BookFolder:
             replace_file(self.corrections, NO_CORRECTIONS.encode())
         for name in {entry.partition(" ")[2] for entry in self._written} - files.keys():
             with suppress(OSError):
-                if self._is_ours(name):
+                if self._is_unedited(name):
                     (self.folder / name).unlink()
                     (self.folder / name).parent.rmdir()
 
-    def _is_ours(self, name: str) -> bool:
-        return _entry(name, (self.folder / name).read_bytes()) in self._written
+    def _is_unedited(self, name: str) -> bool:
+        return _journal_entry(name, (self.folder / name).read_bytes()) in self._written
 
-    def _check(self, names: Iterable[str]) -> None:
+    def _check_replaceable(self, names: Iterable[str]) -> None:
         for name in names:
-            if (self.folder / name).exists() and not self._is_ours(name):
+            if (self.folder / name).exists() and not self._is_unedited(name):
                 raise IntakeError(
                     f"{self.folder / name}: exists already, and is not as Ringscope wrote it; "
                     "rename it, or choose another folder with --book"
@@ -110,17 +110,17 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
     names = [unique_name(folder_name(student), taken) for student in students]
     yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
     tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
-    for path, form in (*_FOR_STAFF.items(), *((f"{form}.csv", form) for form in tables)):
+    for path, form in (*_STAFF_FORMATS.items(), *((f"{form}.csv", form) for form in tables)):
         yield path, partial(BOOK_FORMATS[form], book)
     for name, row, public in zip(names, book.rows, book.without_secrets().rows, strict=True):
         yield _PAGE.format(name), partial(write_book_page, book, row=public)
         yield f"gradescope/{name}/{GRADESCOPE_FILE}", partial(book.write_gradescope, row)
 
 
-def _content(write: Callable[[TextIO], None]) -> bytes:
+def _render(write: Callable[[TextIO], None]) -> bytes:
     write(text := StringIO())
     return text.getvalue().encode()
 
 
-def _entry(name: str, content: bytes) -> str:
+def _journal_entry(name: str, content: bytes) -> str:
     return f"{hashlib.sha256(content).hexdigest()} {name}"

@@ -10,7 +10,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from ringscope.course.official import Assignment
-from ringscope.grader.reports.formats import tidy
+from ringscope.grader.reports.formats import round_points
 from ringscope.intake import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
 from ringscope.phrasing import blank_unprintable
@@ -23,7 +23,7 @@ _HEADINGS = {
     "reason": ("reason", "comment", "note", "why"),
     "assignment": ("assignment", "kind"),
 }
-_WORDS: dict[str, Literal["excused", "dropped"]] = {
+_STATUS_WORDS: dict[str, Literal["excused", "dropped"]] = {
     "ex": "excused",
     "excused": "excused",
     "dropped": "dropped",
@@ -53,7 +53,7 @@ class Correction(msgspec.Struct, frozen=True):
 
     def __post_init__(self) -> None:
         if self.given is not None:
-            msgspec.structs.force_setattr(self, "points", tidy(self.given))
+            msgspec.structs.force_setattr(self, "points", round_points(self.given))
 
     @property
     def given(self) -> float | None:
@@ -104,7 +104,9 @@ def read_corrections(path: Path) -> list[Correction]:
         if columns["reason"] == [last := len(headings) - 1]:
             cells[last:] = [", ".join(filter(None, cells[last:]))]
         try:
-            corrections.append(_correction(*(_cell(cells, columns[field]) for field in _HEADINGS)))
+            corrections.append(
+                _parse_correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
+            )
         except IntakeError as error:
             raise IntakeError(f"{path.name}, line {line}: {error}") from None
     return corrections
@@ -117,7 +119,7 @@ def _is_valid_as_written(cells: Sequence[str], columns: Mapping[str, Sequence[in
     fractional part of the points.
     """
     try:
-        _correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
+        _parse_correction(*(_cell(cells, columns[field]) for field in _HEADINGS))
     except IntakeError:
         return False
     last_known = max(column for indexes in columns.values() for column in indexes)
@@ -129,18 +131,18 @@ def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
     return next((cells[column] for column in columns if column < len(cells) and cells[column]), "")
 
 
-def _correction(student: str, points: str, reason: str, assignment: str) -> Correction:
+def _parse_correction(student: str, points: str, reason: str, assignment: str) -> Correction:
     if plain_key(assignment) not in _ASSIGNMENTS:
         raise IntakeError(f"the assignment is mp1, mp2 or empty, not {assignment[:40]!r}")
     is_number = _POINTS.fullmatch(points)
-    if not is_number and points.casefold() not in _WORDS:
+    if not is_number and points.casefold() not in _STATUS_WORDS:
         raise IntakeError(
             "the points are the new grade on Ringscope's scale, such as 67.5 for 75 % of 90, or "
             f"excused, or dropped, not {points[:40]!r}"
         )
     if not (student and reason):
         raise IntakeError(f"it names no {'reason' if student else 'student'}; add one")
-    new_points = float(points.replace(",", ".")) if is_number else _WORDS[points.casefold()]
+    new_points = float(points.replace(",", ".")) if is_number else _STATUS_WORDS[points.casefold()]
     return Correction(
         student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)]
     )

@@ -31,7 +31,7 @@ def kind_title(grade: GradedLogSet) -> str:
     return "unknown" if grade.kind is None else KIND_TITLES[grade.kind]
 
 
-def tidy(points: float) -> float:
+def round_points(points: float) -> float:
     """Round points to two decimals, as learning platforms do. A whole number becomes an int."""
     rounded = Decimal(f"{points:.9f}").quantize(Decimal("0.01"), ROUND_HALF_UP)
     return int(rounded) if rounded == int(rounded) else float(rounded)
@@ -103,10 +103,18 @@ def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
         totals = (grade.section.total, grade.section.max) if grade.sections else ("", "")
         texts = " ".join(grade.missing), "; ".join(grade.notes), grade.problem or ""
         checks = (points.get(name, "") for name in columns)
-        table.writerow([csv_cell(grade.path), grade.kind, *totals, *checks, *map(csv_cell, texts)])
+        table.writerow(
+            [
+                escape_csv_cell(grade.path),
+                grade.kind,
+                *totals,
+                *checks,
+                *map(escape_csv_cell, texts),
+            ]
+        )
 
 
-def csv_cell(text: str) -> str:
+def escape_csv_cell(text: str) -> str:
     """Escape `text` so that a spreadsheet cannot run it as a formula.
 
     This also protects spreadsheets that split cells at semicolons.
@@ -152,8 +160,8 @@ def write_junit(
 # --- For people elsewhere -------------------------------------------------------------------------
 
 #: Escapes for the characters that are special in Markdown or in embedded HTML.
-_SPECIAL = {ord(sign): "\\" + sign for sign in r"\`*_{}[]()#|~!@"}
-_SPECIAL |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
+_MARKDOWN_ESCAPES = {ord(sign): "\\" + sign for sign in r"\`*_{}[]()#|~!@"}
+_MARKDOWN_ESCAPES |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
 
 
 def write_markdown(grades: Iterable[GradedLogSet], out: TextIO) -> None:
@@ -171,40 +179,40 @@ def _class_lines(grades: Sequence[GradedLogSet]) -> Iterator[str]:
     yield "|---|---|---|---|"
     for grade in grades:
         points = ", ".join(f"{s.total}/{s.max} {name}" for name, s in grade.sections.items())
-        first = f"| {_markdown(grade.path)} | {grade.kind or '?'} | {points or '–'}"
-        yield f"{first} | {_markdown(outcome(grade))} |"
+        first = f"| {_escape_markdown(grade.path)} | {grade.kind or '?'} | {points or '–'}"
+        yield f"{first} | {_escape_markdown(outcome(grade))} |"
     for points_of_kind in summarize_class(grades):
         yield f"\n**{points_of_kind.title}**: {points_of_kind.statistics}.\n"
         for lost in points_of_kind.lost:
-            check_label = f"{_markdown(lost.check)} {_markdown(lost.title)}"
+            check_label = f"{_escape_markdown(lost.check)} {_escape_markdown(lost.title)}"
             yield f"- {check_label}: points lost in {lost.sets} of {lost.of}"
     yield ""
 
 
 def _set_lines(grade: GradedLogSet) -> Iterator[str]:
-    yield f"## {_markdown(grade.path)}\n"
+    yield f"## {_escape_markdown(grade.path)}\n"
     if grade.problem is not None:
-        yield f"Not graded: {_markdown(grade.problem)}\n"
+        yield f"Not graded: {_escape_markdown(grade.problem)}\n"
     for rubric, section in grade.sections.items():
         yield f"{kind_title(grade)}, {rubric} rubric: **{section.total}/{section.max}**\n"
         yield "| check | points | reason |"
         yield "|---|---|---|"
         for check in section.checks:
-            reason = _markdown(check.reason)
-            yield f"| {_markdown(check.id)} | {check.points}/{check.max} | {reason} |"
+            reason = _escape_markdown(check.reason)
+            yield f"| {_escape_markdown(check.id)} | {check.points}/{check.max} | {reason} |"
         yield ""
         for check in section.checks:
             if check.points < check.max:
-                yield f"**{_markdown(check.id)}** {_markdown(check.title)}\n"
-                yield from (f"- {_markdown(line)}" for line in check_details(check))
+                yield f"**{_escape_markdown(check.id)}** {_escape_markdown(check.title)}\n"
+                yield from (f"- {_escape_markdown(line)}" for line in check_details(check))
                 yield ""
-    yield from (f"- Note: {_markdown(note)}" for note in grade.notes)
+    yield from (f"- Note: {_escape_markdown(note)}" for note in grade.notes)
     yield ""
 
 
-def _markdown(plain: str) -> str:
+def _escape_markdown(plain: str) -> str:
     """Escape text so that Markdown shows it literally, and does not turn URLs into links."""
-    return escape_unprintable(plain).translate(_SPECIAL).replace("://", ":\\//")
+    return escape_unprintable(plain).translate(_MARKDOWN_ESCAPES).replace("://", ":\\//")
 
 
 def write_html(
@@ -241,3 +249,8 @@ def _templates() -> "Environment":
         hashlib.sha256(text.encode()).digest()
     ).decode()
     return environment
+
+
+# Their names in release 0.11.
+tidy = round_points
+csv_cell = escape_csv_cell

@@ -35,9 +35,9 @@ from ringscope.grader.programs.submissions import (
 )
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import (
-    csv_cell,
+    escape_csv_cell,
     for_excel,
-    tidy,
+    round_points,
     write_html,
     write_junit,
     write_markdown,
@@ -50,7 +50,7 @@ from ringscope.intake.files import head_of
 from ringscope.phrasing import pluralize
 
 #: How many bytes at the start of a solution are used in the similarity check.
-_COMPARED = 1 << 18
+_MAX_COMPARED_BYTES = 1 << 18
 
 
 class StudentRow(NamedTuple):
@@ -115,7 +115,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         options: BatchOptions,
     ) -> "GradeBook":
         """Create the book for a graded batch, and compare the submissions for similar code."""
-        similar = [*_similar(submissions, options)] if len(submissions) > 1 else []
+        similar = [*_find_similar_pairs(submissions, options)] if len(submissions) > 1 else []
         book = cls(options.edition, options.runs, options.counted, grades, similar)
         return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
@@ -163,7 +163,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def sheet(self) -> MarkSheet:
         """The mark sheet, which combines points and corrections into final grades."""
-        graded = [(_student_of(grade), _as_set(grade)) for grade in self.grades]
+        graded = [(_student_of(grade), _as_log_set(grade)) for grade in self.grades]
         graded += (  # An unreadable part of a submission may contain the other assignment.
             (_student_of(grade), GradedLogSet(grade.name, None, problem=grade.unread))
             for grade in self.grades
@@ -189,12 +189,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         for person, finals in self.sheet.final_grades.items():
             rows.append(row := StudentRow(unique_name(label_of(person), taken), finals, {}, []))
             for kind, final in finals.items():
-                grade = _of_member(sources.get(final.source) or self._grade_nothing(person), person)
-                row.sets.append(shown := final.apply(replace(_as_set(grade), path=row.label)))
+                grade = _for_member(
+                    sources.get(final.source) or self._grade_missing_submission(person), person
+                )
+                row.sets.append(shown := final.apply(replace(_as_log_set(grade), path=row.label)))
                 row.grades[kind] = _with_final(grade, final, has_passed=not shown.has_failed)
         return rows
 
-    def _grade_nothing(self, person: Member) -> ProgramGrade:
+    def _grade_missing_submission(self, person: Member) -> ProgramGrade:
         nothing = ProgramResults(None, Build(False, "nothing was handed in", (), 0.0))
         submission = Submission(person.name, Path(), Student(*person), {})
         return summarize_submission(submission, nothing, 1, self.counted, {})
@@ -253,7 +255,7 @@ def _student_of(grade: ProgramGrade) -> Student:
     return Student(grade.student, grade.student_id, grade.platform, members=members)
 
 
-def _as_set(grade: ProgramGrade) -> GradedLogSet:
+def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
     verdict = None
     if not grade.passed and all(check.passed for check in grade.checks):
         reason = "The run that counts has full marks, but another run has lost points."
@@ -269,7 +271,7 @@ def _as_set(grade: ProgramGrade) -> GradedLogSet:
     )
 
 
-def _of_member(grade: ProgramGrade, who: Member) -> ProgramGrade:
+def _for_member(grade: ProgramGrade, who: Member) -> ProgramGrade:
     notes = [f"Handed in by the group {grade.student}."] * (len(grade.members) > 1)
     person = {"student": who.name, "student_id": who.id, "platform": who.platform}
     return replace(grade, **person, members=(), notes=(*notes, *grade.notes))
@@ -292,9 +294,11 @@ def _conceal(check: Check) -> Check:
     return replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
 
 
-def _similar(submissions: Sequence[Submission], options: BatchOptions) -> Iterator[SimilarPair]:
+def _find_similar_pairs(
+    submissions: Sequence[Submission], options: BatchOptions
+) -> Iterator[SimilarPair]:
     def of(files: Files, name: str) -> frozenset[int]:
-        source = head_of(files[name], _COMPARED) if name in files else b""
+        source = head_of(files[name], _MAX_COMPARED_BYTES) if name in files else b""
         return fingerprint(source.decode(errors="replace"))
 
     skeleton = read_skeleton(options.skeleton)
@@ -330,15 +334,15 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
         }
         notes = " ".join(note for grade in row.grades.values() for note in grade.notes)
         table.writerow([
-            csv_cell(row.first.student), csv_cell(row.first.student_id),
+            escape_csv_cell(row.first.student), escape_csv_cell(row.first.student_id),
             "late" * row.is_late,
-            tidy(sum(finals)) if len(finals) == len(row.finals) else "",
+            round_points(sum(finals)) if len(finals) == len(row.finals) else "",
             sum(maxes.values()),
             *(row.finals[kind].points if kind in row.finals else "" for kind in maxima),
             f"{book.counted} of {book.runs}",
             *("yes" * row.has_staff_mp1 for _ in mp1_column),
-            csv_cell("; ".join(graded.problem for graded in row.sets if graded.problem)),
-            csv_cell(notes),
+            escape_csv_cell("; ".join(graded.problem for graded in row.sets if graded.problem)),
+            escape_csv_cell(notes),
             *(points.get(check, "") for check in checks),
         ])  # fmt: skip
 

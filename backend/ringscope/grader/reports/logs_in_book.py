@@ -61,7 +61,7 @@ def counting_logs(
             yield replace(grade, doubt=_UNDECIDED)
         else:
             for log_set in sets:
-                yield _of_logs(grade, log_set, options)
+                yield _grade_by_logs(grade, log_set, options)
 
 
 def _has_program(submission: Submission) -> bool:
@@ -69,7 +69,7 @@ def _has_program(submission: Submission) -> bool:
     return submission.is_node or any(basename(path) in sources for path in submission.files)
 
 
-def _keep(logs: LogSet, name: str, options: BatchOptions) -> None:
+def _save_logs(logs: LogSet, name: str, options: BatchOptions) -> None:
     """Copy submitted logs to where the logs of a program's first run are saved, if any are."""
     for test, log in logs.logs.items() if options.logs else ():
         assert options.logs is not None
@@ -78,11 +78,11 @@ def _keep(logs: LogSet, name: str, options: BatchOptions) -> None:
             shutil.copyfileobj(source, kept)
 
 
-def _of_logs(unbuilt: ProgramGrade, logs: LogSet, options: BatchOptions) -> ProgramGrade:
+def _grade_by_logs(unbuilt: ProgramGrade, logs: LogSet, options: BatchOptions) -> ProgramGrade:
     graded = grade_log_set(logs, edition=options.edition)
     if graded.problem:
         return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
-    _keep(logs.with_logs(graded.counted), unbuilt.name, options)
+    _save_logs(logs.with_logs(graded.counted), unbuilt.name, options)
     points = min(graded.section.total, graded.section.max)
     return replace(
         unbuilt,

@@ -94,7 +94,7 @@ class PersonMark(msgspec.Struct, frozen=True):
 
         A submission that could not be graded is recorded as a `doubt`, for staff to resolve.
         """
-        grades = sorted((grade for _, grade in graded), key=_merit, reverse=True)
+        grades = sorted((grade for _, grade in graded), key=_rank_key, reverse=True)
         points, counted = {}, dict[str, CountedWork]()
         for kind in dict.fromkeys(grade.kind for grade in grades):
             best, *_ = of_kind = [grade for grade in grades if grade.kind == kind]
@@ -115,7 +115,7 @@ class PersonMark(msgspec.Struct, frozen=True):
         return Member(self.name, self.id, self.platform)
 
 
-def _merit(grade: GradedLogSet) -> tuple[object, ...]:
+def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
     is_graded = bool(grade.sections)
     return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
 
@@ -200,7 +200,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         people, present = [], set()
         for mark in self.marks:
             # A roster may list a student twice, for example in two sections.
-            found = [roster.students[n] for n in index.by_id(mark.who) or index.places(mark.who)]
+            found = [
+                roster.students[n] for n in index.by_id(mark.who) or index.find_indexes(mark.who)
+            ]
             keys = {(student.name, student.id) for student in found}
             is_enrolled = len(keys) == 1 and label_of(mark.who) not in not_enrolled
             people.append((mark, found[0] if is_enrolled else Enrolled("")))
@@ -219,7 +221,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         decided: dict[Member, dict[Assignment, Correction]] = {}
         problems, unclear = [], set()
         for correction in self.choices.corrections:
-            found = (index.called(correction.student) for index in self._indexes)
+            found = (index.find_by_name(correction.student) for index in self._indexes)
             marks = [self._people[index][0] for index in next(filter(None, found), ())]
             people = {mark.who for mark in marks}
             kinds = [correction.assignment] if correction.assignment else [*TESTS]

@@ -15,7 +15,7 @@ import msgspec
 
 from ringscope.course.official import Assignment
 from ringscope.grader.reports.final_grade import FinalGrade
-from ringscope.grader.reports.formats import csv_cell, tidy
+from ringscope.grader.reports.formats import escape_csv_cell, round_points
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import Enrolled, IntakeError, Member, Roster, label_of
 from ringscope.intake.tables import plain_key
@@ -37,15 +37,15 @@ _NAMES: Mapping[Assignment, str] = {
 }
 #: Extra words that a title may contain. A title with any other word, such as `MP2 Report`, may
 #: belong to different work.
-_HARMLESS = re.compile(
+_ALLOWED_WORDS = re.compile(
     r"\b(cs ?425|(programming )?assignment|program|code|auto ?grade[dr]?|submission|implementation"
     r"|fault tolerant|distributed|gossip|a|the|\d+ (points|pts))\b"
 )
 _ID = re.compile(r"\s*\((\d+)\)$")
 #: A correction above this multiple of the full marks is probably a typo, and causes a warning.
-_MAX_BONUS = 2
+_MAX_BONUS_FACTOR = 2
 _Grades = Mapping[Assignment | None, FinalGrade]
-_GROUPS = (
+_MOODLE_GROUPS_NOTE = (
     "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
     "worksheet as the roster."
 )
@@ -176,7 +176,7 @@ def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
 def _check_worksheet(roster: Roster | None) -> None:
     """Raise `IntakeError` if Moodle grades by a scale of words, since it then ignores points."""
     for text in _roster_of(roster, "moodle").maxima.values():
-        if "\n" in text or (text and _number(text.replace(",", ".")) is None):
+        if "\n" in text or (text and _parse_number(text.replace(",", ".")) is None):
             raise IntakeError(
                 f"the assignment is graded by the scale {shown(', '.join(text.splitlines()))}, and "
                 "Moodle imports no points for it; choose the grade type Point there, and export "
@@ -209,7 +209,7 @@ def _chosen_column(asked: str, roster: Roster) -> str | None:
 def _is_title_of(kind: Assignment, title: str) -> bool:
     words = re.sub(r"[\W_]+", " ", _ID.sub("", title).casefold())
     rest, times = re.subn(_NAMES[kind], "", words)
-    return times > 0 and not _HARMLESS.sub("", rest).strip()
+    return times > 0 and not _ALLOWED_WORDS.sub("", rest).strip()
 
 
 class _Export:
@@ -222,7 +222,9 @@ class _Export:
         self._sheet, self._form, self._platform = sheet, form, IMPORTERS[form]
         self._roster = _roster_of(sheet.roster, form)
         self._enrolled = {student.id: student for student in self._roster.students}
-        self._columns = self._of_canvas() if form == "canvas" else self._of_moodle()
+        self._columns = (
+            self._choose_canvas_columns() if form == "canvas" else self._choose_moodle_columns()
+        )
         self._titles = [*dict.fromkeys(self._columns.values())]
         self._maxima = {title: most for title in self._titles if (most := self._maximum(title))}
         self._scaled: list[str] = []
@@ -231,10 +233,10 @@ class _Export:
         # The names of the people who get no row, by reason.
         self._left_out: dict[str, list[str]] = defaultdict(list)
         for who, grades in sheet.final_grades.items():
-            if reason := self._add(who, grades):
+            if reason := self._add_row(who, grades):
                 self._left_out[reason].append(who.name)
 
-    def _of_canvas(self) -> dict[Assignment, str]:
+    def _choose_canvas_columns(self) -> dict[Assignment, str]:
         kinds, chosen = self._sheet.assignments, self._sheet.choices.titles
         if None in chosen and len(kinds) > 1:
             raise IntakeError("the class has both assignments; name one, as in --column mp2=TITLE")
@@ -252,7 +254,7 @@ class _Export:
             raise IntakeError("both assignments would go into one column; choose two with --column")
         return columns
 
-    def _of_moodle(self) -> dict[Assignment, str]:
+    def _choose_moodle_columns(self) -> dict[Assignment, str]:
         """Map all assignments to the worksheet's only grade column, where their points add up."""
         sheet, title = self._sheet, self._roster.words.grade
         _check_worksheet(self._roster)
@@ -274,8 +276,8 @@ class _Export:
         """
         text, is_canvas = self._roster.maxima.get(title, ""), self._form == "canvas"
         # Moodle uses no thousands separator, so a comma is a decimal mark even before three digits.
-        most = _number(text if is_canvas else text.replace(",", "."))
-        return tidy(most) if most is not None and 0 < most < inf else None
+        most = _parse_number(text if is_canvas else text.replace(",", "."))
+        return round_points(most) if most is not None and 0 < most < inf else None
 
     def _kinds(self, title: str) -> list[Assignment]:
         return [kind for kind, column in self._columns.items() if column == title]
@@ -285,7 +287,7 @@ class _Export:
             grades[kind].max if kind in grades else self._sheet.maxima[kind] for kind in kinds
         )
 
-    def _add(self, who: Member, grades: _Grades) -> str:
+    def _add_row(self, who: Member, grades: _Grades) -> str:
         """Add a row for the person and return "", or return the reason for leaving it out."""
         finals = [grades[kind] for kind in self._columns if kind in grades]
         decided = {final.correction.points for final in finals if final.correction}
@@ -308,7 +310,7 @@ class _Export:
         if self._form == "moodle" and float(cells[0]) > maximum:
             return f"Moodle skips a grade above its maximum of {maximum}; correct it to full marks"
         # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
-        before = [self._before(who, title) for title in self._titles]
+        before = [self._existing_grade(who, title) for title in self._titles]
         merged = [new or old for new, old in zip(cells, before, strict=True)]
         if None in merged:
             return "an empty cell would delete the other assignment's grade; choose one with --kind"
@@ -320,7 +322,7 @@ class _Export:
 
         This also records notes about corrections that are scaled or suspiciously high.
         """
-        kinds, before = self._kinds(title), self._before(who, title)
+        kinds, before = self._kinds(title), self._existing_grade(who, title)
         finals = [grades[kind] for kind in kinds if kind in grades]
         is_corrected = any(final.correction for final in finals)
         if _is_excused(before) and not is_corrected:
@@ -330,21 +332,21 @@ class _Export:
         points = [final.points for final in finals if final.points is not None]
         if not finals or len(points) < len(finals):
             return EXCUSED if is_corrected and self._form == "canvas" else ""
-        total, our_max = tidy(sum(points)), self._full_marks(kinds, grades)
+        total, our_max = round_points(sum(points)), self._full_marks(kinds, grades)
         platform_max = self._maxima.get(title, our_max)
-        cell = str(tidy(total * platform_max / our_max))
+        cell = str(round_points(total * platform_max / our_max))
         if is_corrected and platform_max != our_max:
             self._scaled.append(
                 f"{who.name} gets {cell} of {platform_max} for {total} of {our_max}"
             )
-        if total > our_max * _MAX_BONUS:
+        if total > our_max * _MAX_BONUS_FACTOR:
             self._warnings.append(
                 f"Warning: the correction gives {who.name} {total} of {our_max} points. Check that "
                 "this is not a typing mistake."
             )
         return cell
 
-    def _before(self, who: Member, title: str) -> str | None:
+    def _existing_grade(self, who: Member, title: str) -> str | None:
         """Return the person's existing grade on the platform.
 
         The result is "" if there is no grade yet, and None if the roster lacks the information.
@@ -358,17 +360,24 @@ class _Export:
         """
         words = self._roster.words
         if self._form == "canvas":
-            yield "Student", "ID", "Section", *map(csv_cell, self._titles)
+            yield "Student", "ID", "Section", *map(escape_csv_cell, self._titles)
         else:
-            yield [*map(csv_cell, (words.identifier, words.name, words.grade, words.modified))]
+            yield [
+                *map(escape_csv_cell, (words.identifier, words.name, words.grade, words.modified))
+            ]
         for who, cells in self._rows.items():
-            enrolled, name = self._enrolled.get(who.id, Enrolled("")), csv_cell(who.name)
+            enrolled, name = self._enrolled.get(who.id, Enrolled("")), escape_csv_cell(who.name)
             if self._form == "canvas":
-                kept = (cell if _number(cell) is not None else csv_cell(cell) for cell in cells)
-                yield name, who.id, csv_cell(enrolled.section), *kept
+                kept = (
+                    cell if _parse_number(cell) is not None else escape_csv_cell(cell)
+                    for cell in cells
+                )
+                yield name, who.id, escape_csv_cell(enrolled.section), *kept
             else:  # Moodle keeps a grade that has changed since the time in the last column.
-                since = "-" if enrolled.modified in ("", "-") else csv_cell(enrolled.modified)
-                yield csv_cell(words.participant + who.id), name, *cells, since
+                since = (
+                    "-" if enrolled.modified in ("", "-") else escape_csv_cell(enrolled.modified)
+                )
+                yield escape_csv_cell(words.participant + who.id), name, *cells, since
 
     def table(self) -> PlatformTable:
         """Return a description of what importing this table would do."""
@@ -376,7 +385,7 @@ class _Export:
             GradeChange(label_of(who), title, before, cell)
             for who, cells in self._rows.items()
             for title, cell in zip(self._titles, cells, strict=True)
-            if (before := self._before(who, title)) and not _is_same(before, cell)
+            if (before := self._existing_grade(who, title)) and not _is_same(before, cell)
         ]
         choices = [*self._roster.maxima] if self._form == "canvas" else []
         remarks = [*self._remarks_on_columns(), *self._remarks_on_people()]
@@ -442,14 +451,14 @@ class _Export:
                 f"{'; '.join(names)}. With --kind {kind} it is."
             )
         if self._form == "moodle" and not self._roster.students:
-            yield _GROUPS
+            yield _MOODLE_GROUPS_NOTE
 
     def _remarks_on_people(self) -> Iterator[str]:
         excused = [
             who.name
             for who in self._rows
             if who not in self._sheet.decisions.of
-            if any(_is_excused(self._before(who, title)) for title in self._titles)
+            if any(_is_excused(self._existing_grade(who, title)) for title in self._titles)
         ]
         if excused:
             yield f"Excused in {self._platform}, and left so: {'; '.join(excused)}."
@@ -464,10 +473,10 @@ def _is_excused(grade: str | None) -> bool:
 def _is_same(before: str, after: str) -> bool:
     if _is_excused(after):
         return _is_excused(before)
-    return before == after or _number(before) == _number(after) is not None
+    return before == after or _parse_number(before) == _parse_number(after) is not None
 
 
-def _number(text: str) -> float | None:
+def _parse_number(text: str) -> float | None:
     try:
         return read_number(text)
     except UnreadableError:

@@ -13,7 +13,7 @@ from ringscope.course.report import Check, Section, check_details
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.submissions import unique_name
-from ringscope.grader.reports.formats import kind_title, tidy
+from ringscope.grader.reports.formats import kind_title, round_points
 from ringscope.output import check_output
 from ringscope.phrasing import escape_unprintable
 
@@ -39,14 +39,14 @@ def write_gradescope(
     """
     sets = list(grades)
     tests = [
-        _test(grade, rubric, check, weighs=section is grade.section)
+        _gradescope_test(grade, rubric, check, weighs=section is grade.section)
         for grade in sets
         for rubric, section in grade.sections.items()
         for check in section.checks
     ]
     is_final = all(grade.sections for grade in sets)
     results = {
-        **({"score": _whole(sets).total} if is_final else {}),
+        **({"score": _combine_sections(sets).total} if is_final else {}),
         "output": "\n".join([*remarks, *_notes(sets)]),
         "output_format": "text",
         "visibility": "visible",
@@ -61,7 +61,9 @@ def write_gradescope(
     _write_results(results, out)
 
 
-def _test(grade: GradedLogSet, rubric: str, check: Check, weighs: bool) -> dict[str, object]:
+def _gradescope_test(
+    grade: GradedLogSet, rubric: str, check: Check, weighs: bool
+) -> dict[str, object]:
     passed = check.points >= check.max
     points = "" if weighs else f" ({check.points}/{check.max})"
     return {
@@ -112,7 +114,7 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
 
     A program that fails to build is reported as not gradable, so the student loses no attempt.
     """
-    combined = _whole(sets)
+    combined = _combine_sections(sets)
     tests = [
         {
             "name": check.id,
@@ -142,7 +144,7 @@ def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
     Text from a student appears only as the escaped message of a workflow command, so it cannot
     inject a command.
     """
-    combined = _whole(sets)
+    combined = _combine_sections(sets)
     points = {"totalPoints": combined.total, "maxPoints": combined.max}
     lost = [check for grade in sets if not grade.problem for check in grade.lost]
     annotations = [
@@ -159,10 +161,12 @@ def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
             out.write(f"::{level} title={title}::{message}\n")
 
 
-def _whole(sets: Sequence[GradedLogSet]) -> Section:
+def _combine_sections(sets: Sequence[GradedLogSet]) -> Section:
     parts = [grade.section for grade in sets]
     checks = [check for part in parts for check in part.checks]
-    return Section(tidy(sum(part.total for part in parts)), sum(part.max for part in parts), checks)
+    return Section(
+        round_points(sum(part.total for part in parts)), sum(part.max for part in parts), checks
+    )
 
 
 def _notes(sets: Sequence[GradedLogSet]) -> list[str]:

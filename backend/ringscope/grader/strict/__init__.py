@@ -33,4 +33,4 @@ def grade_strict(log: CourseLog) -> Section:
 
     The explanations of lost points have no causes yet. `causes.explain.explain_section` adds them.
     """
-    return Section.of([rule.judge(log) for rule in RULES[log.test]])
+    return Section.of([rule.check(log) for rule in RULES[log.test]])

@@ -38,10 +38,10 @@ def coordinator_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
         return f"was peer {request.coordinator}, but peer {result.peer} answered"
     quorum = log.conditions.quorum(result.kind)
     if result.ok:
-        accepted = len(request.accepted_before(result.tick))
+        accepted = len(request.accepted_by(result.tick))
         if accepted < min(quorum, log.group.peers):
             return f"reported success at tick {result.tick} after {accepted} of {quorum} replicas"
-    elif log.conditions.is_lossless and len(request.accepted_before(result.tick - 1)) >= quorum:
+    elif log.conditions.is_lossless and len(request.accepted_by(result.tick - 1)) >= quorum:
         return f"reported a fail at tick {result.tick} although a quorum had succeeded"
     return None
 

@@ -52,7 +52,7 @@ class StrictRule(NamedTuple):
         """Return the same rule with `points` as its maximum."""
         return self._replace(points=points)
 
-    def judge(self, log: CourseLog) -> Check:
+    def check(self, log: CourseLog) -> Check:
         """Evaluate this rule on a log, and return the check. Partial points are rounded down."""
         found = self.evaluate(log)
         good, total = found.earned if isinstance(found.earned, tuple) else (found.earned, 1)

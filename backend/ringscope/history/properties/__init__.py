@@ -158,7 +158,7 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
 
 #: A growing count of checked cases is recorded once it has grown by 1/200. Otherwise a long run
 #: would record a change in every tick.
-_STEPS = 200
+_COUNT_STEPS = 200
 
 
 @cache
@@ -355,12 +355,12 @@ class PropertyMonitor:
             if prop in due:
                 verdict, last = prop.judge(now), self._last.get(prop.name)
                 if self._assumed:
-                    verdict = self._assumed.respecting(verdict, last)
+                    verdict = self._assumed.exempt_after_breach(verdict, last)
                 if verdict.checked is None:
                     verdict = _with_count(verdict, last, prop.cases(now))
                 if verdict == last:
                     self._uncounted.pop(prop.name, None)
-                elif last and self._can_wait(last, verdict):
+                elif last and self._is_minor_count_update(last, verdict):
                     self._uncounted[prop.name] = verdict
                 else:
                     self._record(now, prop.name, verdict, prop.cures)
@@ -373,12 +373,13 @@ class PropertyMonitor:
             due.update(prop for prop in self._properties if prop.needs_sense)
             self._judge_due(now)
 
-    def _can_wait(self, last: Verdict, verdict: Verdict) -> bool:
+    def _is_minor_count_update(self, last: Verdict, verdict: Verdict) -> bool:
         """Return whether `verdict` only updates the count of `last`, and may be recorded later."""
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
         return (last.advice, last.unchanged) == (verdict.advice, verdict.unchanged) and (
-            not self._counts_along or 0 < (verdict.checked - last.checked) * _STEPS < last.checked
+            not self._counts_along
+            or 0 < (verdict.checked - last.checked) * _COUNT_STEPS < last.checked
         )
 
     def _record(self, tick: int, name: str, verdict: Verdict, cures: tuple[Cure, ...]) -> None:

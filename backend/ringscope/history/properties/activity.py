@@ -18,7 +18,7 @@ class ActivityWatcher:
 
     def __init__(self, scenario: Scenario) -> None:
         # With other membership protocols, the message counts include Ringscope's own gossip.
-        self._sends_all = scenario.membership == "NODE"
+        self._counts_messages = scenario.membership == "NODE"
         self._started: dict[int, int] = {}
 
     def shows_activity(self, event: AnyEvent) -> bool:
@@ -31,5 +31,5 @@ class ActivityWatcher:
             case OperationEnded():
                 return event.outcome in ("success", "failure")
             case TickEnded():
-                return self._sends_all and event.sent + event.lost > 0
+                return self._counts_messages and event.sent + event.lost > 0
         return False

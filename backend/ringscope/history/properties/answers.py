@@ -66,11 +66,9 @@ class ObjectHistory:
     def end(self, event: OperationEnded, conditions: Conditions) -> None:
         """Add the end of an operation, and check its answer."""
         operation = self.operations[event.transaction]
-        operation.ended, operation.outcome, operation.text = (
-            event.tick,
-            event.outcome,
-            event.value or "null",
-        )
+        operation.ended = event.tick
+        operation.outcome = event.outcome
+        operation.text = event.value or "null"
         if mistake := self._check(event.tick, lambda checker: checker.end(operation, conditions)):
             self.mistakes[operation.number] = mistake
             if len(self.mistakes) == MAX_WRONG_ANSWERS:
@@ -190,12 +188,12 @@ class AnswerTracker:
             )
             return holds(checked, f"{workload.rule} {due} right.")
         else:
-            lacking = f"No read was due. {self._what_is_due(is_current)}"
+            lacking = f"No read was due. {self._explain_no_read_due(is_current)}"
         if not checked:
             return unchecked(lacking)
         return holds(checked, f"{workload.rule} {were_checked(checked, 'answer')}")
 
-    def _what_is_due(self, is_current: bool) -> str:
+    def _explain_no_read_due(self, is_current: bool) -> str:
         run = self._run
         faults = [
             obstacle.incident.action

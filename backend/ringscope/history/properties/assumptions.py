@@ -19,13 +19,13 @@ class AssumptionWatcher(BreachTracker):
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario.assumptions, scenario.peers)
         self._name, self._allowed = scenario.capabilities.name, scenario.allow
-        self._told = 0  # The number of breaches that the last verdict reported.
+        self._reported = 0  # The number of breaches that the last verdict reported.
 
     def new_verdict(self) -> Verdict | None:
         """Return a verdict that lists the broken assumptions, or None if no new one was broken."""
-        if self._told == len(self.breaches):
+        if self._reported == len(self.breaches):
             return None
-        self._told = len(self.breaches)
+        self._reported = len(self.breaches)
         breaches = self.breaches.values()
         assumed = join_words([self.assumed.describe(breach.name) for breach in breaches])
         moments = dict.fromkeys(f"at tick {breach.tick} {breach.cause}" for breach in breaches)
@@ -34,7 +34,7 @@ class AssumptionWatcher(BreachTracker):
         text += f"But {join_words(moments)}. To judge it all the same, write ALLOW: {names}."
         return Verdict("open", text, kind="outside")
 
-    def respecting(self, verdict: Verdict, last: Verdict | None) -> Verdict:
+    def exempt_after_breach(self, verdict: Verdict, last: Verdict | None) -> Verdict:
         """Return `verdict`, but as "open" if it is a new violation and an assumption was broken.
 
         `last` is the property's previous verdict. A violation that began while the assumptions

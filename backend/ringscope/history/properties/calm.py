@@ -74,21 +74,21 @@ class CalmProperty(Property):
         self.patience = recovery_ticks(context.scenario)
         self.recovery = context.scenario.capabilities.recovery
         # This and the next value are caches. None means that the value has to be computed again.
-        self._unrest: str | None = None
+        self._why_not_due: str | None = None
         self._calm_since: int | None = None
         self._was_due = self._was_due_with_peer_down = False
 
     def on_event(self, event: AnyEvent) -> None:
         if type(event) in DISTURBANCES:
-            self._unrest = self._calm_since = None
+            self._why_not_due = self._calm_since = None
 
-    def unrest(self) -> str:
+    def why_not_due(self) -> str:
         """Return a sentence that says why the run is not fault-free now, or "" if it is."""
-        if self._unrest is None:
-            self._unrest = self._find_unrest()
-        return self._unrest
+        if self._why_not_due is None:
+            self._why_not_due = self._find_why_not_due()
+        return self._why_not_due
 
-    def _find_unrest(self) -> str:
+    def _find_why_not_due(self) -> str:
         context = self.context
         active = (
             incident.action for incident in context.incidents.faults if incident.ended is None
@@ -113,7 +113,7 @@ class CalmProperty(Property):
         The recovery time starts in tick `since` or when the last fault was over, whichever is
         later.
         """
-        return inf if self.unrest() else max(since, self.calm_since()) + self.patience
+        return inf if self.why_not_due() else max(since, self.calm_since()) + self.patience
 
     def mark_due(self, has_peer_down: bool) -> None:
         """Record that the recovery deadline was reached, and whether a peer was down then."""
@@ -129,7 +129,7 @@ class CalmProperty(Property):
         The recovery time starts in tick `since` at the earliest. There is no deadline while the run
         is not fault-free. This also updates `open_until`.
         """
-        if unrest := self.unrest():
+        if unrest := self.why_not_due():
             self.open_until = self.context.scenario.ticks
             return problem._replace(text=f"{problem.text} {unrest}")
         self.open_until = max(since, self.calm_since()) + self.patience - 1

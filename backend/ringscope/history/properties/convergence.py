@@ -72,13 +72,13 @@ class Convergence(QuietProperty):
             case OperationEnded():
                 started = self._pending.pop(event.transaction)
                 if started.tick == event.tick:
-                    self._serves(event.coordinator, event.key)
+                    self._add_serving_peer(event.coordinator, event.key)
                 if event.key in self._differing and started.writes:
                     self._differing[event.key] = event.tick
             case CopyStored(value=str(value)):
                 self._values[event.key][event.peer] = value
                 self._stored[event.key] = event.tick
-                self._serves(event.peer, event.key)
+                self._add_serving_peer(event.peer, event.key)
             case CopyStored() | CopyDropped():
                 self._values[event.key].pop(event.peer, None)
                 self._stored[event.key], self._changed[event.key] = event.tick, None
@@ -131,7 +131,7 @@ class Convergence(QuietProperty):
             text = f"{self._describe(key)} {describe_relapse(now, since)}"
             self._violation, self._is_final = Verdict("violated", text, key, "copies-differ"), True
 
-    def _serves(self, peer: int, key: str) -> None:
+    def _add_serving_peer(self, peer: int, key: str) -> None:
         self._serving[key].add(peer)
         self._changed[key] = None
 

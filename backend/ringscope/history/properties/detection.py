@@ -66,9 +66,9 @@ class Detection(Property):
 
     def judge(self, now: int) -> Verdict:
         late = [
-            (self._due(pending), pending)
+            (self._deadline(pending), pending)
             for pending in self._pending.values()
-            if self._listing(pending)
+            if self._observers_listing(pending)
         ]
         due, crash = min(late, key=lambda pair: pair[0], default=(now, None))
         if crash and due <= now and not self._violation:
@@ -87,21 +87,22 @@ class Detection(Property):
     def _seconds(self, ticks: int) -> str:
         return seconds_of(ticks, self.context.scenario.capabilities.tick_ms or 0)
 
-    def _due(self, crash: _Crash) -> int:
+    def _deadline(self, crash: _Crash) -> int:
         return crash.tick + (self._all if crash.removals else self._first)
 
-    def _listing(self, crash: _Crash) -> list[int]:
+    def _observers_listing(self, crash: _Crash) -> list[int]:
         """Return the observers that are still live members and still list the crashed peer."""
         lists = self.context.membership
         listing = (lists.listed[:, crash.peer - 1] & lists.live_members()).nonzero()[0] + 1
         return [peer for peer in listing.tolist() if peer in crash.observers]
 
     def _close(self, crash: _Crash) -> None:
-        if crash.removals and not self._listing(crash):
+        if crash.removals and not self._observers_listing(crash):
             self._detected.append(crash)
 
     def _verdict_on(self, crash: _Crash, is_missed: bool) -> Verdict:
-        observer, bound = self._listing(crash)[0], self._seconds(self._due(crash) - crash.tick)
+        observer = self._observers_listing(crash)[0]
+        bound = self._seconds(self._deadline(crash) - crash.tick)
         state = f"peer {observer} still lists it" if crash.removals else "no list has dropped it"
         text = f"Peer {crash.peer} crashed at tick {crash.tick}, and {state}. "
         text += f"The bound for {'all lists' if crash.removals else 'the first one'} is {bound}."

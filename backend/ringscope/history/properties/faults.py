@@ -22,7 +22,7 @@ from ringscope.scenario.course_driver import course_timeline
 NAME = "faults"
 RULE = "Each fault and operation of the run takes effect."
 #: The maximum number of reasons in the verdict, and of scenario lines quoted for each reason.
-_NAMED = 6
+_MAX_LISTED = 6
 
 
 def judge_faults(
@@ -35,14 +35,14 @@ def judge_faults(
     if not by_reason:
         return None
     parts = [f"{_name(actions)}. {why}" for why, actions in by_reason.items()]
-    if more := sum(map(len, [*by_reason.values()][_NAMED:])):
-        parts[_NAMED:] = [f"{pluralize(more, 'more fault')} never struck."]
+    if more := sum(map(len, [*by_reason.values()][_MAX_LISTED:])):
+        parts[_MAX_LISTED:] = [f"{pluralize(more, 'more fault')} never struck."]
     return unchecked(" ".join(parts))
 
 
 def _name(actions: Sequence[Action]) -> str:
     never = "never struck" if isinstance(actions[0], Fault) else "never began"
-    return f"{join_words(actions, _NAMED)} {never}"
+    return f"{join_words(actions, _MAX_LISTED)} {never}"
 
 
 def _misses(

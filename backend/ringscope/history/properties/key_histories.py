@@ -24,7 +24,7 @@ from ringscope.scenario import Scenario
 KEYS_LISTED = 50
 DISTURBANCES_LISTED = 200
 #: For a key with more operations, only the first wrong answer is found, since each needs a check.
-_FULLY_CHECKED = 100
+_MAX_FULLY_CHECKED_CALLS = 100
 
 
 # --- disturbances ---------------------------------------------------------------------------------
@@ -243,7 +243,7 @@ def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
         )
     standing = "violated" if history.misplaced else "open"
     wrong = tuple(history.misplaced[-1:])
-    if wrong and len(calls) <= _FULLY_CHECKED:
+    if wrong and len(calls) <= _MAX_FULLY_CHECKED_CALLS:
         wrong = tuple(check_answers(calls).wrong)
     return KeyVerdict(
         key, len(calls), standing, history.text, since, history.misplaced, history.order, wrong

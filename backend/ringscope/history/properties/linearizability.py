@@ -244,15 +244,17 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
         undone = replace(last, outcome=None)
         others = (other for other in calls if other.answered and _before(other).made_by(undone))
         for call in (last, *others):
-            if found := _alone(calls, call) or _pair(calls, call):
+            if found := _find_lone_contradiction(calls, call) or _find_pair_contradiction(
+                calls, call
+            ):
                 return found
-    few = sorted(_fewest(calls), key=lambda call: call.ended or 0)
+    few = sorted(_shrink_calls(calls), key=lambda call: call.ended or 0)
     return Contradiction(
         tuple(few), f"No order explains that {phrasing.join_words([*map(_describe, few)])}."
     )
 
 
-def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
+def _find_lone_contradiction(calls: Sequence[Call], call: Call) -> Contradiction | None:
     """Return a contradiction if no other call can have produced the state that `call` found."""
     required = _before(call)
     if not required.exists or any(
@@ -271,11 +273,11 @@ def _alone(calls: Sequence[Call], call: Call) -> Contradiction | None:
     return Contradiction((call,), f"{result}, though no client had written that.")
 
 
-def _pair(calls: Sequence[Call], call: Call) -> Contradiction | None:
+def _find_pair_contradiction(calls: Sequence[Call], call: Call) -> Contradiction | None:
     """Return a contradiction if `call` can be ordered neither before nor after some other call."""
     others = [other for other in calls if other.answered and other is not call]
     for other in sorted(others, key=lambda answered: (answered.observes, -(answered.ended or 0))):
-        if _blocked(calls, other, call) and _blocked(calls, call, other):
+        if _cannot_follow(calls, other, call) and _cannot_follow(calls, call, other):
             first, then = sorted((call, other), key=lambda answered: answered.ended or 0)
             required = _before(then)
             since = ""
@@ -294,7 +296,7 @@ def _may_precede(call: Call, other: Call) -> bool:
     return other.ended is None or call.started <= other.ended
 
 
-def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:
+def _cannot_follow(calls: Sequence[Call], first: Call, then: Call) -> bool:
     """Return whether `then` cannot be ordered after `first`.
 
     That is so if `then` ended before `first` started, or if neither `first` nor a call between them
@@ -312,7 +314,7 @@ def _blocked(calls: Sequence[Call], first: Call, then: Call) -> bool:
     )
 
 
-def _fewest(calls: Sequence[Call]) -> list[Call]:
+def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
     """Shrink `calls` to a few that contradict each other, whether or not the others took effect."""
     history = [call.as_operation() for call in sorted(calls, key=lambda call: call.started)]
     must = {call.transaction: call for call in calls if call.answered}

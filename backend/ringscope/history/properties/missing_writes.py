@@ -163,7 +163,7 @@ class MissingWriteTracker:
         state, up = self._keys[key], self._up
         if (write := state.last_write) is None:
             return
-        if self._is_running(state, write.started):
+        if self._is_on_running_peer(state, write.started):
             self.on_disks.pop(key, None)
             self.in_doubt.pop(key, None)
             return
@@ -173,7 +173,9 @@ class MissingWriteTracker:
             asked = now if any(peer in up for peer in state.copies) else state.asked
             in_memory_until = max(now, asked + self._faults.scenario.operation_timeout)
             missing = MissingWrite(key, write, now, self._transaction, in_memory_until)
-        missing.disks = tuple(sorted({*state.holders(write.started), *self._hiding(missing)}))
+        missing.disks = tuple(
+            sorted({*state.holders(write.started), *self._possible_holders(missing)})
+        )
         if missing.disks:
             self.in_doubt.pop(key, None)
             self.on_disks[key], missing.gone = missing, None
@@ -181,7 +183,7 @@ class MissingWriteTracker:
             self.on_disks.pop(key, None)
             self.in_doubt[key], missing.gone, self.next_loss = missing, now, now
 
-    def _is_running(self, state: _Key, started: int) -> bool:
+    def _is_on_running_peer(self, state: _Key, started: int) -> bool:
         """Return whether a running peer covers the write that began in tick `started`.
 
         A deleted key needs no copy.
@@ -194,7 +196,7 @@ class MissingWriteTracker:
                 has_copy = True
         return not has_copy and state.deleted >= started and state.covers(None, started)
 
-    def _hiding(self, missing: MissingWrite) -> list[int]:
+    def _possible_holders(self, missing: MissingWrite) -> list[int]:
         """Return the crashed peers that may have the write on disk, although not in `store`."""
         if not (self.may_hide and self._has_disks):
             return []
@@ -249,7 +251,7 @@ class MissingWriteTracker:
             state.ends[None if kind.deletes else event.value] = now
         if state.ends.get(None) == now:
             state.deleted = now
-        if self.may_hide and not values and not self._is_running(state, started):
+        if self.may_hide and not values and not self._is_on_running_peer(state, started):
             self.unstored = self.unstored or event
             return
         self.count += 1

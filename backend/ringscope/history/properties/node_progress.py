@@ -41,7 +41,7 @@ from ringscope.phrasing import pluralize
 #: A group of operations: those on one key, those through one peer, all writes, or one kind.
 _Group: TypeAlias = tuple[Literal["key", "peer", "writes", "kind"], str]
 #: The number of timeouts from which on a peer, all writes or a kind can count as starved.
-_MANY = 3
+_STARVING_TIMEOUTS = 3
 
 
 class _Silence(NamedTuple):
@@ -172,18 +172,19 @@ class Progress(CalmProperty):
         if op := next(filterfalse(self._has_to_wait, timed_out), None):
             if self._logged.get(op.transaction) == "unclear":
                 text = f"Whether the {_name(op)} got the right result cannot be told from the log."
-                return _about(op, "open", "timeout", text)
-            text = f"The {self._ended(op)}, and none on this key has been answered since."
-            return _about(op, "open", "timeout", f"{text} {self._what_would_tell()}")
+                return _verdict_about(op, "open", "timeout", text)
+            text = f"The {self._describe_end(op)}, and none on this key has been answered since."
+            return _verdict_about(op, "open", "timeout", f"{text} {self._describe_when_due()}")
         if op := next(filterfalse(self._has_to_wait, pending), None):
-            return _about(op, "open", "waiting-client", f"The {_name(op)} still waits.")
+            return _verdict_about(op, "open", "waiting-client", f"The {_name(op)} still waits.")
         for (scope, kind), silence in self._silences.items():
             if scope == "kind":
-                text = f"The {self._ended(silence.overdue[0])}, and no {kind} was ever answered."
-                return _about(silence.overdue[0], "open", "timeout", text)
+                ending = self._describe_end(silence.overdue[0])
+                text = f"The {ending}, and no {kind} was ever answered."
+                return _verdict_about(silence.overdue[0], "open", "timeout", text)
         if self._last_answer < self.calm_since():
             since = f" since tick {self.calm_since()}" if self._last_answer >= 0 else " yet"
-            text = f"No client has got an answer{since}. {self._what_would_tell()}"
+            text = f"No client has got an answer{since}. {self._describe_when_due()}"
             return unchecked(text)
         if not self._has_succeeded:
             return unchecked("Every answer so far was a refusal.")
@@ -198,13 +199,13 @@ class Progress(CalmProperty):
     def cases(self, now: int) -> int:
         return self._answers + self._timeouts
 
-    def _ended(self, op: OperationStarted) -> str:
+    def _describe_end(self, op: OperationStarted) -> str:
         has_failed = self._logged.get(op.transaction) == "fail"
         return f"{_name(op)} {'was logged as a fail' if has_failed else 'timed out'}"
 
-    def _what_would_tell(self) -> str:
+    def _describe_when_due(self) -> str:
         due = self.calm_since() + self.patience
-        return self.unrest() or f"Answers are due for operations from tick {due} on."
+        return self.why_not_due() or f"Answers are due for operations from tick {due} on."
 
     def _got_answer(self, now: int, op: OperationStarted) -> None:
         self._last_answer = now
@@ -252,7 +253,7 @@ class Progress(CalmProperty):
                 "Every running peer has refused such a write since the last change of faults or "
                 f"peers, at tick {self.calm_since()}."
             )
-            self._final = _about(write, "violated", "wrong-answer", text)
+            self._final = _verdict_about(write, "violated", "wrong-answer", text)
 
     # --- requests that may wait -----------------------------------------------------------------
 
@@ -297,8 +298,9 @@ class Progress(CalmProperty):
                 self._blame_if_unserved(now, op, since)
             else:
                 self.open_until = min(self.open_until, deadline - 1)
-                text = f"The {self._ended(op)}, though the model could grant it from tick {since}."
-                verdict = verdict or _about(op, "open", "timeout", text).with_deadline(
+                ending = self._describe_end(op)
+                text = f"The {ending}, though the model could grant it from tick {since}."
+                verdict = verdict or _verdict_about(op, "open", "timeout", text).with_deadline(
                     now, deadline
                 )
         return verdict
@@ -324,7 +326,7 @@ class Progress(CalmProperty):
                 f"The {_name(op)} has waited from tick {op.tick} to {now}, though the model "
                 f"could grant it in each tick from {since} on, and no fault was in the way."
             )
-            self._unserved = _about(op, "violated", "waiting-client", text)
+            self._unserved = _verdict_about(op, "violated", "waiting-client", text)
 
     # --- starved groups -------------------------------------------------------------------------
 
@@ -335,9 +337,13 @@ class Progress(CalmProperty):
         if group[0] == "kind":
             calm, answered = self.calm_since(), self._answered
             alone = [op for op in alone if answered.get(("peer", str(op.coordinator)), -1) >= calm]
-            return alone if len(alone) >= _MANY and not self._may_block else ()
+            return alone if len(alone) >= _STARVING_TIMEOUTS and not self._may_block else ()
         if group[0] != "key":
-            return alone if len(alone) >= _MANY and len({op.kind for op in alone}) > 1 else ()
+            return (
+                alone
+                if len(alone) >= _STARVING_TIMEOUTS and len({op.kind for op in alone}) > 1
+                else ()
+            )
         return overdue if alone or overdue[-1].tick - overdue[0].tick >= self.patience else ()
 
     def _violation(self, now: int, group: _Group, evidence: Sequence[OperationStarted]) -> Verdict:
@@ -351,18 +357,22 @@ class Progress(CalmProperty):
         timeout = self.context.scenario.operation_timeout
         had = "" if op.transaction in self._logged else f" and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._ended(op)} at tick {now}, though it began "
+            f"The {self._describe_end(op)} at tick {now}, though it began "
             f"{pluralize(op.tick - calm, 'tick')} after the last change of faults or peers{had}. "
         )
         if self._last_answer < 0:
-            return _about(
+            return _verdict_about(
                 op, "violated", "never-answered", f"{text}No client had ever got an answer."
             )
         since = f" since tick {self._answered[group]}" if group in self._answered else ""
-        return _about(op, "violated", "timeout", f"{text}No {whom} had been answered{since}.")
+        return _verdict_about(
+            op, "violated", "timeout", f"{text}No {whom} had been answered{since}."
+        )
 
 
-def _about(op: OperationStarted, standing: PropertyStatus, kind: VerdictKind, text: str) -> Verdict:
+def _verdict_about(
+    op: OperationStarted, standing: PropertyStatus, kind: VerdictKind, text: str
+) -> Verdict:
     return Verdict(standing, text, op.key, kind, (op.coordinator,), op.transaction)
 
 

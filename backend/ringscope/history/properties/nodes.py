@@ -204,13 +204,13 @@ class Eventually(QuietProperty):
         verdict = self.verdict_on(now, problem, self._time_runs_from(change))
         if verdict.standing == "violated":
             self._violations[change.number] = verdict
-        elif all(map(self._is_between_turns, self._false.values())):
+        elif all(map(self._is_allowed_relapse, self._false.values())):
             self.looks_again = True  # Check again at the deadline.
             text = f"{_sentences(self._claims)} That has been true again and again."
             return holds(len(self._claims), text)
         return verdict
 
-    def _is_between_turns(self, change: EventuallyChanged) -> bool:
+    def _is_allowed_relapse(self, change: EventuallyChanged) -> bool:
         """Return whether `change` is an allowed relapse of an `always_eventually` condition.
 
         It must be allowed, because a run can end at any moment, and two conditions of this form may
@@ -222,7 +222,7 @@ class Eventually(QuietProperty):
         """Return whether a condition became false after it had recovered, or after its deadline."""
         quiet_since = max(self.calm_since(), self.last_operation)
         has_recovered = self._recovered.get(change.number, -1) >= quiet_since
-        return self.is_due(change.tick) or (has_recovered and not self.unrest())
+        return self.is_due(change.tick) or (has_recovered and not self.why_not_due())
 
     def _time_runs_from(self, change: EventuallyChanged) -> int:
         if self._forms[change.number] == "eventually_always":

@@ -14,7 +14,7 @@ from itertools import islice
 
 from ringscope.events import ActionApplied, AnyEvent, PeerFailed, PeerLeft, PeerStarted
 from ringscope.faults.peers import Forget
-from ringscope.history.presence import Life
+from ringscope.history.presence import Incarnation
 from ringscope.history.properties.property import PropertyContext
 from ringscope.scenario.rules import TERMS, WITNESSES
 from ringscope.simulation.hosts.store_host import FOUNDERS
@@ -107,7 +107,7 @@ class Outages:
                 pass
         self._was_ever_thinned |= self._is_thinned
 
-    def _on_start(self, peer: int, life: Life) -> None:
+    def _on_start(self, peer: int, life: Incarnation) -> None:
         is_new = life.origin == "new"
         self._is_thinned |= is_new and len(self._peers.roster) <= self._quorum
         # A peer that has left comes back without a disk, so it has no record of what it did.
@@ -123,7 +123,7 @@ class Outages:
         if life and not life.is_leaving:  # The peer has taken part in hand-overs until now.
             running = running | {event.peer}
 
-        def is_settled(incarnation: Life) -> bool:
+        def is_settled(incarnation: Incarnation) -> bool:
             return incarnation.origin == "first" or self._had_time(
                 incarnation.started, now, running
             )

@@ -36,7 +36,7 @@ ROUNDS_TICKS = 6
 #: The ticks for a query and a read repair, which suffice to read a key without recent changes.
 QUIET_READ_TICKS = 4
 #: The largest group in which we look for a peer that can relay all hand-overs, since that is slow.
-_MAX_RELAYING = 50
+_MAX_RELAY_GROUP_SIZE = 50
 
 
 class Progress(Property):
@@ -72,12 +72,12 @@ class Progress(Property):
         self._wait: Wait | None = None
         self._is_silent = False  # The last operation timed out after an outage.
         self._answers = self._timeouts = 0
-        self._has_news = False  # Whether `_wait` has to be computed again.
+        self._is_wait_stale = False  # Whether `_wait` has to be computed again.
 
     def on_event(self, event: AnyEvent) -> None:
         if type(event) is OperationStarted:
             if not self._is_in_use:
-                self._is_founding, self._is_in_use, self._has_news = False, True, True
+                self._is_founding, self._is_in_use, self._is_wait_stale = False, True, True
                 self._outages.on_founding(event.tick)
             self._pending[event.transaction] = event
             if OPERATIONS[event.kind].writes:
@@ -100,14 +100,14 @@ class Progress(Property):
             if OPERATIONS[event.kind].writes:
                 self._served[event.key] = event.tick
             if self._is_silent:
-                self._is_silent, self._has_news = False, True
+                self._is_silent, self._is_wait_stale = False, True
             if started and self._outages.has_doubts and self._is_settled(started.tick):
                 self._outages.on_recovery()
 
     def _on_group(self, event: AnyEvent) -> None:
         self._outages.on_event(event)
         self._peers.on_event(event)
-        self._has_news = True
+        self._is_wait_stale = True
         is_resized = len(self._peers.roster) != self._roster_size
         self._roster_size = len(self._peers.roster)
         if is_resized or isinstance(event, PeerFailed | PeerLeaving | PeerLeft | MembersRemoved):
@@ -116,7 +116,7 @@ class Progress(Property):
             self._changed = event.tick
 
     def can_wait(self) -> bool:
-        has_news = self._has_news and self._is_in_use
+        has_news = self._is_wait_stale and self._is_in_use
         return not (has_news or self._timed_out or self._wait or self._short.due is not None)
 
     def judge(self, now: int) -> Verdict:
@@ -131,8 +131,8 @@ class Progress(Property):
                     operation.transaction,
                 )
         self._timed_out.clear()
-        if self._has_news and self._is_in_use:
-            self._has_news, self._wait = False, self._find_wait()
+        if self._is_wait_stale and self._is_in_use:
+            self._is_wait_stale, self._wait = False, self._find_wait()
         wait = self._wait
         self.cures = wait.cures if wait else ()
         self._short.update(now)
@@ -199,7 +199,7 @@ class Progress(Property):
         if any(len(self._reachable(writer)) < len(writer.replicas) for writer in rivals):
             return True
         if self._outages.has_happened and self.context.scenario.rules < 8:
-            self._is_silent = self._has_news = True
+            self._is_silent = self._is_wait_stale = True
         return self._outages.may_wait
 
     def _ticks_needed(self, operation: OperationStarted) -> int:
@@ -287,7 +287,7 @@ class Progress(Property):
         """Return whether some peer's links to all others have been fault-free from tick `since`."""
         obstacles = [obstacle for obstacle in self.context.obstacles if obstacle.cleared > since]
         peers = sorted(running)
-        return 2 < len(peers) <= _MAX_RELAYING and any(
+        return 2 < len(peers) <= _MAX_RELAY_GROUP_SIZE and any(
             not any(
                 obstacle.is_between(relay, p) for p in peers if p != relay for obstacle in obstacles
             )

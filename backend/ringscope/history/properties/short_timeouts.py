@@ -91,7 +91,9 @@ class ShortTimeouts:
             self._is_rival(writer, operation) for writer in writers if writer is not operation
         )
         rounds = OPERATIONS[operation.kind].rounds
-        end = self._end(operation, _MOST_ROUNDS if self._has_past and not has_rival else rounds)
+        end = self._end(
+            operation, _MOST_ROUNDS if self._may_have_stale_versions and not has_rival else rounds
+        )
         if end == inf or (needed := int(end) - operation.tick) <= scenario.operation_timeout:
             return None
         if now < (due := min(int(end), scenario.ticks - 1)):
@@ -124,11 +126,11 @@ class ShortTimeouts:
 
         def turn(peer: int, tick: float) -> float:
             slowdowns = [obstacle for obstacle in slow if obstacle.incident.peer == peer]
-            return _after(slowdowns, first, tick) if slowdowns else tick
+            return _release_tick(slowdowns, first, tick) if slowdowns else tick
 
         def reply(replica: int, sent: float) -> float:
-            answered = turn(replica, _after(links[replica], first, sent) + 1)
-            return turn(coordinator, _after(links[replica], first, answered) + 1)
+            answered = turn(replica, _release_tick(links[replica], first, sent) + 1)
+            return turn(coordinator, _release_tick(links[replica], first, answered) + 1)
 
         tick = turn(coordinator, first)
         for _ in range(rounds):
@@ -152,7 +154,7 @@ class ShortTimeouts:
         return filter(None, self._found)
 
     @property
-    def _has_past(self) -> bool:
+    def _may_have_stale_versions(self) -> bool:
         """Whether an incident other than a delay or a first join may have left stale versions."""
         delays = {obstacle.incident for obstacle in self._obstacles() if obstacle.delay}
         return any(
@@ -161,7 +163,7 @@ class ShortTimeouts:
         )
 
 
-def _after(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
+def _release_tick(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
     """Return the tick by which `obstacles` release all messages sent in ticks `first` to `last`.
 
     The result is infinite if an obstacle may block or lose a message.

@@ -31,15 +31,15 @@ from ringscope.scenario import Scenario
 from ringscope.workloads.checker import TooHardError, describe_too_hard
 
 #: The maximum number of peers or faults that a verdict lists.
-_NAMED = 6
+_MAX_LISTED = 6
 #: Events that can change the copies or the replica set of a key.
-_MOVES: tuple[type[Any], ...] = (CopyStored, CopyDropped, MembersJoined, *DISTURBANCES)
+_PLACEMENT_EVENTS: tuple[type[Any], ...] = (CopyStored, CopyDropped, MembersJoined, *DISTURBANCES)
 
 
 class Replicas(LivenessProperty):
     """Every key has its newest version at exactly its replica set."""
 
-    events = (OperationEnded, *_MOVES)
+    events = (OperationEnded, *_PLACEMENT_EVENTS)
     unit = "key"
 
     def __init__(self, context: PropertyContext) -> None:
@@ -110,14 +110,16 @@ class Replicas(LivenessProperty):
         """Return a sentence on which peers should have `key`, and which peers have it instead."""
         copies = self.context.copies
         replicas, holders = sorted(copies.replica_set(key)), sorted(self._newest_holders(key))
-        text = f"Key {key} belongs to {phrasing.peer_list(replicas, _NAMED)}, but "
+        text = f"Key {key} belongs to {phrasing.peer_list(replicas, _MAX_LISTED)}, but "
         if holders != replicas:
             only = "only " if set(holders) < set(replicas) else ""
             have = phrasing.verb(len(holders))
-            return f"{text}{only}{phrasing.peer_list(holders, _NAMED)} {have} its newest version"
+            return (
+                f"{text}{only}{phrasing.peer_list(holders, _MAX_LISTED)} {have} its newest version"
+            )
         stale = sorted(copies.held[key].keys() - holders)
         have = phrasing.verb(len(stale))
-        return f"{text}{phrasing.peer_list(stale, _NAMED)} still {have} an old copy"
+        return f"{text}{phrasing.peer_list(stale, _MAX_LISTED)} still {have} an old copy"
 
 
 class Durability(Property):
@@ -184,9 +186,8 @@ class Durability(Property):
         peers, keys = missing.disks, len(self._writes.on_disks)
         self.cures = (Cure.of(f"Restart peer {peers[0]}", [f"RESTART {peers[0]} KEEP"]),)
         disks = phrasing.verb(len(peers), "disk", "disks")
-        brief = (
-            f"Only the {disks} of crashed {phrasing.peer_list(peers, _NAMED)} can bring back the "
-        )
+        owners = phrasing.peer_list(peers, _MAX_LISTED)
+        brief = f"Only the {disks} of crashed {owners} can bring back the "
         brief += f"{_name(missing)}{f' ({keys} keys lack one)' if keys > 1 else ''}."
         whom = phrasing.verb(len(peers), "that peer", "one of them")
         advice = f"Restart {whom} with its disk ({self.cures[0].line})."
@@ -313,4 +314,4 @@ class Consistency(Property):
         if not faults:
             return ""
         were = phrasing.verb(len(faults), "was", "were")
-        return f" {phrasing.join_words(faults, _NAMED)} {were} active meanwhile."
+        return f" {phrasing.join_words(faults, _MAX_LISTED)} {were} active meanwhile."

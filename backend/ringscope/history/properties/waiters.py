@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
 #: The number of operations in a trial run.
-_TRIED = 60
+_TRIAL_OPERATIONS = 60
 
 
 def waiting_kinds(scenario: Scenario) -> frozenset[str]:
@@ -47,7 +47,7 @@ def _tried(bare: Scenario) -> frozenset[str]:
 
     workload, code = cast(DeclaredWorkload, bare.capabilities.workload), cast("NodeCode", bare.code)
     first, gap = bare.start_tick(bare.peers) + recovery_ticks(bare), bare.operation_timeout + 1
-    ticks = range(first, MAX_TICKS - gap, gap)[:_TRIED]
+    ticks = range(first, MAX_TICKS - gap, gap)[:_TRIAL_OPERATIONS]
     ends: list[OperationEnded] = []
     with silence(), code.shared.as_loaded(), suppress(ScenarioError):
         draws = Draws(workload, 1)
@@ -74,7 +74,7 @@ class Waiters:
         self._workload, self._may_wait = workload, may_wait
         self._unanswered: dict[int, Operation] = {}  # by transaction
         # The starts (False) and ends (True) that the checker has not processed yet.
-        self._news: deque[tuple[Operation, bool]] = deque()
+        self._unprocessed: deque[tuple[Operation, bool]] = deque()
         self._checker: Linearizable | None = None
         # With a custom `judge`, there is no model that tracks the object's state.
         self._is_known = workload.cls.judge is Workload.judge
@@ -86,17 +86,15 @@ class Waiters:
         operation = self._unanswered[event.transaction] = Operation(
             *asked, event.coordinator, event.tick
         )
-        self._news.append((operation, False))
+        self._unprocessed.append((operation, False))
 
     def answer(self, event: OperationEnded | OperationAnsweredLate) -> None:
         """Record the answer to an operation, which may arrive after its timeout."""
         operation = self._unanswered.pop(event.transaction)
-        operation.ended, operation.outcome, operation.text = (
-            event.tick,
-            event.outcome,
-            event.value or "null",
-        )
-        self._news.append((operation, True))
+        operation.ended = event.tick
+        operation.outcome = event.outcome
+        operation.text = event.value or "null"
+        self._unprocessed.append((operation, True))
         if event.outcome == "success" and not self._workload.operations[operation.kind].reads:
             self.changed = event.tick
 
@@ -138,8 +136,8 @@ class Waiters:
         try:
             if self._is_known:
                 checker = self._checker = self._checker or Linearizable(self._workload)
-                while self._news and self._is_known:
-                    operation, has_ended = self._news.popleft()
+                while self._unprocessed and self._is_known:
+                    operation, has_ended = self._unprocessed.popleft()
                     if has_ended:
                         self._is_known = checker.check(operation) is None
                     else:

@@ -19,7 +19,7 @@ from ringscope.scenario import Scenario
 
 #: An operation coincides with a removal, a restored copy or a fault if it is within this many
 #: ticks.
-_NEAR = 3
+_NEAR_TICKS = 3
 
 
 class CourseLimits:
@@ -69,7 +69,9 @@ class CourseLimits:
 
     def racing(self) -> list[OperationStarted]:
         """Return the operations that began within a few ticks of a removal or restored copy."""
-        near = {tick + apart for tick in self._repairs for apart in range(-_NEAR, _NEAR + 1)}
+        near = {
+            tick + apart for tick in self._repairs for apart in range(-_NEAR_TICKS, _NEAR_TICKS + 1)
+        }
         return [operation for operation in self._operations if operation.tick in near]
 
     def missed_write(self, key: str | None) -> int | None:
@@ -111,4 +113,4 @@ class CourseLimits:
         ]
 
     def _meets_fault(self, tick: int) -> bool:
-        return bool(self._run.faults_in_force(tick - _NEAR, tick + _NEAR))
+        return bool(self._run.faults_in_force(tick - _NEAR_TICKS, tick + _NEAR_TICKS))

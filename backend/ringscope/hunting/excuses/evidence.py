@@ -73,10 +73,10 @@ class Evidence:
         """
         if broken.kind == "lost-write" and broken.key:
             lost = find_lost_write(self.scenario, self.events, broken.key)
-            return self._asked_at(broken.key, lost.since), lost.gone or lost.since
-        return self._asked_at(broken.key, broken.tick), broken.tick
+            return self._operation_start(broken.key, lost.since), lost.gone or lost.since
+        return self._operation_start(broken.key, broken.tick), broken.tick
 
-    def _asked_at(self, key: str | None, tick: int) -> int:
+    def _operation_start(self, key: str | None, tick: int) -> int:
         """Return the start tick of the oldest operation on `key` that ended in `tick`.
 
         If there is no such operation, return `tick`.
@@ -155,11 +155,11 @@ class Group:
         if not self.is_split or peer not in self.members:
             return False
         return any(peer == other for _, other in self._removed) or any(
-            peer not in self._lists[observer] and self.are_parted(observer, peer)
+            peer not in self._lists[observer] and self.were_separated(observer, peer)
             for observer in self.members - {peer}
         )
 
-    def are_parted(self, first: int, second: int) -> bool:
+    def were_separated(self, first: int, second: int) -> bool:
         """Return whether a fault has separated two peers at any time since both last started."""
         since = max(self.presence.lives[peer].started for peer in (first, second))
         obstacles = self._faults.obstacles
@@ -174,7 +174,7 @@ class Group:
         if observer in self._outsiders or peer not in self.members:
             return False
         is_settled = self.presence.lives[peer].started < now - self._scenario.t_cleanup
-        return is_settled or self.are_parted(observer, peer)
+        return is_settled or self.were_separated(observer, peer)
 
     def on_event(self, event: AnyEvent) -> None:
         """Update the members, their lists and the split status from `event`."""

@@ -29,7 +29,7 @@ from ringscope.scenario.rules import REPAIRS_KEEP_RANK
 
 #: A placeholder that compares as older than every real version.
 OLDEST_VERSION: Version = (-1, 0, 0)
-_OF_KEY = CopyStored, CopyDropped, OperationStarted, OperationEnded
+_KEY_EVENTS = CopyStored, CopyDropped, OperationStarted, OperationEnded
 
 
 class _Copies:
@@ -93,13 +93,13 @@ class KeyRisk:
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         self.scenario, self.key = scenario, key
         self.group, self.copies = Group(scenario), _Copies()
-        kinds: list[Any] = [*self.group.handlers, *_OF_KEY]
+        kinds: list[Any] = [*self.group.handlers, *_KEY_EVENTS]
         self.handlers = dict.fromkeys(kinds, self.on_event)
         self.is_used = False  # Whether any operation on the key has started.
         self._periods: list[tuple[int, int]] = []  # The first and last tick of each past risk.
         self.since: int | None = None  # The first tick of the current risk, if there is one.
         # The tick since which the current risk only waits for a write.
-        self._calm_since: int | None = None
+        self._restored_since: int | None = None
         self._needs_write = False
         self._pending: dict[int, OperationStarted] = {}
         self._overlapped: set[int] = set()  # Transactions that overlapped a create or a delete.
@@ -124,20 +124,20 @@ class KeyRisk:
     def on_event(self, event: AnyEvent) -> None:
         """Process `event`, and begin or end a risk period if necessary."""
         self.group.on_event(event)
-        if isinstance(event, _OF_KEY) and self.key not in (event.key, None):
+        if isinstance(event, _KEY_EVENTS) and self.key not in (event.key, None):
             return
         self.copies.on_event(event)
         self.observe(event)
         now, written = event.tick, self._follow_clients(event)
         if self.has_cause():
-            self.since, self._calm_since = now if self.since is None else self.since, None
-        elif self.since is not None and self._calm_since is None and self.is_restored():
-            self._calm_since = now
+            self.since, self._restored_since = now if self.since is None else self.since, None
+        elif self.since is not None and self._restored_since is None and self.is_restored():
+            self._restored_since = now
         if self.since is None:
             return
-        if self._calm_since is None:
+        if self._restored_since is None:
             self._needs_write |= bool(self._pending)
-        elif not self.needs_write() or written > self._calm_since:
+        elif not self.needs_write() or written > self._restored_since:
             self._periods.append((self.since, now))
             self.forget()
 
@@ -150,7 +150,7 @@ class KeyRisk:
 
     def forget(self) -> None:
         """Clear the current risk, without adding it to the past periods."""
-        self.since, self._calm_since, self._needs_write = None, None, False
+        self.since, self._restored_since, self._needs_write = None, None, False
 
     def _follow_clients(self, event: AnyEvent) -> int:
         """Track pending operations, and return the start tick of the write that `event` confirms.
@@ -169,13 +169,13 @@ class KeyRisk:
             self._pending[event.transaction] = event
         elif isinstance(event, OperationEnded):
             start = self._pending.pop(event.transaction)
-            replaces = event.outcome == "success" and start.writes and _meaning(start)
+            replaces = event.outcome == "success" and start.writes and _store_operation_class(start)
             if replaces and start.transaction not in self._overlapped:
                 return start.tick
         return -1
 
 
-def _meaning(operation: OperationStarted) -> type[ClientOperation] | None:
+def _store_operation_class(operation: OperationStarted) -> type[ClientOperation] | None:
     """Return the class of a store operation, or None for a request of a workload.
 
     A workload's write may add to the old value instead of replacing it, so it cannot end a risk.
@@ -184,7 +184,7 @@ def _meaning(operation: OperationStarted) -> type[ClientOperation] | None:
 
 
 def _is_exclusive(operation: OperationStarted) -> bool:
-    meaning = _meaning(operation)
+    meaning = _store_operation_class(operation)
     return meaning is not None and meaning.is_exclusive
 
 
@@ -214,8 +214,10 @@ class Split(KeyRisk):
         else:
             return  # The copy was written back with its old version.
         if self.since is None and self._periods and began <= self._periods[-1][1]:
-            self.since, self._calm_since = self._periods.pop()
-        if self.since is not None and (self._calm_since is None or began <= self._calm_since):
+            self.since, self._restored_since = self._periods.pop()
+        if self.since is not None and (
+            self._restored_since is None or began <= self._restored_since
+        ):
             self._needs_write |= began >= self.since
 
     def since_for(self, asked: int) -> int | None:
@@ -250,7 +252,7 @@ class SecondQuorum(KeyRisk):
         group, running = self.group, self.group.presence.running
         holders = running & {*self.copies.held, *self._answerers}
         return any(
-            group.are_parted(peer, holder) and self._needs_strangers(peer, holder)
+            group.were_separated(peer, holder) and self._needs_strangers(peer, holder)
             for peer in running
             for holder in holders - group.listed_by(peer) - {peer}
         )
@@ -334,7 +336,9 @@ class GivenUp(KeyRisk):
                 self._awaited.discard(peer)
             case OperationEnded(outcome="success" | "failure"):
                 self._answered = event.tick
-            case CopyStored(cause="repair") if self.since is not None and self._calm_since is None:
+            case CopyStored(cause="repair") if (
+                self.since is not None and self._restored_since is None
+            ):
                 # The repair may have given an old value a higher version than the lost one.
                 self._needs_write |= event.version > self._given_up
             case _:

@@ -17,7 +17,7 @@ from ringscope.hunting.excuses.key_risks import OLDEST_VERSION, KeyRisk
 from ringscope.scenario import Scenario
 
 
-def _concerned(risk: KeyRisk) -> set[int]:
+def _replicas_and_holders(risk: KeyRisk) -> set[int]:
     """Return the replicas of the key of `risk`, and the peers that hold a copy."""
     return {*risk.group.replicas(risk.key or ""), *risk.copies.held}
 
@@ -31,21 +31,25 @@ class QuorumsMissed(KeyRisk):
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
         super().__init__(scenario, key)
-        self._asked: dict[int, OperationStarted] = {}  # The pending operations, by transaction.
+        self._in_progress: dict[
+            int, OperationStarted
+        ] = {}  # The pending operations, by transaction.
 
     def observe(self, event: AnyEvent) -> None:
         """Track the operations on the key that are in progress."""
         if isinstance(event, OperationStarted):
-            self._asked[event.transaction] = event
+            self._in_progress[event.transaction] = event
         elif isinstance(event, OperationEnded):
-            del self._asked[event.transaction]
+            del self._in_progress[event.transaction]
 
     def has_cause(self) -> bool:
         """Return whether an operation overlaps a write, or runs while the copies differ."""
-        pending, held = self._asked, self.copies.held
+        pending, held = self._in_progress, self.copies.held
         if len(pending) > 1 and any(operation.writes for operation in pending.values()):
             return True
-        peers = _concerned(self).union(*(operation.replicas for operation in pending.values()))
+        peers = _replicas_and_holders(self).union(
+            *(operation.replicas for operation in pending.values())
+        )
         versions = {held.get(peer, OLDEST_VERSION) for peer in peers}
         # Versions created by the pending write do not count, since they cannot mislead that write.
         return (
@@ -86,7 +90,7 @@ class Turnover(KeyRisk):
             case OperationStarted():  # A returned coordinator may have an outdated ring.
                 self._serving |= {*event.replicas, *(moved.keys() & {event.coordinator})}
         if self.is_used or isinstance(event, OperationStarted):
-            self._serving |= _concerned(self)
+            self._serving |= _replicas_and_holders(self)
         self.moved = {peer: tick for peer, tick in moved.items() if not self._has_settled(peer)}
         if isinstance(event, PeerLeaving) or (
             isinstance(event, PeerStarted) and lives[event.peer].origin != "first"

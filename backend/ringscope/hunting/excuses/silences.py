@@ -73,7 +73,7 @@ class Silences:
         scenario, first = self._run.scenario, tick - self._patience
         if self._has_own_lists:
             return None
-        if _is_hasty(scenario):
+        if _has_tight_timing(scenario):
             return 0
         causes = self._starts[member][1:]
         # In a smaller group, each peer gossips to all others.
@@ -133,7 +133,7 @@ def _may_lose(fault: Fault | None) -> bool:
     return fault is not None and bool(effect_of(fault).fate)
 
 
-def _is_hasty(scenario: Scenario) -> bool:
+def _has_tight_timing(scenario: Scenario) -> bool:
     """Return whether the timeouts or the fanout are too low for heartbeats to arrive reliably."""
     names = "t_fail", "t_cleanup", "fanout"
     timing = (field for field in fields(ScenarioSettings) if field.name in names)

@@ -75,7 +75,7 @@ class SearchProfile:
         """
         return range(1, max(1, self.scenario.ticks // 250) + 1)
 
-    def calm_period(self) -> int:
+    def liveness_interval(self) -> int:
         """Return n, such that every nth swarm schedule ends with a long fault-free period.
 
         Liveness can be checked only in such a period, but it costs many ticks.
@@ -89,7 +89,7 @@ class SearchProfile:
         """
         return 0
 
-    def writes_after_calm(self) -> bool:
+    def writes_after_recovery(self) -> bool:
         """Return whether clients check progress with writes after the final fault-free period."""
         return False
 

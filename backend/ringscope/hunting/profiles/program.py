@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, cast
 from ringscope.actions.action import Action
 from ringscope.faults.peers import Fail, Join, Kill
 from ringscope.hunting.needs import POWER_CUT, Need
-from ringscope.hunting.profiles.python import RELIED_ON, PythonProfile, goes_well
+from ringscope.hunting.profiles.python import RELIED_ON, PythonProfile, passes_property
 from ringscope.hunting.violation import Violation
 
 if TYPE_CHECKING:
@@ -57,12 +57,12 @@ class ProgramProfile(PythonProfile):
         usual = max(1, round((pace.detected or pace.settled or 0) / _USUAL_TICKS))
         return usual, 2 * usual, 3 * usual
 
-    def calm_period(self) -> int:
+    def liveness_interval(self) -> int:
         """Return n, such that every nth swarm schedule ends with a long fault-free period.
 
         It is 1 for a program with a member list, since most of its bugs show only in such a period.
         """
-        return 1 if self.offered.has_member_lists else super().calm_period()
+        return 1 if self.offered.has_member_lists else super().liveness_interval()
 
     def handlers(self) -> Sequence[str]:
         """Return no handler names, because a program has threads instead of handlers."""
@@ -86,7 +86,7 @@ class ProgramProfile(PythonProfile):
             Kill(action.tick, action.peer) if type(action) is Fail else action for action in lines
         )
         may_matter = self._can_kill and kills != lines and self.offered.assumptions.power_cuts
-        if may_matter and goes_well(self.scenario.with_(timeline=kills), seed, broken):
+        if may_matter and passes_property(self.scenario.with_(timeline=kills), seed, broken):
             needs.append(Need("power_cuts", value=False, noun=POWER_CUT, is_dropped=False))
         return needs
 

@@ -33,7 +33,7 @@ RELIED_ON = (
 )  # fmt: skip
 #: After a timeout, the run is repeated with this multiple of the timeout, to see if an answer
 #: comes.
-_PATIENCE = 20
+_TIMEOUT_FACTOR = 20
 #: `no-member` and `not-promised` concern only the member lists that Ringscope keeps for a node.
 _EXCUSES = ("no-member", "silence", "not-promised", LOST_STATE)
 #: The properties that have to stay true, besides the node's own liveness conditions.
@@ -59,7 +59,7 @@ class PythonProfile(SearchProfile):
     def _code(self) -> NodeCode:
         return cast(NodeCode, self.scenario.code)
 
-    def calm_period(self) -> int:
+    def liveness_interval(self) -> int:
         """Return n, such that every nth swarm schedule ends with a long fault-free period.
 
         Convergent workloads and liveness conditions can be checked only then, so they get a lower
@@ -67,7 +67,7 @@ class PythonProfile(SearchProfile):
         """
         if (workload := self.offered.workload) and issubclass(workload.cls, Convergent):
             return 1
-        return 3 if self.offered.eventualities else super().calm_period()
+        return 3 if self.offered.eventualities else super().liveness_interval()
 
     def watch_ticks(self, number: int) -> int:
         """Return for how many ticks swarm schedule `number` continues after liveness is due.
@@ -80,11 +80,11 @@ class PythonProfile(SearchProfile):
             return 0
         # The recovery time starts only after the last operation has timed out.
         least = recovery_ticks(scenario) + scenario.operation_timeout + 2
-        if number % (3 * self.calm_period()) == 0:
+        if number % (3 * self.liveness_interval()) == 0:
             return max(2 * least, min(scenario.ticks, _MAX_WATCH_TICKS))
         return least if has_conditions else 0
 
-    def writes_after_calm(self) -> bool:
+    def writes_after_recovery(self) -> bool:
         """Return whether clients check progress with writes after the final fault-free period.
 
         They do not if the node's operations may block, because a timeout would then prove nothing.
@@ -190,7 +190,7 @@ class PythonProfile(SearchProfile):
         kept = tuple(
             action.replace(keep=True) if type(action) is Restart else action for action in timeline
         )
-        if kept != timeline and goes_well(self.scenario.with_(timeline=kept), seed, broken):
+        if kept != timeline and passes_property(self.scenario.with_(timeline=kept), seed, broken):
             yield (
                 "A peer restarts without its disk here, which the node may not be written for. "
                 "With KEEP, this run goes well."
@@ -198,7 +198,7 @@ class PythonProfile(SearchProfile):
 
     def _advise_on_timeout(self, seed: int, broken: Violation) -> Iterator[str]:
         scenario, timeout = self.scenario, self.scenario.operation_timeout
-        longer = min(_PATIENCE * timeout, MAX_TICKS)
+        longer = min(_TIMEOUT_FACTOR * timeout, MAX_TICKS)
         patient = scenario.with_(
             operation_timeout=longer, ticks=min(scenario.ticks + longer, MAX_TICKS)
         )
@@ -230,16 +230,19 @@ class PythonProfile(SearchProfile):
             for size in (
                 (*range(current + 1, min(usual, 6)), usual) if current < min(usual, 3) else ()
             ):
-                if goes_well(scenario.with_(peers=size), seed, broken):
+                if passes_property(scenario.with_(peers=size), seed, broken):
                     noun = f"a group of fewer than {size}"
                     yield Need("peers", (size, None), noun, is_dropped=False)
                     return
 
 
-def goes_well(scenario: Scenario, seed: int, broken: Violation) -> bool:
+def passes_property(scenario: Scenario, seed: int, broken: Violation) -> bool:
     """Run `scenario`, and return whether the property that `broken` violated now passes.
 
     A property that had nothing to check passes. One whose verdict is still open does not.
     """
     verdicts = (verdict for verdict in judge_run(scenario, seed) if verdict.name == broken.property)
     return any(verdict.standing == "holds" or verdict.is_unchecked for verdict in verdicts)
+
+
+goes_well = passes_property  # its name in release 0.11

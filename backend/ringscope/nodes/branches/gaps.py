@@ -12,9 +12,9 @@ from ringscope.nodes.branches.recorder import probed_code
 from ringscope.nodes.loading.code import NodeCode
 
 #: Methods that only display a node. The failure search never calls them.
-_FOR_SHOW = "_look_", "__repr__", "__str__", "__format__"
+_DISPLAY_METHODS = "_look_", "__repr__", "__str__", "__format__"
 #: The maximum number of characters of code that are quoted for a gap.
-_SHOWN = 50
+_MAX_QUOTED_CHARACTERS = 50
 
 
 class Gap(msgspec.Struct, frozen=True):
@@ -35,7 +35,11 @@ class Gap(msgspec.Struct, frozen=True):
 
     def __str__(self) -> str:
         lines = f"{self.line}-{self.last_line}" if self.last_line > self.line else self.line
-        text = self.text if len(self.text) <= _SHOWN else self.text[: _SHOWN - 1] + "…"
+        text = (
+            self.text
+            if len(self.text) <= _MAX_QUOTED_CHARACTERS
+            else self.text[: _MAX_QUOTED_CHARACTERS - 1] + "…"
+        )
         name, kind = self.function.rpartition(".")[2], self.kind.replace("-", " ")
         return f"{self.file}:{lines} in {name}, {kind}: {text}"
 
@@ -124,7 +128,7 @@ def protocol_functions(code: NodeCode) -> Sequence[Function]:
     probed = probed_code(code)
     functions = [func for func in probed.functions if (func.file, func.lines[0]) in probed.places]
     claims = (*code.invariants, *code.eventualities)
-    outside = {*_FOR_SHOW, *(getattr(claim.function, "__name__", "") for claim in claims)}
+    outside = {*_DISPLAY_METHODS, *(getattr(claim.function, "__name__", "") for claim in claims)}
     outside.update(cls.__name__ for cls in code.model_classes)
     observers = [func for func in probed.functions if not outside.isdisjoint(_names(func))]
     others = [func for func in functions if func not in observers]

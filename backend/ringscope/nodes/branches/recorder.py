@@ -63,7 +63,7 @@ class ProbedCode:
         probed = {_key(inner): inner for inner in nested_code(compile_guarded(tree, file))}
         for function in originals:
             plain = function.__code__
-            self.replacements[function] = _connected(probed[_key(plain)], plain.co_filename)
+            self.replacements[function] = _with_recorder(probed[_key(plain)], plain.co_filename)
             self.places.add((file, plain.co_firstlineno))
         self.functions += functions
 
@@ -116,12 +116,12 @@ def _key(code: CodeType) -> tuple[str, int]:
     return code.co_qualname, code.co_firstlineno
 
 
-def _connected(code: CodeType, filename: str) -> CodeType:
+def _with_recorder(code: CodeType, filename: str) -> CodeType:
     """Return `code` with the `RECORDER` in place of the placeholder."""
 
     def replaced(constant: object) -> object:
         if isinstance(constant, CodeType):
-            return _connected(constant, filename)
+            return _with_recorder(constant, filename)
         return RECORDER if type(constant) is str and constant == PLACEHOLDER else constant
 
     return code.replace(co_consts=tuple(map(replaced, code.co_consts)), co_filename=filename)

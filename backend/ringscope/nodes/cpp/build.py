@@ -20,7 +20,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.cpp import cache
 from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, build_error
-from ringscope.nodes.cpp.compiler_warnings import slips_in, warnings_in
+from ringscope.nodes.cpp.compiler_warnings import likely_typos_in, warnings_in
 from ringscope.nodes.cpp.folder import included
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.nodes.cpp.makefile import COURSE_STANDARD, make_flags
@@ -29,9 +29,9 @@ from ringscope.nodes.scratch import ScratchFolder, spare_root
 from ringscope.system import TOOLCHAIN
 
 DRIVER = Path(__file__).with_name("driver")
-_OF_DRIVER, _OF_GLUE = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
+_DRIVER_FILES, _GLUE_FILES = ("driver.cpp", "seam.h", "system.h"), ("glue.cpp", "seam.h")
 #: The minimum debug information that is needed to find source lines and callers.
-_FOR_LINES = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
+_LINE_INFO_FLAGS = ("-gdwarf-4", "-g1", "-fno-omit-frame-pointer")
 #: Matches the error about a precompiled header that is older than the system's headers.
 _STALE_HEADER = re.compile(r"error: .*(precompiled header|PCH file|AST file)")
 
@@ -93,15 +93,17 @@ class _Build:
         home: Path | None,
     ) -> None:
         self._compiler, self._sources, self._precompiles = compiler, sources, precompiles
-        self._ours = {file.name: file.read_text("utf-8") for file in sorted(DRIVER.glob("*.[ch]*"))}
+        self._driver_texts = {
+            file.name: file.read_text("utf-8") for file in sorted(DRIVER.glob("*.[ch]*"))
+        }
         self._entry = partial(cache.entry, compiler, compiler.flags, root=root)
         self._home, self._debugging = home, list[str]()
         self._headers: dict[Path, Job] = {}
 
     def result(self) -> Built:
         """Build the program unless it is cached. May raise `CompilerError` or `OSError`."""
-        program = self._entry(self._ours, self._sources.text, self._home) / "peers"
-        if (note := cache.note_on(program)) is None:
+        program = self._entry(self._driver_texts, self._sources.text, self._home) / "peers"
+        if (note := cache.read_note(program)) is None:
             with ScratchFolder() as folder:
                 self._sources.write(folder)
                 note = self._make(program, folder)
@@ -109,7 +111,9 @@ class _Build:
         if not os.access(program, os.X_OK):
             raise OSError(f"no program may be run in {program.parents[1]}")
         flags, printed = msgspec.json.decode(note)
-        warnings, slips = (find(printed, self._sources.modules) for find in (warnings_in, slips_in))
+        warnings, slips = (
+            find(printed, self._sources.modules) for find in (warnings_in, likely_typos_in)
+        )
         return Built(program, self._compiler.name, flags, warnings, slips)
 
     def _make(self, program: Path, folder: Path) -> str:
@@ -148,10 +152,11 @@ class _Build:
         more = "-fno-access-control", f"-DRINGSCOPE_STORE={store in texts:d}"
         has_mp1 = f"-DRINGSCOPE_MP1={self._sources.main != store:d}"
         objects.append(self._unit(DRIVER / "glue.cpp", headers, default_flags, *more, has_mp1))
+        driver_texts = [self._driver_texts[name] for name in _DRIVER_FILES]
         driver = Job(
-            self._entry([self._ours[name] for name in _OF_DRIVER], bool(self._home)) / "driver.o",
-            [*command, *_FOR_LINES, *self._debugging, *self._compiler.flags, "-O1", "-std=c++11",
-             "-c", DRIVER / "driver.cpp"],
+            self._entry(driver_texts, bool(self._home)) / "driver.o",
+            [*command, *_LINE_INFO_FLAGS, *self._debugging, *self._compiler.flags, "-O1",
+             "-std=c++11", "-c", DRIVER / "driver.cpp"],
         )  # fmt: skip
         run_jobs([*self._headers.values(), driver], folder)
         try:
@@ -181,12 +186,12 @@ class _Build:
         The cache key covers the student's files in `roots` and every file that they include.
         """
         texts, tolerance = self._sources.modules, self._compiler.flags
-        command = [*self._compiler.command, *_FOR_LINES, *flags]
+        command = [*self._compiler.command, *_LINE_INFO_FLAGS, *flags]
         prelude = self._prelude(command)
         inputs = {
             path: texts[path] for root in roots for path in included(root, texts, texts.__getitem__)
         }
-        inputs |= {} if unit in texts else {name: self._ours[name] for name in _OF_GLUE}
+        inputs |= {} if unit in texts else {name: self._driver_texts[name] for name in _GLUE_FILES}
         made = (
             self._entry(prelude, basename(unit), more, sorted(inputs.items()), self._home)
             / "unit.o"
@@ -200,9 +205,9 @@ class _Build:
 
         If precompiling is enabled, this also adds the job for it to `_headers`.
         """
-        text = self._ours["prelude.h"]
+        text = self._driver_texts["prelude.h"]
         prelude = self._entry(command, text) / "prelude.h"
-        if cache.note_on(prelude) is None:
+        if cache.read_note(prelude) is None:
             (draft := cache.draft_of(prelude)).write_text(text, "utf-8")
             # Use a fixed time, because clang rejects a header that seems to have changed.
             os.utime(draft, (1e9, 1e9))

@@ -52,7 +52,7 @@ def keep(draft: Path, path: Path, note: str = "") -> None:
     draft_of_seal.replace(seal)
 
 
-def note_on(path: Path) -> str | None:
+def read_note(path: Path) -> str | None:
     """Return the note stored with a cached file, or None if the file is missing or damaged."""
     with suppress(OSError):
         seal = _seal_of(path).read_bytes()
@@ -71,7 +71,7 @@ def remember(text: str, *inputs: object) -> None:
 def recall(*inputs: object) -> str | None:
     """Return the text that `remember` cached under the key `inputs`, or None if there is none."""
     with suppress(OSError):
-        return note_on(entry(_installation(), *inputs) / "text")
+        return read_note(entry(_installation(), *inputs) / "text")
     return None
 
 
@@ -103,3 +103,6 @@ def _checksum(path: Path, note: bytes) -> bytes:
         while block := file.read(1 << 20):
             checksum = zlib.crc32(block, checksum)
     return b"%08x" % checksum
+
+
+note_on = read_note  # its name in release 0.11

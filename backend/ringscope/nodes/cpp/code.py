@@ -14,7 +14,7 @@ from ringscope.nodes.cpp.build import Built, build
 from ringscope.nodes.cpp.layouts import Layout, message_layouts
 from ringscope.nodes.cpp.lines import Lines, Place
 from ringscope.nodes.cpp.missing_returns import missing_returns
-from ringscope.nodes.cpp.positions import AskedPositions
+from ringscope.nodes.cpp.positions import SolutionPositions
 from ringscope.nodes.cpp.process import ask
 from ringscope.nodes.cpp.review import Review, review
 from ringscope.nodes.cpp.text import enums, without_comments
@@ -73,7 +73,7 @@ class CppCode(NodeCode):
         self.features = self.assumed_features = FeatureUse(
             keeps_members=True, uses_members=True, uses_ring=has_store, uses_disk=False
         )
-        self.lines, self._asked = Lines(sources, self.program), AskedPositions(self.program)
+        self.lines, self._asked = Lines(sources, self.program), SolutionPositions(self.program)
         if has_store:
             self.positions = Positions(self._asked.of_peer, self._asked.of_key)
         declared = {name.lower(): names for name, names in enums(texts.values()).items()}

@@ -17,11 +17,11 @@ _UNDEFINED = re.compile(
     re.MULTILINE,
 )
 _TWICE = re.compile(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
-_OF_REPLACED = re.compile(r"(Application|EmulNet|Log)::")
+_REPLACED_CLASS = re.compile(r"(Application|EmulNet|Log)::")
 #: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
 _OTHER_LOG = re.compile(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
 #: Suggested fixes that the compiler does not give itself, by the start of the error message.
-_CURES = dict.fromkeys(
+_SUGGESTED_FIXES = dict.fromkeys(
     ("assigning to an array from an initializer list", "array type '"),
     "; assign its elements one by one, or make it a std::array or a vector",
 )
@@ -71,19 +71,23 @@ def errors_in(printed: str, sources: NodeSources) -> list[Diagnostic]:
         if where := _place(error[0], files) or _place(near, files):
             hint = re.search(r"#include <[\w./]+>(?='|$)", after, re.MULTILINE)
             advice = f"; add {hint[0]}" if hint and "did you forget" in after else ""
-            advice += "".join(cure for words, cure in _CURES.items() if error[3].startswith(words))
+            advice += "".join(
+                cure for words, cure in _SUGGESTED_FIXES.items() if error[3].startswith(words)
+            )
             found.setdefault(where, _error_at(where, _quote(error[3]) + advice, sources))
     return [*found.values()]
 
 
 def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     """Return a `BuildError` that explains the compiler or linker output `printed`."""
-    student_output, glue_output = _apart_from_glue(printed)
-    errors = errors_in(student_output, sources) or _other_log(glue_output, sources)
+    student_output, glue_output = _split_glue_output(printed)
+    errors = errors_in(student_output, sources) or _outdated_log_errors(glue_output, sources)
     if not errors and (first := _ERROR.search(student_output) or _ERROR.search(glue_output)):
         is_student_error = _ERROR.search(student_output)
         return BuildError(
-            f"{name}: {_quote(first[3])}" if is_student_error else _rewritten(name, first[3])
+            f"{name}: {_quote(first[3])}"
+            if is_student_error
+            else _changed_framework_message(name, first[3])
         )
     if not errors:
         where, text = _explain_linker(name, printed, sources)
@@ -96,7 +100,7 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
     return error
 
 
-def _other_log(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
+def _outdated_log_errors(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
     """Return an error if the student's `Log` class does not match the current MP2 template.
 
     This happens if it comes from MP1, or from an early version of MP2.
@@ -104,8 +108,8 @@ def _other_log(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
     if (found := _OTHER_LOG.search(glue_output)) is None:
         return []
     function = found[1] or found[2]
-    declared = _mention(f"Log::{function}", sources, r"void\s+{}\b")
-    if not (where := declared or _mention("Log::Log", sources, r"class\s+{}\s*\{{")):
+    declared = _find_mention(f"Log::{function}", sources, r"void\s+{}\b")
+    if not (where := declared or _find_mention("Log::Log", sources, r"class\s+{}\s*\{{")):
         return []
     text = (
         f"This Log {'has other arguments for' if declared else 'lacks'} {function}, unlike that of "
@@ -115,7 +119,7 @@ def _other_log(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
     return [Diagnostic(*where, "error", text)]
 
 
-def _apart_from_glue(printed: str) -> tuple[str, str]:
+def _split_glue_output(printed: str) -> tuple[str, str]:
     """Split compiler output where the messages for `glue.cpp`, the last file, begin."""
     found = re.search(r"^.*glue\.cpp:", printed, re.MULTILINE)
     return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
@@ -135,8 +139,8 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
     """
     if missing := _UNDEFINED.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
-        if _OF_REPLACED.match(symbol):
-            return None, _rewritten(name, f"it adds {symbol}")
+        if _REPLACED_CLASS.match(symbol):
+            return None, _changed_framework_message(name, f"it adds {symbol}")
         near, mistake = missing[1] or "", "is declared, but defined nowhere; write its body"
     elif twice := _TWICE.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", twice[2]).removeprefix("_")
@@ -144,11 +148,12 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
     else:
         return None, f"{name} cannot be built: {_quote(printed)}"
     files = {basename(path): path for path in sources.modules}
-    where, text = _place(near, files) or _mention(symbol, sources), f"{_quote(symbol)} {mistake}"
+    where = _place(near, files) or _find_mention(symbol, sources)
+    text = f"{_quote(symbol)} {mistake}"
     return where, text if where else f"{name}: {text}"
 
 
-def _rewritten(name: str, sign: str) -> str:
+def _changed_framework_message(name: str, sign: str) -> str:
     return (
         f"{name} has changed the course's framework ({_quote(sign)}), so its peers cannot be "
         "run live; `ringscope grade-program` grades it with its own Application.cpp"
@@ -163,7 +168,9 @@ def _place(text: str, files: Mapping[str, str]) -> _Place | None:
     )
 
 
-def _mention(symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]") -> _Place | None:
+def _find_mention(
+    symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]"
+) -> _Place | None:
     """Return the first line where the unqualified name of `symbol` matches the pattern `use`.
 
     Files named after the symbol's class are searched first, and headers before other files.

@@ -33,7 +33,7 @@ _HAZARDS = {
 }
 #: Messages for likely typing mistakes. The code may be intentional, so these warnings are shown
 #: only if points are lost.
-_SLIPS = {
+_LIKELY_TYPOS = {
     "parentheses": "assigns with `=` in a condition, where `==` would compare",
     "empty-body": "has a `;` right after its condition, so what follows runs in any case",
     "unused-value": "computes a value, and does nothing with it",
@@ -54,12 +54,12 @@ def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
     return _found(printed, paths, _HAZARDS)
 
 
-def slips_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
+def likely_typos_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
     """Return the warnings in compiler output about likely typing mistakes, such as `=` for `==`.
 
     Only the files in `paths` count, except for the course's framework. Duplicates are removed.
     """
-    return _found(printed, paths, _SLIPS)
+    return _found(printed, paths, _LIKELY_TYPOS)
 
 
 def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[Diagnostic]:
@@ -92,3 +92,6 @@ def _found(printed: str, paths: Iterable[str], messages: Mapping[str, str]) -> l
         if kind != "parentheses" or "assignment" in words
     }
     return sorted(found)
+
+
+slips_in = likely_typos_in  # its name in release 0.11

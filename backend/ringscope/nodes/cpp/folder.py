@@ -58,7 +58,7 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
     recipes = [name for name in candidates if name in files][:1]
     for part in _MAKE_INCLUDE.findall("".join(map(read, recipes))):
         recipes += filter(files.__contains__, [normpath(join(dirname(recipes[0]), part))])
-    recipe = without_remarks("".join(map(read, recipes)))
+    recipe = strip_makefile_comments("".join(map(read, recipes)))
     if join(home, CPP_STORE) in files and is_for_mp1(recipe):
         driver = (join(home, f"Application{ending}") for ending in (".h", ".cpp"))
         texts_of_driver = (without_comments(read(file)) for file in driver if file in files)
@@ -186,13 +186,13 @@ def _is_built(name: str, recipe: str) -> bool:
 
 def is_for_mp1(recipe: str) -> bool:
     """Return whether the Makefile text `recipe` builds MP1Node, and clearly not MP2Node."""
-    text = without_remarks(recipe)
+    text = strip_makefile_comments(recipe)
     return "MP1Node" in text and not (
         re.search(r"MP2Node|\*\.c", text) or _MAKE_INCLUDE.search(text)
     )
 
 
-def without_remarks(recipe: str) -> str:
+def strip_makefile_comments(recipe: str) -> str:
     """Return the Makefile text `recipe` without its comments."""
     return re.sub(r"#.*", "", recipe)
 
@@ -204,3 +204,6 @@ def _text(file: UserFile, path: Path) -> str:
         return re.sub(r"\r\n?", "\n", decode(content).text) if content else ""
     except (IntakeError, OSError) as error:
         raise ScenarioError(f"{path}: {getattr(error, 'strerror', None) or error}") from None
+
+
+without_remarks = strip_makefile_comments  # its name in release 0.11

@@ -66,9 +66,9 @@ _CHECKSUMS = frozenset(
     """.split()  # noqa: SIM905
 )
 #: The framework files that control how a run goes. A live run uses only `Params` from this list.
-_OF_THE_RUN = ("Application", "EmulNet", "Log", "Params")
-#: The CRC-32 of each method, and of each macro with a value, in `_OF_THE_RUN`.
-_CHECKSUMS_OF_THE_RUN = frozenset(
+_RUN_CONTROL_FILES = ("Application", "EmulNet", "Log", "Params")
+#: The CRC-32 of each method, and of each macro with a value, in `_RUN_CONTROL_FILES`.
+_RUN_CONTROL_CHECKSUMS = frozenset(
     """
     084fd90a 0907d4d5 09550aee 0fde018f 1149dd47 150f86ab 1a6fbe2a 1a9453df 1c39e87e 213b7286
     2184c81a 280f1578 2a86f22a 2c55acd1 2e0ef14c 383adffb 3dbce633 41005e69 45c834c9 48dd14fe
@@ -94,12 +94,12 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
     submitted = {path: texts[path] for path in sorted(texts) if basename(path) in SUBMITTED_FILES}
     needed = {file for path in submitted for file in included(path, texts, texts.__getitem__)}
     for path in sorted(needed.union(units_of(sources)) - {*submitted}):
-        if not is_of_course(path):
+        if not is_framework_file(path):
             text = f"This file is not handed in: {_SUBMITS}. Move its code into them."
             yield Diagnostic(path, 1, "hand-in", text)
     code = {path: without_comments(text) for path, text in submitted.items()}
     submitted_names = {name for text in code.values() for name in _declared(text)}
-    for header in sorted(path for path in needed if is_of_course(path)):
+    for header in sorted(path for path in needed if is_framework_file(path)):
         for name, use in _declared(without_comments(texts[header])).items():
             if name in _NAMES or name in submitted_names:
                 continue
@@ -130,16 +130,16 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
                 )  # fmt: skip
 
 
-def changes_of_the_run(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
+def changes_to_run_control(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
     """Yield `(file, line, name)` for each method or macro that differs from the course's original.
 
     Only the files that control a run are checked: `Application`, `EmulNet`, `Log` and `Params`.
     """
     texts = sources.modules
-    compared = (path for path in sorted(texts) if splitext(basename(path))[0] in _OF_THE_RUN)
+    compared = (path for path in sorted(texts) if splitext(basename(path))[0] in _RUN_CONTROL_FILES)
     for path in compared if _has_framework(texts) else ():
         for name, line, code in (*_macros(texts[path]), *methods(texts[path])):
-            if _checksum(code) not in _CHECKSUMS_OF_THE_RUN:
+            if _checksum(code) not in _RUN_CONTROL_CHECKSUMS:
                 yield path, line, name
 
 
@@ -154,7 +154,7 @@ def with_course_includes(sources: NodeSources) -> NodeSources:
 
     if not _has_framework(texts := sources.modules):
         return sources
-    changed = {path: original(texts[path]) for path in texts if is_of_course(path)}
+    changed = {path: original(texts[path]) for path in texts if is_framework_file(path)}
     if changed.items() <= texts.items():
         return sources
     # An added header may have replaced an original one, such as <cstring> for <string.h>.
@@ -179,7 +179,7 @@ def _has_framework(texts: Mapping[str, str]) -> bool:
     return _LIST_OF_HEADERS in map(basename, texts)
 
 
-def is_of_course(path: str) -> bool:
+def is_framework_file(path: str) -> bool:
     """Return whether a file belongs to the course's framework, judging by its name."""
     name = basename(path)
     is_listed = name in (_LIST_OF_HEADERS, "common.h", *BUILD_FILES)
@@ -191,3 +191,8 @@ def _declared(code: str) -> dict[str, str]:
     constants = enum_constants(code)
     members = {name: rf"(\.|->|::)\s*{name}\b" for name in _MEMBER.findall(code)}
     return members | {name: rf"\b{name}\b" for name in (*_GLOBAL.findall(code), *constants)}
+
+
+# Their names in release 0.11.
+is_of_course = is_framework_file
+changes_of_the_run = changes_to_run_control

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import NamedTuple
 
-from ringscope.nodes.cpp.cache import draft_of, keep, note_on
+from ringscope.nodes.cpp.cache import draft_of, keep, read_note
 from ringscope.nodes.cpp.compiler import tool_environment
 from ringscope.nodes.cpp.machine import fault_of_machine
 
@@ -34,7 +34,7 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
         CompilerError: If any command fails (after all have run), or if a command times out.
         OSError: At once, if the machine is at fault, for example because the disk is full.
     """
-    outputs = {job.made: note_on(job.made) for job in jobs}
+    outputs = {job.made: read_note(job.made) for job in jobs}
     waiting = deque({job.made: job for job in jobs if outputs[job.made] is None}.values())
     running: deque[tuple[Job, Path, subprocess.Popen[bytes]]] = deque()
     errors = ""

@@ -52,7 +52,7 @@ class Layout(msgspec.Struct, frozen=True):
 @dataclass
 class _Entry:
     tag: str
-    is_global: bool
+    is_outside_std: bool
     values: dict[str, str] = field(default_factory=dict)
     children: list["_Entry"] = field(default_factory=list)
 
@@ -100,7 +100,9 @@ def _layouts_in(compiled: Path, kinds: Collection[str]) -> list[Layout]:
     names = {
         entry.number("type"): entry.name for entry in entries.values() if entry.tag == "typedef"
     }
-    records = (at for at, entry in entries.items() if entry.tag in _RECORDS and entry.is_global)
+    records = (
+        at for at, entry in entries.items() if entry.tag in _RECORDS and entry.is_outside_std
+    )
     found = [_layout(entries, at, names.get(at, "")) for at in records]
     return [
         struct_type
@@ -185,7 +187,7 @@ def _layout(entries: dict[int, _Entry], at: int | None, name: str = "") -> Layou
             element = _layout(entries, inner)
             length = prod(map(_length, entry.children))
             return Layout("array", name, length * element.size, [("", 0, element)])
-        case tag if tag in _RECORDS and entry.is_global:
+        case tag if tag in _RECORDS and entry.is_outside_std:
             return Layout("record", name, size, [*_members(entries, entry)])
         case _:  # For example a vector, whose elements are not inside the message.
             return Layout("unknown", name.partition("<")[0], size)

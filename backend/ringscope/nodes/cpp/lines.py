@@ -37,7 +37,7 @@ class Lines:
 
     def __init__(self, sources: NodeSources, program: Callable[[], Path]) -> None:
         self._texts, self._program = sources.modules, program
-        self._own = {
+        self._student_files = {
             basename(path): path
             for path in sources.modules
             if not FRAMEWORK.fullmatch(basename(path).partition(".")[0])
@@ -62,7 +62,7 @@ class Lines:
 
     def own(self, file: str, line: int) -> Place | None:
         """Return a `Place` for `file` and `line`, or None if it is not the student's code."""
-        path = self._own.get(basename(file))
+        path = self._student_files.get(basename(file))
         is_there = path is not None and 0 < line <= self._texts[path].count("\n") + 1
         return Place(path, line, "") if path and is_there else None
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from posixpath import basename, dirname
 
 from ringscope.nodes.cpp.compiler import DEFAULT_STANDARD
-from ringscope.nodes.cpp.folder import BUILD_FILES, units_of, without_remarks
+from ringscope.nodes.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
 from ringscope.nodes.loading.sources import NodeSources
 
 #: The course's C++ standard, which is used for a folder without a Makefile.
@@ -57,7 +57,7 @@ def make_flags(
 def forces_headers(sources: NodeSources) -> bool:
     """Return whether the build file adds headers to the sources, as with `-include`."""
     recipes = (text for name, text in sources.modules.items() if basename(name) in BUILD_FILES)
-    return any(_FORCED_HEADER.search(without_remarks(recipe)) for recipe in recipes)
+    return any(_FORCED_HEADER.search(strip_makefile_comments(recipe)) for recipe in recipes)
 
 
 def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
@@ -78,7 +78,7 @@ def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
 
 def _assigned(recipe: str) -> list[str]:
     """Return the words in a Makefile's variable assignments, or in a CMake file's settings."""
-    text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", without_remarks(recipe))
+    text = re.sub(r"CMAKE_CXX_STANDARD\s+", "-std=gnu++", strip_makefile_comments(recipe))
     values = _ASSIGNMENT.findall(text.replace("\\\n", " "))
     return [word for value in values for word in re.split(r'[\s")]+', value)]
 

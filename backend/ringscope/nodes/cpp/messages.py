@@ -14,7 +14,7 @@ _TEXT = re.compile(rb"[ -~\n\t\xc2-\xf4][ -~\n\t\x80-\xf4]*\0?")
 _COURSE_TEXT = re.compile(rb"(-?\d+)::-?\d+:-?\d+::(\d+)::(.*?)(?:::|\Z)", re.DOTALL)
 _FIRST_NUMBER = re.compile(rb"\d{1,2}\b")
 #: The first four message kinds, from CREATE to DELETE, have a key.
-_WITH_KEY = 4
+_KINDS_WITH_KEY = 4
 #: The maximum number of characters to show of one field.
 _SHOWN = 800
 #: The fields that follow the first three in `Message::toString`, by message kind.
@@ -66,7 +66,11 @@ class CppMessage:
     def keys(self) -> tuple[str, ...]:
         """A tuple with the key of a request in the course's text format. Otherwise empty."""
         found = _COURSE_TEXT.match(self.payload) if self.channel == MP2 else None
-        return (found[3].decode(errors="replace"),) if found and int(found[2]) < _WITH_KEY else ()
+        return (
+            (found[3].decode(errors="replace"),)
+            if found and int(found[2]) < _KINDS_WITH_KEY
+            else ()
+        )
 
     @property
     def own_transaction(self) -> int | None:

@@ -15,7 +15,7 @@ from ringscope.protocol.ring import CACHED_KEYS, FULL_CIRCLE
 _BATCH = 256
 
 
-class AskedPositions:
+class SolutionPositions:
     """Computes and caches ring positions by running the solution's hash functions.
 
     If the solution crashes, the remaining positions of that request are 0.
@@ -50,3 +50,6 @@ class AskedPositions:
         answers = ask(self._program(), [(step, 1, 0, [wire.argument(text)]) for text in texts])
         found = [position % size * FULL_CIRCLE // size for position, size in answers]
         return found + [0] * (len(texts) - len(found))
+
+
+AskedPositions = SolutionPositions  # its name in release 0.11

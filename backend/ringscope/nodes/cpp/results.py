@@ -24,7 +24,7 @@ from ringscope.protocol.store.node import Emit
 #: How many replicas must refuse an operation before its "fail" counts as "the key is missing".
 _QUORUM = 2
 #: Whether the key exists after a successful operation of each kind.
-_LEAVES = {"create": True, "delete": False}
+_EXISTS_AFTER = {"create": True, "delete": False}
 
 
 class KeyPresence:
@@ -45,7 +45,7 @@ class KeyPresence:
     def start(self, started: OperationStarted) -> None:
         """Record that an operation has started."""
         met, before = self._met[started.key], self._exists.get(started.key, False)
-        if (after := _LEAVES.get(started.kind)) is not None:
+        if (after := _EXISTS_AFTER.get(started.kind)) is not None:
             self._changing[started.transaction] = after
             if rivals := [other for other in met if self._changing.get(other) is (not after)]:
                 self._raced.update(rivals, [started.transaction])
@@ -53,7 +53,7 @@ class KeyPresence:
             self._exists[started.key] = before if before == after else None
         met[started.transaction] = before
 
-    def met_by(self, started: OperationStarted) -> bool | None:
+    def existed_during(self, started: OperationStarted) -> bool | None:
         """Return whether the key of a pending operation has existed since that operation started.
 
         True means all the time, False means never, and None means that it is uncertain.
@@ -91,20 +91,20 @@ class LoggedClients(NodeClients):
         self._logged: dict[int, LoggedEnd] = {}  # What was logged, by pending operation.
         self._is_held, self.sees_copies = is_held, False
         # The recent operations for each kind and key.
-        self._alike: dict[tuple[str, str], list[int]] = defaultdict(list)
+        self._by_kind_and_key: dict[tuple[str, str], list[int]] = defaultdict(list)
         self._values: dict[str, list[str]] = defaultdict(list)  # The written values, by key.
         self._ids: dict[int, int] = {}  # The student's `transID` for each operation.
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
         """Record and report a new operation."""
-        alike = self._alike[started.kind, started.key]
+        alike = self._by_kind_and_key[started.kind, started.key]
         alike[:] = [*filter(self.recent.__contains__, alike), started.transaction]
         self._presence.start(started)
         if started.writes and value is not None:
             self._values[started.key].append(value)
         return super().start(started, value)
 
-    def learn_id(self, transaction: int, student_id: int | None) -> None:
+    def record_student_id(self, transaction: int, student_id: int | None) -> None:
         """Record the student's `transID` for the operation `transaction`, unless one is known."""
         if student_id is not None:
             self._ids.setdefault(transaction, student_id)
@@ -128,8 +128,8 @@ class LoggedClients(NodeClients):
         `answer.transaction` is the operation whose messages led to the log call. The result is
         ignored unless that operation has the same kind and key.
         """
-        if answer.transaction in self._alike.get((answer.kind, answer.key), ()):
-            self.learn_id(answer.transaction, student_id)
+        if answer.transaction in self._by_kind_and_key.get((answer.kind, answer.key), ()):
+            self.record_student_id(answer.transaction, student_id)
             self.recent[answer.transaction].answers[answer.peer] = answer.ok
             self._emit(answer)
 
@@ -139,7 +139,9 @@ class LoggedClients(NodeClients):
         The match is by `student_id` (the logged `transID`), else by the operation that led to the
         log call, else by age. Re-replication often logs as a coordinator too, and matches nothing.
         """
-        alike = filter(self.recent.__contains__, self._alike.get((answer.kind, answer.key), ()))
+        alike = filter(
+            self.recent.__contains__, self._by_kind_and_key.get((answer.kind, answer.key), ())
+        )
         fitting = [op for op in alike if self.recent[op].started.coordinator == answer.peer]
         guesses = [
             *(op for op in fitting if self._ids.get(op) == student_id and op in self.pending),
@@ -170,7 +172,7 @@ class LoggedClients(NodeClients):
         "failure" only if the replicas refused, and no running peer has the key.
         """
         started = call.started
-        exists, needs_key = self._presence.met_by(started), started.kind != "create"
+        exists, needs_key = self._presence.existed_during(started), started.kind != "create"
         if needs_key and exists is False:
             return "failure"
         is_refused = len(call.answers) >= _QUORUM and not any(call.answers.values())

@@ -13,12 +13,12 @@ from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import UNNAMED, CppCode
 from ringscope.nodes.cpp.lines import Place
 from ringscope.nodes.cpp.messages import CppMessage
-from ringscope.nodes.runaway import LINE_BYTES, Allowance, Deed, busiest
+from ringscope.nodes.runaway import LINE_BYTES, Allowance, ExcessOutput, dominant_stack
 
 _SENDS, _LOGS = (wire.SENT, wire.REFUSED), (wire.TEXT, wire.MEMBER, wire.RESULT)
 #: If code has allocated this many megabytes when its time runs out, memory is reported as the
 #: cause.
-_MUCH_MEMORY = 300
+_HIGH_MEMORY_MB = 300
 
 
 class RunawayWatch:
@@ -73,7 +73,7 @@ class RunawayWatch:
         inboxes: Mapping[int, Sequence[Envelope[Any]]],
         records: Sequence[wire.Record],
         counted: Sequence[int],
-    ) -> Iterator[Deed]:
+    ) -> Iterator[ExcessOutput]:
         code, peer, call, handled = self._code, 0, (0, 0, 0), ""
         places = cache(lambda stack: _callers(code.lines.of(stack)))
         for record in records:
@@ -84,7 +84,7 @@ class RunawayWatch:
             elif record[0] in counted:
                 is_sent = record[0] == wire.SENT
                 kind = _named(CppMessage(code, record[2], record[3], b"", 0)) if is_sent else ""
-                yield Deed(peer, kind, places(record[-1]), call, handled)
+                yield ExcessOutput(peer, kind, places(record[-1]), call, handled)
 
     def _exhausted(
         self, now: int, call: wire.Call, exceeded: int, megabytes: int, stacks: Sequence[bytes]
@@ -92,12 +92,12 @@ class RunawayWatch:
         lines = self._code.lines
         lines.of(b"".join(stacks))  # Look up all addresses with one call of the external tool.
         samples = [_callers(lines.of(stack)) for stack in stacks]
-        places = busiest(samples)
+        places = dominant_stack(samples)
         count = sum(sample[len(sample) - len(places) :] == places for sample in samples)
         first = places[0] if places else Caller(self._code.name, 0, wire.FUNCTIONS[call[0]])
         where = Place(first.file, first.line, first.function)
         line = lines.quote(where) if places else where.function
-        has_taken_memory = exceeded == wire.NO_MEMORY or megabytes >= _MUCH_MEMORY
+        has_taken_memory = exceeded == wire.NO_MEMORY or megabytes >= _HIGH_MEMORY_MB
         limit: RunLimit = "memory" if has_taken_memory else "time"
         if exceeded == wire.NO_MEMORY:
             text = (

@@ -125,15 +125,15 @@ class _Trial:
                 for sender, _, kind, fields in (msg for msg in arrived if msg[1] == peer):
                     self._call(runner.handler(f"on_{kind}"), sender, **fields)
                 for name in self._operations if self.now in _VALUES and peer < 3 else ():
-                    self._ask(runner.handler(name))
+                    self._call_operation(runner.handler(name))
                 for method, arguments in runner.due():
                     self._call(method, *arguments)
                 self._call(runner.handler("tick"))
-            if self._keeps and self._shows_ages(peers[1].node):
+            if self._keeps and self._leaves_suspicion(peers[1].node):
                 self.uses.add("ages")
         self._call(peers[1].handler("leave"))
 
-    def _shows_ages(self, node: Node) -> bool:
+    def _leaves_suspicion(self, node: Node) -> bool:
         """Return whether `members` may hold last-heard ticks, and the node has no `suspects`.
 
         This must neither run the node's code nor be recorded as a use of `members`.
@@ -157,7 +157,7 @@ class _Trial:
 
         return property(read, write)
 
-    def _ask(self, handler: Callable[..., object]) -> None:
+    def _call_operation(self, handler: Callable[..., object]) -> None:
         values = [_VALUES[self.now]] * len(signature(handler).parameters)
         self._call(handler, self.calls, *values[1:])
 

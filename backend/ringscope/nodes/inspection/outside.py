@@ -17,7 +17,7 @@ from ringscope.nodes.inspection.own_code import is_own, library_of
 
 #: A call from one of these libraries is blamed on the library's caller. Others, such as `logging`,
 #: read the clock for their own purposes.
-_MIDDLEMEN = {"datetime", "pydatetime", "numpy", "random", "secrets", "timeit", "uuid"}
+_WRAPPER_LIBRARIES = {"datetime", "pydatetime", "numpy", "random", "secrets", "timeit", "uuid"}
 _DRAWS = {"random", "getrandbits"}
 _NO_CLOCKS = {"sleep", "mktime", "strptime", "tzset", "get_clock_info"}
 _OUTPUT = {"print", "pprint", "debug", "info", "warning", "error", "exception", "critical", "log"}
@@ -89,7 +89,7 @@ class OutsideWatch:
             self._note(caller, "")
 
     def _note(self, frame: FrameType | None, clock: str) -> None:
-        while frame and library_of(_module_of(frame)) in _MIDDLEMEN:
+        while frame and library_of(_module_of(frame)) in _WRAPPER_LIBRARIES:
             frame = frame.f_back
         while frame and is_own(_module_of(frame)):
             # Skip generated code, such as the `__init__` of a dataclass.

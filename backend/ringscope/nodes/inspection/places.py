@@ -229,7 +229,7 @@ _KEPT_BY_PYTHON = frozenset({
 })  # fmt: skip
 
 
-def places_of(value: Any, label: Label) -> Iterable[MutableObject]:
+def mutable_parts_of(value: Any, label: Label) -> Iterable[MutableObject]:
     """Yield a `MutableObject` for each mutable part of `value`, such as its items or attributes.
 
     `value` must not be a module or a class.
@@ -259,3 +259,6 @@ def _slots(cls: type) -> Iterator[MemberDescriptorType]:
 
 #: An alias for the name in release 0.9.
 Place = MutableObject
+
+
+places_of = mutable_parts_of  # its name in release 0.11

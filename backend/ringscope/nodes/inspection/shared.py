@@ -33,7 +33,7 @@ from ringscope.nodes.inspection.places import (
     LibraryNamespace,
     MutableObject,
     Namespace,
-    places_of,
+    mutable_parts_of,
 )
 from ringscope.nodes.loading.loop_guard import nested_code
 
@@ -179,7 +179,7 @@ class SharedState:
         if self._is_cached_method(value):
             self._follow([value.__wrapped__], label)
             return
-        for mutable in places_of(value, label):
+        for mutable in mutable_parts_of(value, label):
             self._add(mutable)
         if isinstance(value, _TRANSPARENT):
             instance_dict = getattr(value, "__dict__", None)

@@ -170,7 +170,7 @@ def read_source(path: Path) -> str:
     if b"\0" not in content:
         with suppress(SyntaxError, UnicodeError, LookupError):
             return decode_source(content)  # As in Python, a comment may name the encoding.
-    return re.sub(r"\r\n?", "\n", decoded.reported(path.name))
+    return re.sub(r"\r\n?", "\n", decoded.log_notes(path.name))
 
 
 def write_source(path: Path, source: str) -> None:

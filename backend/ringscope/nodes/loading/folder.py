@@ -41,7 +41,7 @@ class NodeFolder:
     def __init__(
         self, path: Path, read: Callable[[Path], str], looked_at: set[Path], max_bytes: int
     ) -> None:
-        self._path, self._read, self._looked_at, self._most = path, read, looked_at, max_bytes
+        self._path, self._read, self._looked_at, self._max_bytes = path, read, looked_at, max_bytes
         self._main = Path(os.path.realpath(path)).as_posix()
         self._data: dict[str, bytes] = {}
         # These two are like the fields of `NodeSources`, but with absolute paths.
@@ -54,7 +54,7 @@ class NodeFolder:
     @property
     def top(self) -> Path:
         """The innermost folder that contains all files."""
-        paths = *self.outline.modules, *self._data, *self._places().values()
+        paths = *self.outline.modules, *self._data, *self._imported_names().values()
         return Path(os.path.commonpath([*map(os.path.dirname, paths), *self._folders.values()]))
 
     def sources(self) -> NodeSources:
@@ -68,12 +68,12 @@ class NodeFolder:
         sources = NodeSources(
             inside(self._main),
             {inside(path): text for path, text in self.outline.modules.items()},
-            {name: inside(location) for name, location in self._places().items()},
+            {name: inside(location) for name, location in self._imported_names().items()},
             {inside(path): content for path, content in self._data.items()},
             {name: inside(location) for name, location in self._folders.items()},
             tuple(inside(path) + "/" * path.endswith("/") for path in self._listed),
         )
-        if not sources.is_one_file and len(sources.text.encode()) > self._most:
+        if not sources.is_one_file and len(sources.text.encode()) > self._max_bytes:
             sizes = {
                 path: len(content) for path, content in {**sources.modules, **sources.data}.items()
             }
@@ -81,7 +81,7 @@ class NodeFolder:
             if self._folders:
                 fix = "name smaller folders, and install large libraries with pip instead"
             raise ScenarioError(
-                f"{self._path}: takes more than {self._most:,} bytes with its other files, of "
+                f"{self._path}: takes more than {self._max_bytes:,} bytes with its other files, of "
                 f"which {max(sizes, key=sizes.__getitem__)} is the largest; {fix}"
             )
         return sources
@@ -95,7 +95,9 @@ class NodeFolder:
             if not directory.is_dir():
                 raise ScenarioError(f"{self._path}: there is no folder {directory}; check the path")
             # Base64 makes the files a third larger in the packed text.
-            found = read_folder(directory, self._most * 2 // 3 - sum(map(len, self._data.values())))
+            found = read_folder(
+                directory, self._max_bytes * 2 // 3 - sum(map(len, self._data.values()))
+            )
             modules = self.outline.modules
             self._data |= {path: data for path, data in found.files.items() if path not in modules}
             self._folders[name] = directory.as_posix()
@@ -152,10 +154,10 @@ class NodeFolder:
         if new := [path for path in nearby if path.is_file() and path.as_posix() not in known]:
             for path in new:
                 with path.open("rb") as file:
-                    self._data[path.as_posix()] = file.read(self._most)
+                    self._data[path.as_posix()] = file.read(self._max_bytes)
             raise MoreFiles
 
-    def _places(self) -> dict[str, str]:
+    def _imported_names(self) -> dict[str, str]:
         """Return `outline.names`, without the folders from which nothing is imported."""
         files = self.outline.modules
         return {

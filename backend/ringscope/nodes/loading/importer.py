@@ -1,8 +1,8 @@
 """Import a node's files from memory, as modules that no other node can import.
 
-A helper `timing.py` becomes the module `raft@DIGEST.timing`, and only the node's own `import
-timing` resolves to it. Helpers of different nodes therefore never clash, and saving a file does not
-change a version that is already loaded.
+A helper `timing.py` becomes the module `raft@DIGEST.timing`, and only the node's own
+`import timing` resolves to it. Helpers of different nodes therefore never clash, and saving a file
+does not change a version that is already loaded.
 """
 
 import builtins
@@ -137,17 +137,19 @@ class NodeImporter:
         fromlist: Sequence[str] = (),
         level: int = 0,
     ) -> ModuleType:
-        real = name if level else self._own_name(name)
+        real = name if level else self._resolve_name(name)
         with nullcontext() if level or real in sys.modules else self.outside.watching(is_on=False):
             module = builtins.__import__(real, globals, locals, fromlist, level)
         if real != name and not fromlist:
-            return sys.modules[self._own_name(name.partition(".")[0])]
+            return sys.modules[self._resolve_name(name.partition(".")[0])]
         return self._importlib if module is importlib else module
 
     def _import_module(self, name: str, package: str | None = None) -> ModuleType:
-        return importlib.import_module(name if name[:1] == "." else self._own_name(name), package)
+        return importlib.import_module(
+            name if name[:1] == "." else self._resolve_name(name), package
+        )
 
-    def _own_name(self, name: str) -> str:
+    def _resolve_name(self, name: str) -> str:
         top, dot, rest = name.partition(".")
         if (location := self._sources.names.get(top)) is None:
             if self.on_missing:

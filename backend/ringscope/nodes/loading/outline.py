@@ -71,7 +71,7 @@ class Outline:
         relative import, `level` is the number of leading dots and `origin` is the importing file.
         """
         if not level:
-            location = self._place_of(parts[0])
+            location = self._find_location(parts[0])
             return self.descend(location, parts[1:]) if location else ("", [*parts])
         for _ in range(level):
             origin = dirname(origin)
@@ -138,7 +138,7 @@ class Outline:
         self.tried.add(path)
         return path.rpartition("/")[2] in self._listing(dirname(path))
 
-    def _place_of(self, name: str) -> str | None:
+    def _find_location(self, name: str) -> str | None:
         """Return the path that `import name` resolves to, or None if it is not the user's code."""
         if name in self.names or _is_built_in(name):
             return self.names.get(name)

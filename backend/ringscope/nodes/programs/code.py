@@ -32,7 +32,7 @@ from ringscope.workloads.draws import Draws
 from ringscope.workloads.shipped import WORKLOADS
 
 #: The default assumptions of a program with a member list. They match the course's requirements.
-_OF_A_DETECTOR = Assumptions(
+_DETECTOR_ASSUMPTIONS = Assumptions(
     loss=False, duplication=False, reordering=False, delay=0, crashes=3, restarts=False, skew=0
 )
 #: A deadline is this many times the duration measured in the trial.
@@ -99,11 +99,13 @@ class ProgramCode(NodeCode):
         self.unjudged = "" if self.judges_lists else self._why_unjudged(declared)
         if not any(type(value) is Assumptions for value in declared.values()):
             is_detector = has_lists and not self.operations
-            self.assumptions = _OF_A_DETECTOR if is_detector else Assumptions(restarts=uses_disk)
+            self.assumptions = (
+                _DETECTOR_ASSUMPTIONS if is_detector else Assumptions(restarts=uses_disk)
+            )
         if self.recovery.ticks is None:
             self.recovery = self.recovery._replace(ticks=self._recovery_ticks, is_measured=True)
-        self.notes = [*self.notes, *self._remarks()]
-        self.scenario = scenario or self._usual_scenario()
+        self.notes = [*self.notes, *self._trial_notes()]
+        self.scenario = scenario or self._default_scenario()
         LOADED[reference] = self
 
     def _check_handlers(self) -> None:
@@ -231,7 +233,7 @@ class ProgramCode(NodeCode):
             f'the member list, write member_list = "{pace.member_list}". {other}'
         )
 
-    def _remarks(self) -> Iterator[str]:
+    def _trial_notes(self) -> Iterator[str]:
         name, pace = self.name, self.pace
         if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
             yield f"{name}: its timeouts need a quick network, so a tick is {SHORT_TICK} ms"
@@ -260,7 +262,7 @@ class ProgramCode(NodeCode):
         if self.operations and pace.settled is None:
             yield f"{name}: some peer never answers clients, so progress is not judged"
 
-    def _usual_scenario(self) -> str:
+    def _default_scenario(self) -> str:
         """Return the default scenario: a crash after start-up, and operations around it."""
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]

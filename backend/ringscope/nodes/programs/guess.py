@@ -50,7 +50,9 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
         Path(path).relative_to(folder).as_posix(): content.decode(errors="replace")
         for path, content in files.items()
     }
-    modules = {path: _code_of(text) for path, text in texts.items() if path.endswith(".py")}
+    modules = {
+        path: _without_comments(text) for path, text in texts.items() if path.endswith(".py")
+    }
     modules = {path: text for path, text in modules.items() if "import ringscope" not in text}
     if not modules:
         raise ScenarioError(
@@ -59,7 +61,7 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     main = max(modules, key=lambda path: _score(path, modules))
     source = "\n".join(modules[file] for file in _reached(main, modules))
     data = (text for path, text in texts.items() if _is_data(Path(path), source))
-    addresses = [*_places("\n".join([source, *data]))]
+    addresses = [*_guess_addresses("\n".join([source, *data]))]
     [(port, _)] = Counter(_PORT.findall(source)).most_common(1) or [("9000", 0)]
     known = {guess.name: guess.value for guess in addresses} | {"port": port}
     if re.search(r"(?i)introducer\w*\.r?split\(':'", source):
@@ -86,7 +88,7 @@ def _tree_of(text: str) -> ast.Module | None:
     return None
 
 
-def _code_of(text: str) -> str:
+def _without_comments(text: str) -> str:
     """Remove the comments from Python source, since they often contain outdated settings."""
     with suppress(RecursionError):
         if tree := _tree_of(text):
@@ -146,7 +148,7 @@ def _hosts(text: str) -> str:
     return pattern and json.dumps(pattern)
 
 
-def _places(text: str) -> Iterator[Guess]:
+def _guess_addresses(text: str) -> Iterator[Guess]:
     """Guess the settings `hosts`, `ips` or `ports` from the program's text."""
     if hosts := _hosts(text):
         yield Guess("hosts", hosts, "it names such hosts")

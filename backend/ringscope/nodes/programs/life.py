@@ -36,7 +36,7 @@ _HEAD_START, _STAGGER = 1.0, 0.2
 
 
 class Version(Protocol):
-    """The parts of `ProgramCode` that `Life` needs."""
+    """The parts of `ProgramCode` that `Incarnation` needs."""
 
     reference: str
     settings: Settings
@@ -54,7 +54,7 @@ class Version(Protocol):
         """The kinds of client operation that the program handles."""
 
 
-class Birth(NamedTuple):
+class StartParameters(NamedTuple):
     """The parameters with which a peer of a program starts or restarts.
 
     `member_list` names the variable that holds the member list. "*" reports every likely variable.
@@ -82,7 +82,7 @@ def starts_at(version: Version, peer: int) -> float:
     return 0.0 if version.operations or peer == 1 else _HEAD_START + _STAGGER * (peer - 2)
 
 
-class Life:
+class Incarnation:
     """One incarnation of a peer, from its start to its crash.
 
     Replies come from the `Tape` cache if possible, and a process is started only for a new request.
@@ -90,7 +90,7 @@ class Life:
     requests so far, and so identifies the state of the peer.
     """
 
-    def __init__(self, version: Version, birth: Birth) -> None:
+    def __init__(self, version: Version, birth: StartParameters) -> None:
         self._version, self._peer = version, birth.peer
         self._process: Process | None = None
         self._history: list[tuple[bytes, bytes]] = []  # (request, reply) pairs.
@@ -200,3 +200,8 @@ class Life:
                 f"peer {self._peer} {verb} after {request[0] * self._setup['tick_ms'] / 1000:g} s "
                 f"differs; {REPEAT_ADVICE}"
             )
+
+
+# Their names in release 0.11.
+Life = Incarnation
+Birth = StartParameters

@@ -8,7 +8,7 @@ from ringscope.events import NodeChanged, NodeFailed, NodePrinted, NodeSaid
 from ringscope.nodes.node import Node
 from ringscope.nodes.printing import MAX_CHARACTERS
 from ringscope.nodes.programs.code import ProgramCode
-from ringscope.nodes.programs.life import KILL, Birth, Life, Step
+from ringscope.nodes.programs.life import KILL, Incarnation, StartParameters, Step
 from ringscope.nodes.programs.packet import Packet
 from ringscope.nodes.runner import NodeRunner
 from ringscope.nodes.values import without_addresses
@@ -16,7 +16,7 @@ from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import NEVER
 
 #: The seconds that a program gets to leave the group, unless it exits sooner.
-_LEAVING = 3
+_LEAVE_SECONDS = 3
 
 
 class ProgramRunner(NodeRunner):
@@ -28,7 +28,7 @@ class ProgramRunner(NodeRunner):
 
     def __init__(self, host: Any, peer: int) -> None:
         super().__init__(host, peer)
-        self._program, self._life = cast(ProgramCode, host.code), cast(Life | None, None)
+        self._program, self._life = cast(ProgramCode, host.code), cast(Incarnation | None, None)
         self._environment, self.files = host, dict[str, Any]()
         self._asked: list[tuple[int, str, list[Any]]] = []
         self._wake, self._line = NEVER, ""  # `_line` is the unfinished line of output.
@@ -63,7 +63,7 @@ class ProgramRunner(NodeRunner):
     def leave(self, now: int, deadline: int) -> None:
         """Ask the program to leave the group in its next turn."""
         says_goodbye = any(self._program.members.get(name) for name in ("leave", "leaves"))
-        self._leaves_until = now + self._program.ticks(_LEAVING * says_goodbye)
+        self._leaves_until = now + self._program.ticks(_LEAVE_SECONDS * says_goodbye)
         self._request("leave")
 
     def kill(self) -> None:
@@ -89,8 +89,8 @@ class ProgramRunner(NodeRunner):
         if self._life is None:
             variable = "" if pace.member_list == "view" else pace.member_list
             born = self._peer, len(host.peers), host.seed, now
-            birth = Birth(*born, pace.tick_ms, variable, self.files, host.is_faithful)
-            self._life = Life(self._program, birth)
+            birth = StartParameters(*born, pace.tick_ms, variable, self.files, host.is_faithful)
+            self._life = Incarnation(self._program, birth)
         asked, self._asked = self._asked, []
         packets = [(source, packet.raw) for source, _, packet in inbox]
         wake, steps = self._life.turn(now, self.node.now - now, packets, asked)

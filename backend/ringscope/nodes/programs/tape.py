@@ -15,7 +15,7 @@ from contextlib import suppress
 from pathlib import Path
 
 #: In bytes: the capacity of the tape in memory, the overhead per reply, and the capacity of a file.
-_ROOM, _OVERHEAD, _FILE_ROOM = 100_000_000, 200, 20_000_000
+_CAPACITY_BYTES, _OVERHEAD_BYTES, _FILE_CAPACITY_BYTES = 100_000_000, 200, 20_000_000
 #: The header of each reply in a file: its key and its length.
 _HEAD = struct.Struct("16sI")
 _FILE = "tape"
@@ -33,9 +33,9 @@ class Tape:
         """Store a reply unless its key is present, and evict old replies if the cache is full."""
         if key not in self.replies:
             self.replies[key] = reply
-            self._size += len(reply) + _OVERHEAD
-        while self._size > _ROOM:
-            self._size -= len(self.replies.popitem(last=False)[1]) + _OVERHEAD
+            self._size += len(reply) + _OVERHEAD_BYTES
+        while self._size > _CAPACITY_BYTES:
+            self._size -= len(self.replies.popitem(last=False)[1]) + _OVERHEAD_BYTES
 
     def read(self, folders: Iterable[Path]) -> None:
         """Load new replies from each folder's `TapeFile`, which may be incomplete or missing."""
@@ -56,13 +56,15 @@ class TapeFile:
     """A size-limited file in a `Machine`'s folder that shares replies with other processes."""
 
     def __init__(self, folder: Path) -> None:
-        self._fd, self._room = os.open(folder / _FILE, os.O_WRONLY | os.O_CREAT, 0o600), _FILE_ROOM
+        self._fd = os.open(folder / _FILE, os.O_WRONLY | os.O_CREAT, 0o600)
+        self._capacity = _FILE_CAPACITY_BYTES
         weakref.finalize(self, os.close, self._fd)
 
     def add(self, key: bytes, reply: bytes) -> None:
         """Append a reply. Once a reply does not fit or a write fails, nothing more is written."""
         entry = _HEAD.pack(key, len(reply)) + reply
-        left, self._room = self._room - len(entry), 0  # Nothing may follow a partly written reply.
+        left = self._capacity - len(entry)
+        self._capacity = 0  # Nothing may follow a partly written reply.
         with suppress(OSError):
             if left >= 0 and os.write(self._fd, entry) == len(entry):
-                self._room = left
+                self._capacity = left

@@ -15,7 +15,14 @@ import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.nodes.programs.guest.journal import LIMIT, LOCAL
-from ringscope.nodes.programs.life import KILL, Birth, Life, RawPacket, Version, starts_at
+from ringscope.nodes.programs.life import (
+    KILL,
+    Incarnation,
+    RawPacket,
+    StartParameters,
+    Version,
+    starts_at,
+)
 from ringscope.nodes.programs.machine import Machine
 from ringscope.nodes.programs.packet import kind_of
 from ringscope.time_limit import check_time
@@ -27,7 +34,7 @@ Calls: TypeAlias = Iterator[tuple[str, list[Any]]]
 USUAL_TICK, SHORT_TICK = 100, 10
 #: In seconds: the time allowed to form a group or answer clients, the time allowed to detect a
 #: crash, and the time without changes after which the group counts as settled.
-_SETTLING, _DETECTING, _QUIET = 30, 60, 4
+_SETTLE_SECONDS, _DETECT_SECONDS, _QUIET_SECONDS = 30, 60, 4
 #: The default seed of scenarios. Using it puts the first ticks of their runs on the tape.
 _SEED = 425
 
@@ -120,15 +127,18 @@ class _Trial:
         self._version, self._tick_ms, self._calls = version, tick_ms, calls
         self._member_list, self._has_clients = member_list, bool(version.operations)
         self._peers, self._now = range(1, size + 1), 0
-        self._lives = {
-            peer: Life(version, Birth(peer, size, _SEED, 0, tick_ms, member_list, {}, is_faithful))
+        self._incarnations = {
+            peer: Incarnation(
+                version,
+                StartParameters(peer, size, _SEED, 0, tick_ms, member_list, {}, is_faithful),
+            )
             for peer in self._peers
         }
         # The next wake-up tick of each running peer.
         self._wakes: dict[int, int | None] = dict.fromkeys(self._peers, 0)
         self._inboxes: dict[int, list[tuple[int, RawPacket]]] = {}
         self._kinds: dict[str, None] = {}
-        self._last_words: dict[int, str] = defaultdict(str)  # Each peer's most recent output.
+        self._last_output: dict[int, str] = defaultdict(str)  # Each peer's most recent output.
         self._view_error: str | None = ""  # None once `view` has succeeded.
         self._lists: dict[str, dict[int, set[int]]] = defaultdict(dict)  # By variable and peer.
         # For each variable, the first tick in which every peer listed all peers.
@@ -146,7 +156,7 @@ class _Trial:
         self._limit = ""
 
     def close(self) -> None:
-        for incarnation in self._lives.values():
+        for incarnation in self._incarnations.values():
             incarnation.close()
 
     def _ticks(self, seconds: float) -> int:
@@ -159,11 +169,11 @@ class _Trial:
         lists was complete and steady before the crash.
         """
         started = self._ticks(starts_at(self._version, len(self._peers)))
-        quiet, limit = self._ticks(_QUIET), started + self._ticks(_SETTLING)
+        quiet, limit = self._ticks(_QUIET_SECONDS), started + self._ticks(_SETTLE_SECONDS)
         while self._now < limit and not self._has_settled(started, quiet):
             self._step([*self._requests()])
         self._check_start()
-        settled, answered = self._service()
+        settled, answered = self._answer_times()
         names = sorted(filterfalse(self._is_copy, self._lists), key=self._rank)
         if gives_up and not self._has_clients and not {*self._complete} - self._unsteady:
             return Pace(self._tick_ms)
@@ -199,13 +209,13 @@ class _Trial:
         version = self._version
         with closing(Machine(version.reference, version.files, version.settings)) as machine:
             for peer in self._peers[:5:4]:
-                self._lives[peer].repeat(machine)
+                self._incarnations[peer].repeat(machine)
 
     def _has_settled(self, started: int, quiet: int) -> bool:
         if self._now < started + quiet or not self._wakes:
             return not self._wakes
         if self._has_clients:
-            settled, _ = self._service()
+            settled, _ = self._answer_times()
             return settled is not None and not self._unanswered() and self._now > settled + quiet
         named = [*filter(self._is_named, self._lists)]
         is_formed = any(var in self._complete for var in named or self._lists)
@@ -237,7 +247,9 @@ class _Trial:
         names = [var for var in names if var not in self._unsteady or self._is_named(var)]
         unsteady = {*self._unsteady}
         # Wait less for other variables, because they may be constants.
-        end = since + self._ticks(_DETECTING if any(map(self._is_named, names)) else _SETTLING)
+        end = since + self._ticks(
+            _DETECT_SECONDS if any(map(self._is_named, names)) else _SETTLE_SECONDS
+        )
         while names and names[0] not in detected and self._now < end:
             self._step(requests if self._now == since else [])
             for name in names:
@@ -256,7 +268,7 @@ class _Trial:
             self._clients.append((self._now, peer, kind))
             yield peer, (len(self._clients), kind, arguments)
 
-    def _service(self) -> tuple[int | None, int | None]:
+    def _answer_times(self) -> tuple[int | None, int | None]:
         """Return the tick by which every peer had answered a client, and the longest later wait."""
         first: dict[int, int] = {}
         for client, waited in self._waited.items():
@@ -287,7 +299,7 @@ class _Trial:
     def _check_start(self) -> None:
         file, ended = self._version.files.main, [*({*self._peers} - {*self._wakes})]
         if 2 * len(ended) > len(self._peers) and not self._kinds:
-            words = " ".join(self._last_words[min(ended)].split())[-300:]
+            words = " ".join(self._last_output[min(ended)].split())[-300:]
             raise ScenarioError(
                 f"{file}: the program ends before it has sent anything; check command and types. "
                 + (f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing.")
@@ -301,12 +313,12 @@ class _Trial:
         check_time()
         inboxes, self._inboxes = self._inboxes, defaultdict(list)
         for peer, wake in [*self._wakes.items()]:
-            asked, packets = (
-                [request for at, request in requests if at == peer],
-                inboxes.get(peer, []),
-            )
+            asked = [request for at, request in requests if at == peer]
+            packets = inboxes.get(peer, [])
             if asked or packets or (wake is not None and wake <= self._now):
-                self._wakes[peer], steps = self._lives[peer].turn(self._now, 0, packets, asked)
+                self._wakes[peer], steps = self._incarnations[peer].turn(
+                    self._now, 0, packets, asked
+                )
                 for *_, records in steps:
                     for record in records:
                         self._take(peer, record)
@@ -319,12 +331,12 @@ class _Trial:
                 self._kinds[kind_of(raw)] = None
                 self._has_connections |= bool(raw[4])  # Only packets of connections have a header.
             case "printed", text:
-                self._last_words[peer] = (self._last_words[peer] + text)[-400:]
+                self._last_output[peer] = (self._last_output[peer] + text)[-400:]
             case "observed", kind, where, sentence:
                 if kind == LIMIT and not self._limit:
                     clause = f"{sentence[0].lower()}{sentence[1:-1]}"
                     self._limit = f"{where}: {clause}" if where else clause
-                self._last_words[peer] += f" ({where}: {sentence})" if where else ""
+                self._last_output[peer] += f" ({where}: {sentence})" if where else ""
             case "lists", lists:
                 for name, (members, _) in lists.items():
                     self._take_list(name, peer, {peer, *members} & {*self._peers})

@@ -259,7 +259,7 @@ class HandOver:
             informed = old.listed - self.uninformed.keys()
             self.uninformed = dict.fromkeys(sorted(ring.listed - informed), now)
         self.pending = owned - served
-        if changed & self.pending or not ring.listed.issuperset(self._relied_on(old)):
+        if changed & self.pending or not ring.listed.issuperset(self._required_peers(old)):
             self._begin_round(now)
         if not self.pending:
             self._report(now, [], "hand-over")
@@ -281,7 +281,7 @@ class HandOver:
         """
         return len(ring.members) < self.recovery.roster.smallest_group
 
-    def _relied_on(self, old: Ring | None) -> Iterable[int]:
+    def _required_peers(self, old: Ring | None) -> Iterable[int]:
         """Return the peers whose removal invalidates the replies of this round."""
         return old.members if old and not self.knows_group else self._awaited or ()
 
@@ -304,7 +304,7 @@ class HandOver:
                 holders[peer] = holders.get(peer, NOWHERE) | overlap
         return holders
 
-    def _meet(self, now: int, peer: int, incarnation: int) -> None:
+    def _note_incarnation(self, now: int, peer: int, incarnation: int) -> None:
         """Record the incarnation of a message's sender, and begin a new round if it has restarted.
 
         If a peer replied at tick 50 and restarted at tick 52, its reply is no longer valid. It has
@@ -360,7 +360,7 @@ class HandOver:
             A `HandOverReply`, to which the caller must add the copies and promises. A `TermNotice`
             if the requester is in an earlier term. None if there is nothing to hand over yet.
         """
-        self._meet(now, source, request.incarnation)
+        self._note_incarnation(now, source, request.incarnation)
         self._adopt_term(now, request.term)
         if request.term < self.recovery.term:
             return TermNotice(self.recovery.term)
@@ -395,7 +395,7 @@ class HandOver:
         A reply is invalid if it belongs to an earlier round, or if it names a former replica that
         this peer does not list. That replica may have the newest copy, but cannot be contacted.
         """
-        self._meet(now, source, reply.incarnation)
+        self._note_incarnation(now, source, reply.incarnation)
         ring = self.ring
         is_of_round = reply.round == self._round and source in self._asked
         if ring is None or not is_of_round:

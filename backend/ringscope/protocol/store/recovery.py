@@ -168,7 +168,7 @@ class OutageRecovery:
         without the missing peers, they get `patience` ticks from then to appear.
         """
         found = self._find(ring)
-        if not found.may_have_served or (found.lacks_no_write and self._has_left_nobody_behind):
+        if not found.may_have_served or (found.lacks_no_write and self._began_term_together):
             return OutageWait()
         ends_at = since + self.patience if found.lacks_no_write else None
         return OutageWait(found.may_have_served, found.wiped, ends_at)
@@ -184,7 +184,7 @@ class OutageRecovery:
         return bool(self._find(ring).may_have_served)
 
     @property
-    def _has_left_nobody_behind(self) -> bool:
+    def _began_term_together(self) -> bool:
         """Whether the members began the current term together, so no absent peer can serve in it.
 
         A term that one member brings along is not enough. Suppose peers 1 and 2 begin term 70, and

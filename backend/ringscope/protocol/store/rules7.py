@@ -56,7 +56,7 @@ class HandOver7(HandOver8):
     def _is_too_small(self, ring: Ring) -> bool:
         return False
 
-    def _relied_on(self, old: Ring | None) -> Iterable[int]:
+    def _required_peers(self, old: Ring | None) -> Iterable[int]:
         return self._awaited or ()
 
     def _memory(self, their_ring: Ring) -> SavedMembers:

@@ -181,7 +181,7 @@ class HandOver8(HandOver):
     def on_request(
         self, now: int, source: int, request: HandOverRequest
     ) -> HandOverReply | TermNotice | None:
-        self._meet(now, source, request.incarnation)
+        self._note_incarnation(now, source, request.incarnation)
         if self.ring and self.recovery.rivals(self.ring):
             return None
         return super().on_request(now, source, request)

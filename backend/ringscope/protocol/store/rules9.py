@@ -66,8 +66,8 @@ class OutageRecovery9(OutageRecovery):
         return not self._has_sponsor and super().looks_lasting(ring)
 
     @property
-    def _has_left_nobody_behind(self) -> bool:
-        return self._has_sponsor or super()._has_left_nobody_behind
+    def _began_term_together(self) -> bool:
+        return self._has_sponsor or super()._began_term_together
 
     def _count_needed(self, views: Collection[GroupView]) -> int:
         return self.roster.smallest_group

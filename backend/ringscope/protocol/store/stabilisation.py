@@ -174,7 +174,7 @@ class Stabiliser:
             copy = copies.get(key)
             if copy is not None and copy.version >= version:
                 held.append((key, copy.version))
-            elif self._belongs(key) and self._may_request(key, now):
+            elif self._is_replica_of(key) and self._may_request(key, now):
                 wanted.append(key)
         if held or wanted:
             send(source, OfferReply(tuple(held), tuple(wanted), offer.round))
@@ -195,7 +195,7 @@ class Stabiliser:
                 missing[key] = without(waiting, source)
                 continue
             del missing[key]
-            if not self._belongs(key) and self._are_offers_current:
+            if not self._is_replica_of(key) and self._are_offers_current:
                 dropped.append(key)
                 self._replica.drop(key)
         wanted = tuple((key, copies[key]) for key in reply.wanted if key in copies)
@@ -223,7 +223,7 @@ class Stabiliser:
         adopted: list[tuple[str, Copy]] = []
         held: list[tuple[str, Version]] = []
         for key, copy in transfer.copies:
-            if not (self._belongs(key) or key in self._replica.copies):
+            if not (self._is_replica_of(key) or key in self._replica.copies):
                 continue
             self._requested.pop(key, None)
             if self._replica.store(key, copy):
@@ -275,7 +275,7 @@ class Stabiliser:
                 offers[peer].append(held)
         return sorted(offers.items())
 
-    def _belongs(self, key: str) -> bool:
+    def _is_replica_of(self, key: str) -> bool:
         return self.ring is not None and self._peer in self.ring.replicas(key)
 
     def _may_request(self, key: str, now: int) -> bool:

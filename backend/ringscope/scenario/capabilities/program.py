@@ -10,14 +10,14 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
     from ringscope.nodes.programs.code import ProgramCode
 
-_OF_LISTS = ("completeness", "accuracy", "agreement")
+_MEMBERSHIP_PROPERTIES = ("completeness", "accuracy", "agreement")
 _POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only the process."
 
 
 def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
     """Return the capabilities of a `Program` subclass, derived from those of a Python node."""
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
-    unchecked = [*(() if program.judges_lists else _OF_LISTS), "convergence"]
+    unchecked = [*(() if program.judges_lists else _MEMBERSHIP_PROPERTIES), "convergence"]
     unchecked += ["progress"] if program.pace.settled is None else []
     implied = [name for name in offered.properties or () if name not in unchecked]
     fixes = {"completeness": program.unjudged} if program.unjudged else {}

@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 REPLAY_WITH_CODE = "To see it, run this file with --properties, and name your code with --node."
 #: The built-in settings that also set a node's constant of the same name. Other names, such as
 #: `TICKS` or `KEYS`, rarely mean the same in a class as in a scenario.
-_OF_MEMBERSHIP = ("FANOUT", "T_FAIL", "T_CLEANUP")
-_OF_STORE = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
+_MEMBERSHIP_SETTINGS = ("FANOUT", "T_FAIL", "T_CLEANUP")
+_STORE_SETTINGS = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
 
 
 def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
@@ -97,7 +97,7 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
     """
     if rules < NODE_SETTINGS:
         return NodeConstants()
-    shared = (*_OF_STORE, *(_OF_MEMBERSHIP if membership == "NODE" else ()))
+    shared = (*_STORE_SETTINGS, *(_MEMBERSHIP_SETTINGS if membership == "NODE" else ()))
     return code.constants.only(
         lambda constant: (
             is_free_name(constant.name)

@@ -9,7 +9,7 @@ from msgspec import Meta
 from ringscope.output import replace_file
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import rest
-from ringscope.server.jobs.cpp_looks import Remarks, Variables, look_into, review_node
+from ringscope.server.jobs.cpp_looks import Remarks, Variables, read_peer_variables, review_node
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.simulation.run_name import RunName
@@ -30,7 +30,7 @@ def read_variables(
     if after > session.tick:
         raise invalid(f"only {session.tick} ticks have been computed yet, not {after}")
     [variables] = session.run_query(
-        look_into(session.inputs, peer, after), server.caller.is_connected
+        read_peer_variables(session.inputs, peer, after), server.caller.is_connected
     )
     return variables
 

@@ -26,7 +26,7 @@ from ringscope.server.commands.uploads import CONFS, LOGS, Conf
 from ringscope.server.jobs.reports import (
     BOOK_REPORTS,
     REPORTS,
-    SMALL_REPORT,
+    SMALL_REPORT_BYTES,
     BookFormat,
     logs_report,
 )
@@ -110,7 +110,7 @@ def grade_scenarios(
         given = [Conf(test, server.library.shipped_text(test)) for test in COURSE_SCENARIOS]
     files = [file for choice in given for file in _to_grade(server, choice, node, membership)]
     if node and not files:
-        files = _own_scenarios(server, node, membership)
+        files = _scenarios_of_node(server, node, membership)
     grading = server.gradings.start(files, seeds)
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
@@ -131,7 +131,9 @@ def _to_grade(
     return [(scenario.name, scenario.text) for scenario in scenarios]
 
 
-def _own_scenarios(server: Services, node: str, membership: str | None) -> list[tuple[str, str]]:
+def _scenarios_of_node(
+    server: Services, node: str, membership: str | None
+) -> list[tuple[str, str]]:
     try:
         runs = runs_to_grade(served_run(server, node, membership))
         return [(run.scenario.name, run.scenario.text) for run in runs]
@@ -244,7 +246,7 @@ def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> s
     """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content
     report = logs_report(stored, form)
-    return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT))
+    return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 
 
 @rest("GET /api/grade-log/<grading>")

@@ -63,7 +63,7 @@ def _run(server: Services, session: Session, task: Task[bytes]) -> bytes:
     return result
 
 
-def _ticks(session: Session, first: int, to: int | None) -> tuple[int, int]:
+def _tick_range(session: Session, first: int, to: int | None) -> tuple[int, int]:
     """Return the range `(first, to)`, with `to` limited to the ticks that have been computed.
 
     Raises `ProblemError` if the range is reversed or starts in the future.
@@ -75,7 +75,7 @@ def _ticks(session: Session, first: int, to: int | None) -> tuple[int, int]:
     return first, session.tick if to is None else min(to, session.tick)
 
 
-def _state(tick: int | None, after: int | None) -> int | None:
+def _ticks_passed(tick: int | None, after: int | None) -> int | None:
     """Return whichever of `tick` and `after` was given, or None for the current state.
 
     Both count the ticks that have passed. `after` exists because it means the same in the
@@ -94,7 +94,7 @@ def read_snapshot(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> Annotated[bytes, Snapshot]:
     """Get the state of the cluster after a number of ticks, or its current state."""
-    return server.runs.get_viewable(run).snapshot(_state(tick, after))
+    return server.runs.get_viewable(run).snapshot(_ticks_passed(tick, after))
 
 
 @rest("GET /api/runs/<run>/hash")
@@ -103,7 +103,7 @@ def read_hash(
 ) -> StateHash:
     """Get a hash of the cluster's state after a number of ticks, or of its current state."""
     session = server.runs.find(run)
-    tick = _state(tick, after)
+    tick = _ticks_passed(tick, after)
     tick = session.tick if tick is None else tick
     return StateHash(tick, session.state_hash(tick))
 
@@ -123,7 +123,7 @@ def read_consistency(
     after: TicksPassed = None,
 ) -> KeyHistories:
     """Check for each key whether its operations are linearizable, and if so in which order."""
-    return _computed(server, run).consistency(_state(tick, after), key)
+    return _simulated_session(server, run).consistency(_ticks_passed(tick, after), key)
 
 
 @rest("GET /api/runs/<run>/plots/<name>")
@@ -145,7 +145,7 @@ def read_grade(
     server: Services, run: RunId, tick: LastTick = None, after: TicksPassed = None
 ) -> RunGrade:
     """Get the grade of a run after a number of ticks, or its current grade."""
-    return server.runs.grade(run, _state(tick, after))
+    return server.runs.grade(run, _ticks_passed(tick, after))
 
 
 # --- events, messages and causes -----------------------------------------------------------------
@@ -182,7 +182,7 @@ def list_messages(
     limit: Annotated[int, Meta(ge=1, le=MAX_MESSAGES)] = DEFAULT_MESSAGES,
 ) -> Annotated[bytes, MessageWindow]:
     """List the messages sent in ticks `from` to `to - 1` that match all filters."""
-    session = _computed(server, run)
+    session = _simulated_session(server, run)
     if kind is not None and (kinds := session.inputs.scenario.message_kinds) is not None:
         of_any_protocol = (
             known.name for protocol in PROTOCOLS.values() for known in protocol.kinds
@@ -192,7 +192,7 @@ def list_messages(
         except UnreadableError as error:
             raise invalid(f"kind {error}") from None
     query = MessageQuery(
-        *_ticks(session, from_, to), layer, kind, peer, source, target, key, transaction, limit
+        *_tick_range(session, from_, to), layer, kind, peer, source, target, key, transaction, limit
     )
     return _run(server, session, tasks.answer_query(session.inputs, query, session.tick))
 
@@ -234,7 +234,7 @@ def why(
             "by belongs to suspect, removed and listed only, and tick also to check and key"
         )
     if check is not None:
-        session = _computed(server, run)
+        session = _simulated_session(server, run)
         until = session.tick if tick is None else min(tick, session.tick)
         task = tasks.answer_about_check(session.inputs, check, until, tick is not None)
         return _run(server, session, task)
@@ -257,7 +257,7 @@ def why(
         query = WhyDetection("suspect", by, suspect, tick)
     else:
         query = WhyDetection("remove", by, int(removed or 0), tick)
-    session = _computed(server, run)
+    session = _simulated_session(server, run)
     return _run(server, session, tasks.answer_query(session.inputs, query, session.tick))
 
 
@@ -270,7 +270,7 @@ def read_story(server: Services, run: RunId) -> Iterator[bytes]:
     return server.runs.get_viewable(run).story()
 
 
-def _computed(server: Services, run: str) -> Session:
+def _simulated_session(server: Services, run: str) -> Session:
     """Return the session of a run. Raises `ProblemError` if `run` is the replay of a log."""
     if is_replay(run):
         server.runs.get_viewable(run)
@@ -317,7 +317,7 @@ def export(
     if from_ is None and to is None:
         end = _file_end(session, None)
         return session.run_query(tasks.export(session.inputs, form, 0, end, end))
-    ticks = _ticks(session, from_ or 0, to)
+    ticks = _tick_range(session, from_ or 0, to)
     return session.run_query(tasks.export(session.inputs, form, *ticks, session.tick))
 
 
@@ -341,7 +341,7 @@ def read_conf(server: Services, run: RunId) -> str:
 @rest("GET /api/runs/<run>/lesson.toml", media="text/plain")
 def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
     """Download the run's story (scenes with captions) as an editable lesson file."""
-    session = _computed(server, run)
+    session = _simulated_session(server, run)
     return session.run_query(tasks.write_lesson(session.inputs))
 
 

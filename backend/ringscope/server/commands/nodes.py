@@ -15,7 +15,7 @@ from ringscope.nodes.loading.files import find_node
 from ringscope.scenario import ScenarioError
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
-from ringscope.server.jobs.node_checks import play_step, play_twice
+from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
@@ -81,7 +81,9 @@ def check_determinism(server: Services, run: RunId) -> Determinism:
     inputs = server.runs.find(run).inputs
     if (code := inputs.scenario.code) is None:
         return Determinism(None)
-    return Determinism(server.checks.result(play_twice(replace(inputs, lines=())), code))
+    return Determinism(
+        server.checks.result(check_node_determinism(replace(inputs, lines=())), code)
+    )
 
 
 class NodeScenario(msgspec.Struct, frozen=True):
@@ -144,4 +146,4 @@ def check_exercise(
             f"`ringscope serve {exercise.node}.py`",
             "no-code",
         )
-    return server.checks.result(play_step(exercise.steps[step - 1], code.reference), code)
+    return server.checks.result(check_exercise_step(exercise.steps[step - 1], code.reference), code)

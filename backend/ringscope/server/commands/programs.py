@@ -13,7 +13,7 @@ from ringscope.server.commands.grading import MAX_WAIT, Column, GradingId, Wait,
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
 from ringscope.server.jobs.program_grader import ProgramRules
-from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT, BookFormat, book_report
+from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, book_report
 from ringscope.server.services import Services
 from ringscope.server.wire import ProgramGrading
 
@@ -104,7 +104,7 @@ def read_program_report(server: Services, job: GradingId, form: BookFormat) -> s
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
     report = book_report(stored, form)
-    return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT))
+    return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 
 
 @rest("DELETE /api/grade-program/<job>", open_to="guests")

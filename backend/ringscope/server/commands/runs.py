@@ -155,13 +155,13 @@ def control(
     if command == "resume":
         return resume(server, run)
     if command == "step":
-        return step(server, run, _whole(1 if value is None else value))
+        return step(server, run, _whole_ticks(1 if value is None else value))
     if value is None:
         raise invalid("speed needs a value, in ticks a second; 0: as fast as it goes")
     return set_speed(server, run, value)
 
 
-def _whole(value: float) -> int:
+def _whole_ticks(value: float) -> int:
     if value != value // 1:
         raise invalid(f"a step takes a whole number of ticks, not {value:g}")
     return int(value)
@@ -270,7 +270,7 @@ def preview(
 @event("watch", open_to="anyone")
 def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
     """Subscribe to the frames of `run`. The response is the first frame, which is complete."""
-    _check_reads(server)
+    _check_client_keeps_up(server)
     # This may have to compute the run again, and the client may disconnect in the meantime.
     server.runs.get_viewable(run)
     if not server.caller.is_connected():
@@ -290,13 +290,13 @@ def unwatch(server: Services, run: str) -> Done:
 @event("seek", open_to="anyone")
 def seek(server: Services, run: str, tick: int) -> Frame:
     """Get the state of `run` after `tick` ticks, as a frame without history."""
-    _check_reads(server)
+    _check_client_keeps_up(server)
     viewable = server.runs.get_viewable(run)
     snapshot: Any = msgspec.Raw(viewable.snapshot(tick))
     return Frame(run, 0, complete=True, state=viewable.state, snapshot=snapshot, history=None)
 
 
-def _check_reads(server: Services) -> None:
+def _check_client_keeps_up(server: Services) -> None:
     """Raise `ProblemError` if the client has too many unread messages."""
     if server.broadcast.is_late(server.caller.client):
         raise too_many("read what was sent before, then ask again")

@@ -36,7 +36,7 @@ Membership = (
 _LINE_START = re.compile(
     rf"(?i)({'|'.join(sorted(SETTINGS, key=len, reverse=True))}) ?:|AT \d+ [A-Z]"
 )
-STRIPPED = (
+LOST_LINE_ENDS_MESSAGE = (
     "The line ends of this scenario were removed on the way, as `curl -d` does; send it with "
     "`-F file=@NAME` or `--data-binary @NAME`."
 )
@@ -74,7 +74,7 @@ def choose_scenario(
     elif is_recording(text):
         name, text = _recorded(text)
     elif has_lost_line_ends(text):
-        raise invalid(STRIPPED, "invalid-scenario")
+        raise invalid(LOST_LINE_ENDS_MESSAGE, "invalid-scenario")
     name = default_name if name is None else name.removesuffix(".conf")
     if not (node or membership):
         return Conf(name, text)
@@ -118,3 +118,6 @@ def _recorded(text: str) -> tuple[str, str]:
         return recorded_run(re.split("[\r\n]", text.removeprefix("\ufeff")))
     except ScenarioError as error:
         raise invalid(f"the text {error}", "invalid-scenario") from None
+
+
+STRIPPED = LOST_LINE_ENDS_MESSAGE  # its name in release 0.11

@@ -13,7 +13,7 @@ from ringscope.phrasing import capitalize
 from ringscope.scenario.scenario import conf_words
 from ringscope.scenario.stored_text import as_saved
 from ringscope.server.commands.scenario_choice import (
-    STRIPPED,
+    LOST_LINE_ENDS_MESSAGE,
     ConfName,
     ConfText,
     StoredName,
@@ -33,7 +33,7 @@ from ringscope.server.services import Services
 from ringscope.server.wire import CheckedConf, ConfProblem, ConfWord, RecognizedFile, ScenarioInfo
 from ringscope.teaching.lessons.conditions import LessonError
 from ringscope.teaching.lessons.lesson_file import (
-    MAX_FILE,
+    MAX_LESSON_BYTES,
     EditedLesson,
     Lesson,
     LessonInfo,
@@ -44,7 +44,9 @@ from ringscope.teaching.lessons.lesson_file import (
 from ringscope.teaching.lessons.resolve import get_lesson, lesson_files, lesson_infos
 
 ScenarioName = Annotated[str, Meta(description="name of the scenario, without .conf")]
-LessonText = Annotated[str, Meta(max_length=MAX_FILE, description="content of a lesson file")]
+LessonText = Annotated[
+    str, Meta(max_length=MAX_LESSON_BYTES, description="content of a lesson file")
+]
 LessonName = Annotated[str, Meta(max_length=64, description="what to call it")]
 
 
@@ -114,7 +116,7 @@ def check_conf(
 ) -> CheckedConf:
     """Validate a .conf, and return either its errors or a summary of the run that it describes."""
     if text is not None and has_lost_line_ends(text):
-        return CheckedConf([ConfProblem(1, STRIPPED)])
+        return CheckedConf([ConfProblem(1, LOST_LINE_ENDS_MESSAGE)])
     conf = choose_scenario(server, scenario, text, name)
     return server.library.validate(conf.text, conf.name)
 
@@ -204,10 +206,12 @@ def edit_lesson(
     if file is None:
         read_lesson(server, name)  # This raises if the lesson is missing or invalid.
         shared = server.storage.lessons.find(name)
-        file, name = shared or (read_file(lesson_files()[name], MAX_FILE).text, name)
+        file, name = shared or (read_file(lesson_files()[name], MAX_LESSON_BYTES).text, name)
     text = file if isinstance(file, str) else format_source(file)
-    if len(text) > MAX_FILE:
-        raise invalid(f"a lesson has at most {MAX_FILE} characters; shorten it", "invalid-lesson")
+    if len(text) > MAX_LESSON_BYTES:
+        raise invalid(
+            f"a lesson has at most {MAX_LESSON_BYTES} characters; shorten it", "invalid-lesson"
+        )
     by_scenes = not isinstance(file, str)
     encoded = server.lessons.play(text, name, server.caller, by_scenes, is_stored=is_stored)
     lesson = msgspec.json.decode(encoded, type=Lesson)

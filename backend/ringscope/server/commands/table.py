@@ -41,8 +41,8 @@ class Command(NamedTuple):
     def return_type(self) -> Any:
         """The type of the response, as clients see it.
 
-        This is `T` for a function that returns encoded JSON and is annotated with `Annotated[bytes,
-        T]`. It is `str` for a function that returns a plain `Iterator`.
+        This is `T` for a function that returns encoded JSON and is annotated with
+        `Annotated[bytes, T]`. It is `str` for a function that returns a plain `Iterator`.
         """
         annotated = return_type_of(self.function)
         if get_origin(annotated) is Iterator:

@@ -92,7 +92,7 @@ def _unsupported(detail: str) -> ProblemError:
     return ProblemError(415, "Unsupported Media Type", detail)
 
 
-def _form(
+def _files_in_form(
     request: Request, files: str, *texts: str, optional: tuple[str, ...] = ()
 ) -> list[FileStorage]:
     """Return the uploaded files in the form field named `files`.
@@ -184,7 +184,7 @@ def _is_form(request: Request) -> bool:
     return bool(re.fullmatch(rb"[a-z_]+=[^\r\n]*", content(request)))
 
 
-def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
+def _read_confs(request: Request, _: ServerLimits) -> dict[str, Any]:
     """Return the command arguments for the scenarios in a request.
 
     Scenarios may be files in a form, or the body itself. A JSON body may contain any arguments.
@@ -192,7 +192,7 @@ def _confs(request: Request, _: ServerLimits) -> dict[str, Any]:
     if request.mimetype == MULTIPART:
         if not request.files:
             return {} if request.form else _without_body(request)
-        files = _form(request, "file", *request.form)
+        files = _files_in_form(request, "file", *request.form)
         if len(files) > 1:
             return {"scenarios": [_conf(file, is_named=False) for file in files]}
         return _conf(files[0], is_named="name" in request.args or "name" in request.form)
@@ -232,29 +232,29 @@ def _without_body(request: Request) -> dict[str, Any]:
     return {}
 
 
-def _one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
+def _read_one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Return the command arguments for one scenario. Raises `ProblemError` for several files."""
     is_form = request.mimetype == MULTIPART
     if is_form and (files := len(request.files.getlist("file"))) > 1:
         raise bad_request(f"expected one .conf, found {files}")
-    return _confs(request, limits)
+    return _read_confs(request, limits)
 
 
 _CONF_MEDIA = ("application/json", "multipart/form-data", "text/plain")
-ONE_CONF = Upload(_one_conf, None, _CONF_MEDIA, many=False)
-CONFS = Upload(_confs, None, _CONF_MEDIA)
+ONE_CONF = Upload(_read_one_conf, None, _CONF_MEDIA, many=False)
+CONFS = Upload(_read_confs, None, _CONF_MEDIA)
 
 
-def _any_file(request: Request, _: ServerLimits) -> dict[str, Any]:
+def _read_any_file(request: Request, _: ServerLimits) -> dict[str, Any]:
     if request.mimetype != "multipart/form-data":
         raise _unsupported("Send a file as multipart/form-data, in the field `file`.")
-    file, *more = _form(request, "file")
+    file, *more = _files_in_form(request, "file")
     if more:
         raise bad_request(f"expected one file, found {len(more) + 1}")
     return {"file": (file.filename or "", file.read())}
 
 
-ANY_FILE = Upload(_any_file, (), ("multipart/form-data",), many=False)
+ANY_FILE = Upload(_read_any_file, (), ("multipart/form-data",), many=False)
 
 
 # --- logs ----------------------------------------------------------------------------------------
@@ -264,7 +264,7 @@ ANY_FILE = Upload(_any_file, (), ("multipart/form-data",), many=False)
 _TABLES = "roster", "corrections"
 
 
-def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
+def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Return the command arguments from a form that contains logs or zip archives of logs."""
     request.max_content_length = limits.log_upload
     request.max_form_parts = limits.log_files + 4
@@ -272,7 +272,7 @@ def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
         raise _unsupported("Send logs or zips of them as multipart/form-data, in fields `log`.")
     logs = [
         (file.filename or "", file.save)
-        for file in _form(request, "log", "conf", "rubric", optional=_TABLES)
+        for file in _files_in_form(request, "log", "conf", "rubric", optional=_TABLES)
     ]
     tables = {
         name: [(f.filename or "", f.save) for f in request.files.getlist(name)] for name in _TABLES
@@ -288,7 +288,7 @@ def _logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 
 LOGS = Upload(
-    _logs,
+    _read_logs,
     ("edition", "kind", "column"),
     ("multipart/form-data",),
     "log",
@@ -300,7 +300,7 @@ LOGS = Upload(
 # --- programs ------------------------------------------------------------------------------------
 
 
-def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
+def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Return the command arguments from a form with submissions and supporting files.
 
     Raises `ProblemError` if this server does not grade programs.
@@ -326,7 +326,7 @@ def _programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 
 PROGRAMS = Upload(
-    _programs,
+    _read_programs,
     ("kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column"),
     ("multipart/form-data",),
     optional=("skeleton", "staff_mp1", "tests", *_TABLES),

@@ -25,7 +25,7 @@ class Variables(msgspec.Struct, frozen=True):
 
 
 @task("looks")
-def look_into(
+def read_peer_variables(
     context: TaskContext, inputs: RunInputs, peer: int, after: int
 ) -> Iterator[Variables]:
     """Yield the C++ variables of `peer` after `after` ticks.
@@ -69,3 +69,6 @@ def review_node(context: TaskContext, node: str) -> Iterator[Remarks]:
     """Yield the build problems and warnings of a node, given by its reference `name@digest`."""
     code = find_node(node)
     yield Remarks(code.describe_build(), code.obstacles(), code.warnings())
+
+
+look_into = read_peer_variables  # its name in release 0.11

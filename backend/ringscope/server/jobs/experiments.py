@@ -17,7 +17,7 @@ from ringscope.simulation.inputs import RunInputs
 
 _MEASURES = (*COMPARED, staleness)
 #: Settings that cannot be varied. The seed is varied anyway, and `NODE` would select code to run.
-_FIXED = ("SEED", "NODE")
+_FIXED_SETTINGS = ("SEED", "NODE")
 #: The minimum time between two progress reports, in seconds.
 _REPORT_SECONDS = 0.25
 
@@ -60,7 +60,7 @@ def measure_experiment(
     plot fill in evenly. The results are yielded in batches.
     """
     scenario = parse_scenario(text, name)
-    variable = [setting for setting in scenario.settings if setting not in _FIXED]
+    variable = [setting for setting in scenario.settings if setting not in _FIXED_SETTINGS]
     if unknown := [setting for setting in vary if setting not in variable]:
         raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose among {', '.join(variable)}")
     variants = [(values, _varied(scenario, values, limits)) for values in combinations(vary)]

@@ -27,7 +27,7 @@ from ringscope.server.wire import Grading
 from ringscope.simulation.determinism import first_complaint
 
 #: Seconds that a request waits for a small grading by default.
-_DEFAULT_WAIT = 20.0
+_DEFAULT_WAIT_SECONDS = 20.0
 _STOPPED = "The server stopped meanwhile; post the grading again."
 
 
@@ -122,7 +122,7 @@ class GradingJobs(Jobs[Grading]):
             raise invalid("two of the scenarios have the same name")
         files = files or [(name, self._library.shipped_text(name)) for name in COURSE_SCENARIOS]
         scenarios = [self._gradable(name, text) for name, text in files]
-        first, last = parse_seeds(seeds) if seeds is not None else _own_seed(scenarios)
+        first, last = parse_seeds(seeds) if seeds is not None else _common_seed_range(scenarios)
         runs = (last - first + 1) * len(files)
         if runs > self._limits.grade_cells:
             raise too_many(
@@ -160,7 +160,7 @@ class GradingJobs(Jobs[Grading]):
     def default_wait(self, grading: Grading) -> float:
         """Return how many seconds a request waits for `grading` by default: 0 for many seeds."""
         is_small = grading.total <= len(grading.scenarios) * self._limits.at_once
-        return _DEFAULT_WAIT if is_small else 0.0
+        return _DEFAULT_WAIT_SECONDS if is_small else 0.0
 
     def _store(self, ended: Grading) -> bool:
         try:
@@ -201,7 +201,7 @@ def _states(
     yield replace(grading, reports=tuple(decided.reports), verdict=verdict, summary=summary)
 
 
-def _own_seed(scenarios: Sequence[Scenario]) -> tuple[int, int]:
+def _common_seed_range(scenarios: Sequence[Scenario]) -> tuple[int, int]:
     seeds = {scenario.seed for scenario in scenarios}
     if len(seeds) > 1:
         raise invalid("the scenarios have different SEEDs; choose one, such as ?seed=7")

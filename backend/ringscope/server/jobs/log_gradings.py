@@ -9,7 +9,7 @@ from ringscope.grader import Rubric, StaffChoices
 from ringscope.phrasing import escape_undecoded
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
-from ringscope.server.jobs.reports import SMALL_REPORT
+from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
 from ringscope.server.jobs.staff_choices import apply_choices
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
@@ -113,7 +113,7 @@ class LogGradings:
         """
         content, book = self.find(grading).content, self._storage.book(grading)
         work = apply_choices(content, book, choices)
-        [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT)
+        [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT_BYTES)
         self._storage.replace(graded)
         return GzippedGrading(graded.id, graded.content)
 

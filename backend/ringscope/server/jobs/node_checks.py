@@ -15,7 +15,11 @@ from ringscope.server.problems import ProblemError, invalid, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.served_files import ServedFiles
 from ringscope.server.wire import Problem
-from ringscope.simulation.determinism import THOROUGH_TURNS, find_luck, find_nondeterminism
+from ringscope.simulation.determinism import (
+    THOROUGH_TURNS,
+    find_memory_dependence,
+    find_nondeterminism,
+)
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.lessons.exercise import ExerciseStep
 from ringscope.teaching.lessons.step_check import StepResult, check_step
@@ -35,17 +39,19 @@ class OutdatedError(ProblemError):
 
 
 @task("checks")
-def play_twice(context: TaskContext, inputs: RunInputs) -> Iterator[str | None]:
+def check_node_determinism(context: TaskContext, inputs: RunInputs) -> Iterator[str | None]:
     """Check that a run's node is deterministic. Yield a description of the problem, or None.
 
     Problems include state that peers share, and differences between two runs with the same seed.
     """
     scenario = inputs.scenario.with_(seed=inputs.seed)
-    yield find_nondeterminism(scenario, THOROUGH_TURNS) or find_luck(scenario)
+    yield find_nondeterminism(scenario, THOROUGH_TURNS) or find_memory_dependence(scenario)
 
 
 @task("checks")
-def play_step(context: TaskContext, step: ExerciseStep, node: str) -> Iterator[StepResult]:
+def check_exercise_step(
+    context: TaskContext, step: ExerciseStep, node: str
+) -> Iterator[StepResult]:
     """Check a node against one step of an exercise, and yield the result.
 
     `node` is the node's reference, in the form `name@digest`.
@@ -112,3 +118,8 @@ class NodeChecks:
         )
         self._timeouts[key] = now() + seconds, error.problem
         raise error
+
+
+# Their names in release 0.11.
+play_twice = check_node_determinism
+play_step = check_exercise_step

@@ -43,7 +43,7 @@ _WRITERS: dict[str, Callable[[Iterable[GradedLogSet], TextIO], None]] = {
     "excel": for_excel(write_csv),
 }
 #: Stored grades below this size in bytes (a few students) are processed without a worker process.
-SMALL_REPORT = 50_000
+SMALL_REPORT_BYTES = 50_000
 
 
 @task("logs")
@@ -71,3 +71,6 @@ def logs_report(context: TaskContext, stored: bytes, form: BookFormat) -> Iterat
         except IntakeError as error:
             raise invalid(str(error)) from None
     yield out.getvalue()
+
+
+SMALL_REPORT = SMALL_REPORT_BYTES  # its name in release 0.11

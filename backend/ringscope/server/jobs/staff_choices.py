@@ -25,7 +25,9 @@ from ringscope.server.problems import invalid
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire import LogGrading, LogSetGrade
 
-_SPLIT = "the members of this group have different grades; ask the staff for the link to yours"
+_GRADES_DIFFER_MESSAGE = (
+    "the members of this group have different grades; ask the staff for the link to yours"
+)
 
 
 def uploaded_tables(
@@ -116,7 +118,10 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     # cannot see each other's corrections.
     for shown in grading.sets:
         if (group := shown.uncorrected) and group.page and group.page != shown.page:
-            pages.setdefault(group.page, [replace(group, official=None, strict=None, error=_SPLIT)])
+            pages.setdefault(
+                group.page,
+                [replace(group, official=None, strict=None, error=_GRADES_DIFFER_MESSAGE)],
+            )
     stored = {
         page: _compress(LogGrading(page, grading.created, grades, grading.rules))
         for page, grades in pages.items()

@@ -42,7 +42,7 @@ class Standings:
     ) -> None:
         self._checks, self._confirmations, self._files = checks, confirmations, files
         # For each file, the version of the node that was last reported.
-        self._told: dict[str, str] = {}
+        self._reported_versions: dict[str, str] = {}
         # For each file, a reported grade that the course's driver has not confirmed yet.
         self._provisional: dict[str, Standing] = {}
 
@@ -68,16 +68,16 @@ class Standings:
         Only nodes that were passed to the server directly are reported, not those in folders.
         """
         for file in self._files.named():
-            is_new = self._told.get(file.name) != file.node
+            is_new = self._reported_versions.get(file.name) != file.node
             if not file.node or file.error or not (is_new or file.name in self._provisional):
                 continue
-            self._told[file.name] = file.node
+            self._reported_versions[file.name] = file.node
             earlier = self._provisional.pop(file.name, None)
             try:
                 lines = self._describe(file.name, self.of(file.node), None if is_new else earlier)
             except OutdatedError:
                 # The user may revert to this version, and it must be reported then.
-                del self._told[file.name]
+                del self._reported_versions[file.name]
                 continue
             except ProblemError as error:
                 # The node is not a solution to an assignment.

@@ -5,12 +5,12 @@ from typing import NamedTuple
 from ringscope.server.limits import ServerLimits
 
 #: Extra processes for reading past states, because a comparison needs one for each of its runs.
-_COMPARED = 2
+_COMPARISON_PROCESSES = 2
 #: Extra seconds after the time limit of a log grading, in which the worker returns its results.
-_GRACE = 10.0
+_GRACE_SECONDS = 10.0
 #: How long the grading process is kept between two saves of a student, in seconds. Starting a new
 #: process would delay the advice by a second.
-_BETWEEN_SAVES = 1800.0
+_SECONDS_BETWEEN_SAVES = 1800.0
 
 
 class TaskKind(NamedTuple):
@@ -45,8 +45,8 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
     return {
         "runs": TaskKind("computed it", limits.large, "{} large runs are open already"),
         "looks": TaskKind(
-            "computed it", limits.large + _COMPARED, "{} large runs are looked back at already",
-            wait=20.0, caches=True,
+            "computed it", limits.large + _COMPARISON_PROCESSES,
+            "{} large runs are looked back at already", wait=20.0, caches=True,
         ),
         "inquiries": TaskKind(
             "looked for the answer", limits.inquiries, "{} large runs are asked about already",
@@ -69,7 +69,7 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
         "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
         "standings": TaskKind(
             "graded the node", 1, "{} node is being graded already", caches=True, takes_spare=False,
-            lingers=_BETWEEN_SAVES,
+            lingers=_SECONDS_BETWEEN_SAVES,
         ),
         "confirmations": TaskKind(
             "ran the course's driver", 1, "{} solution is being confirmed already",
@@ -82,6 +82,6 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
         ),
         "logs": TaskKind(
             "graded them", limits.log_jobs, "logs of {} uploads are being graded already",
-            wait=limits.log_wait, seconds=limits.log_seconds + _GRACE,
+            wait=limits.log_wait, seconds=limits.log_seconds + _GRACE_SECONDS,
         ),
     }  # fmt: skip

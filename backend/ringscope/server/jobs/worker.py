@@ -30,7 +30,7 @@ from ringscope.server.jobs.channel import (
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.log_format import start_log
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, problem_error
-from ringscope.server.storage.database import NO_ROOM, StorageFullError
+from ringscope.server.storage.database import DISK_FULL_ERRNOS, StorageFullError
 from ringscope.system import processes
 from ringscope.system.limits import limit_this_process
 from ringscope.system.signals import KEY_SIGNALS
@@ -70,7 +70,7 @@ def as_problems(task: Task[Any]) -> Iterator[None]:
     except MemoryError:
         raise problem_error(_NO_MEMORY) from None
     except Exception as error:
-        if isinstance(error, OSError) and error.errno in NO_ROOM:
+        if isinstance(error, OSError) and error.errno in DISK_FULL_ERRNOS:
             raise StorageFullError("the disk is full") from None
         _log.exception("%s failed", task.function.__name__)
         raise problem_error(INTERNAL_ERROR) from None

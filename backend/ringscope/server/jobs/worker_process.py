@@ -24,7 +24,7 @@ from ringscope.server.problems import ProblemError, conflict, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, always_wanted
 from ringscope.server.wire import Problem
 from ringscope.system.limits import limit_exceeded
-from ringscope.system.processes import ending_of, start_connected
+from ringscope.system.processes import describe_exit, start_connected
 
 T = TypeVar("T")
 
@@ -81,14 +81,14 @@ class Worker:
         self.of_guest = False
         self._process: subprocess.Popen[bytes] | None = None
         self._channel: Channel | None = None
-        self._ended: str | None = None  # Why the process ended, or None if it has not.
+        self._end_reason: str | None = None  # Why the process ended, or None if it has not.
         self._lock = Lock()
         self._kill = Lock()  # never released, so that only one thread ends the process
 
     @property
     def closed(self) -> bool:
         """Whether the worker has been closed, or its process has been found to be dead."""
-        return self._ended is not None
+        return self._end_reason is not None
 
     @property
     def process(self) -> int:
@@ -110,7 +110,7 @@ class Worker:
         with self._lock:
             complete = False
             try:
-                channel = self._started()
+                channel = self._ensure_started()
                 channel.send(TASK, encode_task(task))
                 while True:
                     kind, content = channel.receive(lambda: _check_wanted(wanted))
@@ -124,7 +124,7 @@ class Worker:
                     yield decode_result(task, content)
             except (EOFError, OSError):
                 self.close()
-                raise WorkerDiedError(str(self._ended)) from None
+                raise WorkerDiedError(str(self._end_reason)) from None
             finally:
                 if not complete:
                     self.close("it was stopped, because its client disconnected")
@@ -133,8 +133,8 @@ class Worker:
         """Raise `WorkerDiedError` if the process has ended."""
         if self._process is not None and self._process.poll() is not None:
             self.close()
-        if self._ended is not None:
-            raise WorkerDiedError(self._ended)
+        if self._end_reason is not None:
+            raise WorkerDiedError(self._end_reason)
 
     def close(self, reason: str | None = None) -> None:
         """Kill the process, unless the worker is already closed.
@@ -142,25 +142,25 @@ class Worker:
         Callers that wait for results get a `WorkerDiedError` with `reason`. By default, the reason
         describes how the process ended.
         """
-        if self._ended is not None:
+        if self._end_reason is not None:
             return
-        self._ended = reason or "its process is ending"
+        self._end_reason = reason or "its process is ending"
         if self._process and self._channel and self._kill.acquire(blocking=False):
             ending = _end(self._process, self.kind)
-            self._ended = reason or f"the process that {self.kind.does} {ending}"
+            self._end_reason = reason or f"the process that {self.kind.does} {ending}"
             self._channel.close()
 
-    def _started(self) -> Channel:
+    def _ensure_started(self) -> Channel:
         self.check()
         if self._channel is None:
             try:
                 self._process, self._channel = self._start()
             except OSError as error:
-                self._ended = f"no process could be started for it: {error}"
+                self._end_reason = f"no process could be started for it: {error}"
                 raise
             self._channel.send(LIMITS, encode_limits(int(self.kind.seconds), self.kind.memory))
-            if self._ended is not None:  # another thread closed it while the process started
-                reason, self._ended = self._ended, None
+            if self._end_reason is not None:  # another thread closed it while the process started
+                reason, self._end_reason = self._end_reason, None
                 self.close(reason)
                 raise WorkerDiedError(reason)
         return self._channel
@@ -189,4 +189,6 @@ def _end(process: "subprocess.Popen[bytes]", kind: TaskKind) -> str:
             return f"took more than {kind.seconds:g} seconds of processor time"
         case "memory":
             return f"took more than {kind.memory / 1e9:g} GB of memory"
-    return f"{ending_of(code)}: {last_error}" if code > 0 and last_error else ending_of(code)
+    return (
+        f"{describe_exit(code)}: {last_error}" if code > 0 and last_error else describe_exit(code)
+    )

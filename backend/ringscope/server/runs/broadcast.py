@@ -40,7 +40,7 @@ _GRADE_SECONDS = 1.0
 #: A client with this many unread messages is skipped until it catches up.
 _MAX_UNREAD = 4
 #: A frame of more bytes than this is only sent to clients that have no unread messages.
-_LARGE_FRAME = 200_000
+_LARGE_FRAME_BYTES = 200_000
 
 _BROKEN = internal_error("The server made a mistake with this run; its log says more.").problem
 
@@ -93,7 +93,8 @@ class Broadcaster:
         self._sender = sender
         self._runtime = runtime
         self._viewers: dict[str, _Viewers] = {}
-        self._drawing: set[str] = set()  # The runs that have a background task that sends frames.
+        # The runs that have a background task that sends frames.
+        self._streaming_runs: set[str] = set()
 
     # --- viewers ---------------------------------------------------------------------------------
 
@@ -109,9 +110,9 @@ class Broadcaster:
         viewers = self._viewers.setdefault(run, _Viewers())
         viewers.behind[client] = False
         viewers.forget_grade()
-        if run not in self._drawing:
-            self._drawing.add(run)
-            self._runtime.spawn(lambda: self._keep_drawing(run))
+        if run not in self._streaming_runs:
+            self._streaming_runs.add(run)
+            self._runtime.spawn(lambda: self._stream_frames(run))
         return frames.whole
 
     def unwatch(self, client: str, run: str) -> None:
@@ -176,10 +177,10 @@ class Broadcaster:
                 else:
                     self._sender.send(client, event, encoded)
 
-    def _keep_drawing(self, run: str) -> None:
+    def _stream_frames(self, run: str) -> None:
         while run in self._viewers:
             self._runtime.wait(max(FRAME_SECONDS, self.send_frame(run)))
-        self._drawing.discard(run)
+        self._streaming_runs.discard(run)
 
     def send_frame(self, run: str) -> float:
         """Send the viewers of `run` a frame if the run has changed, and the grade if it is due.
@@ -219,7 +220,7 @@ class Broadcaster:
         began = self._runtime.now()
         size = self._send(run, frames)
         seconds = frames.seconds + self._runtime.now() - began
-        factor = max(_PAUSE_FACTOR, _PAUSE_FACTOR_PER_RUN * len(self._drawing))
+        factor = max(_PAUSE_FACTOR, _PAUSE_FACTOR_PER_RUN * len(self._streaming_runs))
         return max(factor * seconds, size / _MAX_BYTES_PER_SECOND)
 
     def _send(self, run: ViewableRun, frames: EncodedFrames) -> int:
@@ -229,7 +230,7 @@ class Broadcaster:
         frame. A viewer with too many unread messages gets nothing.
         """
         viewers = self._viewers.get(run.id, _Viewers())
-        max_unread = 1 if len(frames.changes) > _LARGE_FRAME else _MAX_UNREAD
+        max_unread = 1 if len(frames.changes) > _LARGE_FRAME_BYTES else _MAX_UNREAD
         sent = 0
         for client, behind in list(viewers.behind.items()):
             if self._sender.unread(client) >= max_unread:

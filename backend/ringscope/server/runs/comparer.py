@@ -23,7 +23,7 @@ from ringscope.server.runs.tasks import hashes_at, measure, outcome_at
 from ringscope.simulation.inputs import RunInputs
 
 #: How long a comparison waits for the previous comparison to finish, in seconds.
-_MAX_WAIT = 20.0
+_MAX_WAIT_SECONDS = 20.0
 
 
 class Comparer:
@@ -45,7 +45,7 @@ class Comparer:
         both = a.inputs.truncated(until), b.inputs.truncated(until)
         settings = changed_settings(*((inputs.scenario, inputs.seed) for inputs in both))
         ticks = range(until + 1) if settings else _candidate_ticks(*both, until)
-        if not self._busy.acquire(timeout=_MAX_WAIT):
+        if not self._busy.acquire(timeout=_MAX_WAIT_SECONDS):
             raise too_many("other runs are being compared, two at a time; wait")
         try:
             differ_at = self._first_difference(both, ticks, wanted)

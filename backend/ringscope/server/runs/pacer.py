@@ -1,7 +1,7 @@
 """Decide when a live run should compute its next ticks, so that viewers can follow it."""
 
 #: A run that falls behind schedule catches up on at most this many seconds' worth of ticks.
-_MAX_DEBT = 0.1
+_MAX_BACKLOG_SECONDS = 0.1
 #: The shortest and longest sleep, in seconds. A shorter sleep is not worth its overhead, and a
 #: longer one would delay the reaction to a change of speed.
 _MIN_PAUSE, _MAX_PAUSE = 0.0005, 0.05
@@ -20,18 +20,18 @@ class Pacer:
     """
 
     def __init__(self, speed: float, now: float) -> None:
-        self._set_speed = self._speed = speed
+        self._requested_speed = self._speed = speed
         self._since = now
         self._done = 0
 
     @property
     def speed(self) -> float:
         """The requested speed in ticks per second, where 0 means as fast as possible."""
-        return self._set_speed
+        return self._requested_speed
 
     def restart(self, now: float, speed: float | None = None) -> None:
         """Restart the schedule at time `now` with no ticks due, at a new `speed` if given."""
-        self._set_speed = self._speed = self._set_speed if speed is None else speed
+        self._requested_speed = self._speed = self._requested_speed if speed is None else speed
         self._since = now
         self._done = 0
 
@@ -41,7 +41,7 @@ class Pacer:
         `quiet_ticks` is the number of ticks since the last notable event (a mark on the timeline).
         """
         factor = min(MAX_PACE, max(1 / MAX_PACE, quiet_ticks / USUAL_QUIET_TICKS))
-        speed = self._set_speed * factor
+        speed = self._requested_speed * factor
         if speed != self._speed:
             self.restart(now)
             self._speed = speed
@@ -54,7 +54,7 @@ class Pacer:
         if self._speed == 0:
             return None
         due = int((now - self._since) * self._speed) - self._done
-        max_due = max(1, int(_MAX_DEBT * self._speed))
+        max_due = max(1, int(_MAX_BACKLOG_SECONDS * self._speed))
         if due > max_due:
             self._since, self._done = now - max_due / self._speed, 0
             return max_due

@@ -99,10 +99,10 @@ class Session:
         self._ticks_per_task = 1 if self.large else sys.maxsize
         # Injected actions that have not been passed to the engine yet.
         self._pending_lines: list[str] = []
-        self._driving = False
+        self._has_background_task = False
         self._quiet_ticks = 0  # Ticks since the last notable event (mark).
         # Every step, pause and resume increments this. A step in progress stops when it changes.
-        self._step = 0
+        self._control_generation = 0
         self._steps_running = 0
         self._progress_at = runtime.now()
         self._closed = False
@@ -221,7 +221,7 @@ class Session:
         try:
             return self._engine.run(task)
         except WorkerDiedError as error:
-            self._break(error.reason)
+            self._mark_broken(error.reason)
             raise conflict(
                 f"run {self.id} cannot be shown: {error.reason}", "not-computable"
             ) from None
@@ -260,20 +260,20 @@ class Session:
         self._check_can_advance()
         if self.state == "running":
             return
-        self._step += 1
+        self._control_generation += 1
         self.error = None
         self._set_state("running")
         self._pacer.restart(self._runtime.now())
-        if not self._driving:
-            self._driving = True
-            self._runtime.spawn(self._drive)
+        if not self._has_background_task:
+            self._has_background_task = True
+            self._runtime.spawn(self._run_in_background)
 
     def pause(self, reason: str | None = None) -> None:
         """Stop advancing the run, and cancel any step that is in progress.
 
         If the server pauses the run on its own, `reason` explains why, and is shown to viewers.
         """
-        self._step += 1
+        self._control_generation += 1
         if self.state == "running":
             self.error = reason
             self._set_state("paused")
@@ -288,11 +288,11 @@ class Session:
         if not 1 <= ticks <= MAX_STEP:
             raise invalid(f"a step takes from 1 to {MAX_STEP} ticks, not {ticks}")
         self.state = "paused"
-        self._step += 1
+        self._control_generation += 1
         self._steps_running += 1
-        step = self._step
+        step = self._control_generation
         try:
-            while ticks > 0 and self._step == step:
+            while ticks > 0 and self._control_generation == step:
                 done = self._advance(ticks)
                 if done is None:
                     break
@@ -343,7 +343,7 @@ class Session:
         if self.state == "broken":
             raise conflict(f"run {self.id} is broken: {self.error}", "broken-run")
 
-    def _drive(self) -> None:
+    def _run_in_background(self) -> None:
         """The background task: compute ticks at the pacer's speed while the run is "running"."""
         runtime = self._runtime
         try:
@@ -360,9 +360,9 @@ class Session:
                 runtime.wait(self._pacer.wait(runtime.now()))
         except Exception:
             _log.exception("run %s failed", self.id)
-            self._break("the server made a mistake with it; its log says more")
+            self._mark_broken("the server made a mistake with it; its log says more")
         finally:
-            self._driving = False
+            self._has_background_task = False
 
     def _advance(self, max_ticks: int | None) -> int | None:
         """Compute one short batch of ticks, but no more than `max_ticks` if that is given.
@@ -386,7 +386,7 @@ class Session:
                     engine.advance(ticks, inf if self.large else SLICE_SECONDS, lines)
                 )
             except WorkerDiedError as error:
-                self._break(error.reason)
+                self._mark_broken(error.reason)
                 return None
             # The batch size stays 1 for a user's node. Its exception can end a batch early, and
             # then the ticks that were counted in advance would be wrong.
@@ -396,7 +396,7 @@ class Session:
             self._quiet_ticks = result.quiet_ticks
             if result.error is not None:
                 self.tick = result.tick
-                self._break(result.error)
+                self._mark_broken(result.error)
                 return None
             if not self.large:
                 self.tick, ticks = result.tick, result.tick - start_tick
@@ -407,7 +407,7 @@ class Session:
             return None
         return ticks
 
-    def _break(self, error: str) -> None:
+    def _mark_broken(self, error: str) -> None:
         if not self._closed:
             self.error = error
             self._set_state("broken")

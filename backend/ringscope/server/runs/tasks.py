@@ -91,7 +91,7 @@ def measure(
 @task("inquiries")
 def frame_at(context: TaskContext, inputs: RunInputs, tick: int) -> Iterator[bytes]:
     """Run `tick` ticks and yield a full `Frame` as JSON. The run does not have to be stored."""
-    with _played(inputs, tick, context) as engine:
+    with _engine_at_tick(inputs, tick, context) as engine:
         yield _json(Frame("", 0, True, "paused", engine.cluster.snapshot(), engine.history()))
 
 
@@ -100,12 +100,12 @@ def outcome_at(
     context: TaskContext, inputs: RunInputs, tick: int
 ) -> Iterator[tuple[History, RunGrade]]:
     """Run `tick` ticks and yield the history and the grade. The run does not have to be stored."""
-    with _played(inputs, tick, context) as engine:
+    with _engine_at_tick(inputs, tick, context) as engine:
         yield engine.history(), engine.grade(tick, bool(inputs.lines))
 
 
 @contextmanager
-def _played(inputs: RunInputs, until: int, context: TaskContext) -> Iterator[RunEngine]:
+def _engine_at_tick(inputs: RunInputs, until: int, context: TaskContext) -> Iterator[RunEngine]:
     engine = RunEngine(inputs, "")
     with closing(engine.cluster):
         while engine.cluster.tick < until:

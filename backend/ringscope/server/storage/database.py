@@ -12,7 +12,7 @@ from ringscope.server.problems import ProblemError, sentence
 from ringscope.system.files import LOCK_LINGERS
 
 #: The error numbers for a full disk, an exceeded quota, and an exceeded file size limit.
-NO_ROOM = errno.ENOSPC, errno.EDQUOT, errno.EFBIG
+DISK_FULL_ERRNOS = errno.ENOSPC, errno.EDQUOT, errno.EFBIG
 
 
 class StorageFullError(ProblemError):
@@ -107,3 +107,6 @@ def _reason(error: sqlite3.Error) -> str:
     if error.sqlite_errorcode == sqlite3.SQLITE_FULL:
         return "the disk is full"
     return f"the database cannot be written ({error})"
+
+
+NO_ROOM = DISK_FULL_ERRNOS  # its name in release 0.11

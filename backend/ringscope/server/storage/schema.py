@@ -81,7 +81,7 @@ def _create_tables(database: Database) -> None:
     _add_columns(database, "runs", _COLUMNS_OF_0_6)
 
 
-def _name_rules(database: Database) -> None:
+def _add_rules_column(database: Database) -> None:
     """Add the version of the simulation rules to each run. Existing runs get the oldest, 6."""
     _add_columns(database, "runs", {"rules": "INTEGER NOT NULL DEFAULT 6"})
 
@@ -96,7 +96,7 @@ def _admit_guests(database: Database) -> None:
         _add_columns(database, table, {"owner": "TEXT NOT NULL DEFAULT ''"})
 
 
-def _keep_readings(database: Database) -> None:
+def _rewrite_old_syntax(database: Database) -> None:
     """Rewrite stored scenarios and actions that release 0.8 would otherwise parse differently."""
     for table, column, rewrite in (
         ("scenarios", "text", as_stored),
@@ -144,9 +144,9 @@ def _add_columns(database: Database, table: str, columns: Mapping[str, str]) -> 
 #: The migrations, keyed by the value that `user_version` has after each.
 MIGRATIONS: dict[int, Callable[[Database], None]] = {
     1: _create_tables,
-    2: _name_rules,
+    2: _add_rules_column,
     3: _admit_guests,
-    4: _keep_readings,
+    4: _rewrite_old_syntax,
     5: _add_grade_books,
     6: _mark_lesson_runs,
 }

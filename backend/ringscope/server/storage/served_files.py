@@ -24,7 +24,7 @@ from ringscope.scenario.scenario import cached_scenario, read_conf
 from ringscope.scenario.with_node import course_scenarios
 from ringscope.server.wire import ServedFile, ServedFileList
 from ringscope.simulation.run_name import RunName
-from ringscope.teaching.lessons.resolve import forget_lessons
+from ringscope.teaching.lessons.resolve import clear_lesson_caches
 from ringscope.testcases import is_node_file, is_solution, shipped, shipped_nodes
 
 _log = logging.getLogger(__name__)
@@ -206,7 +206,9 @@ class ServedFiles:
             before, old, self._stamps = self.all(), self._stamps, stamps
             for path in sorted(stamps, key=lambda path: not is_node_file(path)):
                 # Scenarios are always reloaded, after the nodes, because they depend on them.
-                if not is_node_file(path) or (stamps[path] != old.get(path) and self._wants(path)):
+                if not is_node_file(path) or (
+                    stamps[path] != old.get(path) and self._should_serve(path)
+                ):
                     self._load(path)
         if (files := self.all()) != before:
             for listener in list(self.listeners.values()):
@@ -222,7 +224,7 @@ class ServedFiles:
         for folder in self._offer.folders:
             yield from sorted(folder.glob("[!.]*.py"))
 
-    def _wants(self, path: Path) -> bool:
+    def _should_serve(self, path: Path) -> bool:
         """Return whether the node file at `path` should be served.
 
         Of several nodes with the same name, only the first is served. An old version, named
@@ -337,7 +339,7 @@ def _blamed_line(failure: Exception, path: Path) -> int | None:
 def _forget_parsed() -> None:
     """Clear the caches of parsed scenarios and lessons, as their `NODE` may have changed."""
     cached_scenario.cache_clear()
-    forget_lessons()
+    clear_lesson_caches()
 
 
 def _name(path: Path) -> str:

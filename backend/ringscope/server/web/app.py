@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 USUAL_PORTS = range(5000, 5020)
 #: Errors that mean that a port is not available. Windows reports EACCES for ports that Hyper-V has
 #: reserved, or that another program has bound exclusively.
-_TAKEN = errno.EADDRINUSE, errno.EACCES
+_PORT_UNAVAILABLE_ERRORS = errno.EADDRINUSE, errno.EACCES
 
 
 def serve(
@@ -152,8 +152,8 @@ def serve(
         print(f"ringscope: {notice}", file=sys.stderr)
     with node_output, closing(services):
         _warm_up()
-        path = _play(services, play) if play else ""
-        path = _play_file(services, files) if files else path
+        path = _start_shipped_scenario(services, play) if play else ""
+        path = _start_first_file(services, files) if files else path
         print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:
             print_to_stdout(f"Others find it at {public.origin}{public.path}{path}")
@@ -185,8 +185,8 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
         try:
             bound_port = server.listen(host, port)
         except OSError as error:
-            if error.errno not in _TAKEN or port == ports[-1]:
-                _exit(_describe(error, host, port))
+            if error.errno not in _PORT_UNAVAILABLE_ERRORS or port == ports[-1]:
+                _exit(_describe_listen_error(error, host, port))
         else:
             break
     if port != ports[0]:
@@ -194,7 +194,7 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
     return bound_port
 
 
-def _describe(error: OSError, host: str, port: int) -> str:
+def _describe_listen_error(error: OSError, host: str, port: int) -> str:
     if error.errno == errno.EADDRINUSE:
         return f"port {port} is in use already; stop what uses it or add --port {port + 1}"
     if error.errno == errno.EACCES:
@@ -220,7 +220,7 @@ def _warm_up() -> None:
     fill_cache(not_built(usual_calls()))
 
 
-def _play(server: "Services", name: str) -> str:
+def _start_shipped_scenario(server: "Services", name: str) -> str:
     """Resume or start a run of the shipped scenario `name`, and return the run's URL path."""
     from ringscope.server.storage.stored_run import new_run
 
@@ -234,7 +234,7 @@ def _play(server: "Services", name: str) -> str:
     return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}?play"
 
 
-def _play_file(server: "Services", files: Sequence[Path]) -> str:
+def _start_first_file(server: "Services", files: Sequence[Path]) -> str:
     """Start a run of the first scenario in `files`, and return the run's URL path.
 
     If there is no scenario, the first node is run. Exits if one of the files has an error.

@@ -99,7 +99,7 @@ def key_digest(key: object) -> str:
     return hashlib.sha256(key.encode(errors="replace")).hexdigest()[:32]
 
 
-def key_of(environ: Environ) -> str:
+def guest_key_digest(environ: Environ) -> str:
     """Return the hash of the key in the Ringscope-Guest header, or "" if there is no valid key."""
     return key_digest(environ.get("HTTP_RINGSCOPE_GUEST"))
 
@@ -233,7 +233,7 @@ class AuthMiddleware:
         if (
             needs_credentials
             and not environ[IS_TRUSTED]
-            and (token is not None or not key_of(environ))
+            and (token is not None or not guest_key_digest(environ))
         ):
             return 401, "This needs the server's token, as 'Authorization: Bearer <token>'."
         return None
@@ -304,3 +304,6 @@ def _bearer_token(environ: Environ) -> str | None:
 
 
 _TITLES = {400: "Bad Request", 401: "Unauthorized", 403: "Forbidden", 421: "Misdirected Request"}
+
+
+key_of = guest_key_digest  # its name in release 0.11

@@ -34,9 +34,9 @@ _MAX_HEADER_BYTES = 1 << 17
 #: The number of connections that the operating system queues until the server accepts them.
 _BACKLOG = 1024
 #: The server yields to other green threads after accepting this many connections.
-_ACCEPTED_TOGETHER = 20
+_ACCEPTS_PER_YIELD = 20
 #: File descriptors reserved for uses other than connections: pipes, databases and uploads.
-_OTHER_FILES = 300
+_RESERVED_FILE_DESCRIPTORS = 300
 #: Seconds to wait before calling `accept` again after it has failed.
 _RETRY_SECONDS = 0.2
 #: Errors of `accept` that are permanent, so retrying is useless.
@@ -109,7 +109,7 @@ class EventletServer:
         """
         from ringscope.server.web.clients import ConnectionLimiter
 
-        max_connections = allowed_connections(max_connections, _OTHER_FILES)
+        max_connections = allowed_connections(max_connections, _RESERVED_FILE_DESCRIPTORS)
         connections = ConnectionLimiter(max_connections, _disconnect)
         self._serving = self._eventlet.spawn(
             self._serve,
@@ -203,11 +203,11 @@ def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections:
             connections.opened(client, address[0])
             thread = super().spawn(serve, connection)
             thread.link(lambda _: connections.closed(client))
-            if next(self._accepted) % _ACCEPTED_TOGETHER == 0:
+            if next(self._accepted) % _ACCEPTS_PER_YIELD == 0:
                 eventlet.sleep(0)
             return thread
 
-    return Pool(min(max_connections + _OTHER_FILES, MAX_CLIENT_SOCKETS))
+    return Pool(min(max_connections + _RESERVED_FILE_DESCRIPTORS, MAX_CLIENT_SOCKETS))
 
 
 def with_connection_info(app: Wsgi) -> Wsgi:

@@ -18,7 +18,7 @@ from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
 from ringscope.server.web.openapi import openapi
 from ringscope.server.web.pages import pages, vendor
-from ringscope.server.web.proxies import trusting
+from ringscope.server.web.proxies import trust_proxies
 from ringscope.server.web.rest import serve_rest
 from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socketio, tune_websockets
 
@@ -103,7 +103,7 @@ def create_app(config: Config) -> OpenAPI:
     app.wsgi_app = clients.throttle(guarded)  # type: ignore[assignment, method-assign]
     Metrics(services, clients).serve(app)
     if config.proxies:
-        app.wsgi_app = trusting(app.wsgi_app, config.proxies)  # type: ignore[method-assign]
+        app.wsgi_app = trust_proxies(app.wsgi_app, config.proxies)  # type: ignore[method-assign]
     runtime.spawn(lambda: services.run_maintenance(clients.cleanup))
     if offer.files or offer.folders:
         runtime.spawn(services.watch_files)

@@ -17,7 +17,7 @@ from ringscope.server.web.clients import RateLimiter
 _log = logging.getLogger(__name__)
 
 #: Requests to this path are long polls, so their duration says nothing about the server's speed.
-_UNTIMED = "/socket.io"
+_UNTIMED_PATH = "/socket.io"
 _BUCKETS = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 10.0)
 
 
@@ -53,7 +53,7 @@ class Metrics(Collector):
             def start(status: str, *more: object) -> object:
                 seconds = now() - began
                 self._answers[status[:3]] += 1
-                if not environ["PATH_INFO"].startswith(_UNTIMED):
+                if not environ["PATH_INFO"].startswith(_UNTIMED_PATH):
                     self._seconds.observe(seconds)
                     _log_request(environ, int(status[:3]), seconds)
                 return start_response(status, *more)
@@ -69,13 +69,13 @@ class Metrics(Collector):
         viewers = broadcast.viewers()
         unread = sum(map(broadcast.unread, viewers))
         yield _gauge("runs", "Runs in memory.", Counter(runs.states()), "state")
-        yield _total("ticks", "Ticks computed.", runs.ticks)
+        yield _counter("ticks", "Ticks computed.", runs.ticks)
         yield _gauge("viewers", "Clients that watch a run.", len(viewers))
         yield _gauge("unread_messages", "Messages that viewers have yet to read.", unread)
         yield _gauge("waiting_commands", "Commands without an answer yet.", clients.waiting)
         yield _gauge("workers", "Child processes at work.", server.workers.active_counts(), "work")
-        yield _total("answers", "Answers to requests.", self._answers, "status")
-        yield _total("refusals", "Commands over sockets refused.", clients.refused, "status")
+        yield _counter("answers", "Answers to requests.", self._answers, "status")
+        yield _counter("refusals", "Commands over sockets refused.", clients.refused, "status")
         writable = server.storage.write_error is None
         yield _gauge("storage_writable", "0 while nothing can be stored, else 1.", writable)
 
@@ -95,7 +95,7 @@ def _gauge(name: str, help: str, value: float | Mapping[str, float], label: str 
     return _add_values(GaugeMetricFamily(f"ringscope_{name}", help, labels=[label]), value)
 
 
-def _total(name: str, help: str, value: float | Mapping[str, float], label: str = "") -> Metric:
+def _counter(name: str, help: str, value: float | Mapping[str, float], label: str = "") -> Metric:
     return _add_values(CounterMetricFamily(f"ringscope_{name}", help, labels=[label]), value)
 
 

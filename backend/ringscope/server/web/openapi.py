@@ -30,7 +30,7 @@ _RELEASED_NAMES = {
 _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
 
 
-def _plain(kind: type) -> dict[str, Any]:
+def _action_schema(kind: type) -> dict[str, Any]:
     """Return the schema of an `Action`, which is sent as a string with its scenario line."""
     assert issubclass(kind, Action)
     return {"type": "string"}
@@ -39,7 +39,7 @@ def _plain(kind: type) -> dict[str, Any]:
 def _schemas(kinds: Iterable[Any]) -> tuple[list[dict[str, Any]], dict[str, Any]]:
     """Return the JSON schema of each type in `kinds`, and a dict of the schemas they refer to."""
     schemas, components = msgspec.json.schema_components(
-        kinds, schema_hook=_plain, ref_template=_SCHEMAS + "{name}"
+        kinds, schema_hook=_action_schema, ref_template=_SCHEMAS + "{name}"
     )
     return list(schemas), components
 
@@ -64,7 +64,7 @@ def openapi() -> dict[str, Any]:
             "operationId": "_".join([route.command.function.__name__, *route.given.values()]),
             "tags": [_tag(route)],
             "parameters": _parameters(route, fields),
-            "responses": _answers(route, answer) | {"4XX": problem},
+            "responses": _responses(route, answer) | {"4XX": problem},
         }
         if content := _content(route, fields, request_schemas):
             required = {*fields.get("required", ())} - route.in_path - route.in_query != set()
@@ -81,7 +81,7 @@ def openapi() -> dict[str, Any]:
         "paths": paths,
         "components": {
             "schemas": {
-                _released(name): schema for name, schema in (schemas | request_schemas).items()
+                _released_name(name): schema for name, schema in (schemas | request_schemas).items()
             },
             "securitySchemes": {"token": {"type": "http", "scheme": "bearer"}},
         },
@@ -89,7 +89,7 @@ def openapi() -> dict[str, Any]:
     return {name: _portable(part) for name, part in document.items()}
 
 
-def _released(name: str) -> str:
+def _released_name(name: str) -> str:
     return _RELEASED_NAMES.get(name, name)
 
 
@@ -105,21 +105,21 @@ def _portable(value: Any) -> Any:
         return value
     adjusted = {k: _portable(v) for k, v in value.items() if (k, v) != ("items", False)}
     if isinstance(adjusted.get("$ref"), str):
-        adjusted["$ref"] = _SCHEMAS + _released(_name(adjusted))
+        adjusted["$ref"] = _SCHEMAS + _released_name(_name(adjusted))
     if isinstance(adjusted.get("title"), str):
-        adjusted["title"] = _released(adjusted["title"])
+        adjusted["title"] = _released_name(adjusted["title"])
     return adjusted
 
 
 def _tag(route: Route) -> str:
-    return _released(route.command.function.__module__.rpartition(".")[2])
+    return _released_name(route.command.function.__module__.rpartition(".")[2])
 
 
 def _name(reference: dict[str, str]) -> str:
     return reference["$ref"].removeprefix(_SCHEMAS)
 
 
-def _text(schema: dict[str, Any]) -> dict[str, Any]:
+def _text_schema(schema: dict[str, Any]) -> dict[str, Any]:
     """Adapt a field's schema for a value that is sent as text in a URL or a form.
 
     As in `payload.parse_texts`, the field can be omitted but not null, and list items are strings.
@@ -131,7 +131,7 @@ def _text(schema: dict[str, Any]) -> dict[str, Any]:
 
 def _parameters(route: Route, fields: dict[str, Any]) -> list[dict[str, Any]]:
     return [
-        _parameter(route, name, _text(schema), name in fields.get("required", ()))
+        _parameter(route, name, _text_schema(schema), name in fields.get("required", ()))
         for name, schema in fields["properties"].items()
         if name in route.in_path | route.in_query
     ]
@@ -171,7 +171,7 @@ def _body(
         files = {"type": "array", "items": file, "minItems": 1} if route.upload.many else file
         takes_all = route.upload.query is None
         names = [name for name in fields["properties"] if takes_all or name in route.upload.texts]
-        texts = {name: _text(fields["properties"][name]) for name in names}
+        texts = {name: _text_schema(fields["properties"][name]) for name in names}
         return {
             "type": "object",
             "properties": dict.fromkeys((route.upload.files, *route.upload.optional), files)
@@ -186,7 +186,7 @@ def _body(
     return {"$ref": _SCHEMAS + name}
 
 
-def _answers(route: Route, schema: dict[str, Any]) -> dict[str, Any]:
+def _responses(route: Route, schema: dict[str, Any]) -> dict[str, Any]:
     if schema == {"type": "null"}:
         return {"204": {"description": "Done"}}
     if route.media != "application/json":

@@ -89,7 +89,7 @@ def hosted_address(port: int) -> str | None:
     return None
 
 
-def trusting(app: Any, proxies: Sequence[str]) -> Any:
+def trust_proxies(app: Any, proxies: Sequence[str]) -> Any:
     """Wrap the WSGI `app` so that it trusts the X-Forwarded-For header from `proxies`.
 
     `proxies` are IP addresses or networks. For their requests, REMOTE_ADDR is replaced with the
@@ -106,3 +106,6 @@ def trusting(app: Any, proxies: Sequence[str]) -> Any:
         return answer
 
     return unmasked
+
+
+trusting = trust_proxies  # its name in release 0.11

@@ -21,9 +21,15 @@ from ringscope.server.commands.forms import StrictRequest
 from ringscope.server.commands.uploads import content, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services
-from ringscope.server.storage.database import NO_ROOM, StorageFullError
+from ringscope.server.storage.database import DISK_FULL_ERRNOS, StorageFullError
 from ringscope.server.storage.log_storage import GzippedGrading
-from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware, address_of, key_of
+from ringscope.server.web.auth import (
+    IS_CONNECTED,
+    IS_TRUSTED,
+    AuthMiddleware,
+    address_of,
+    guest_key_digest,
+)
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload, parse_texts
 from ringscope.server.web.proxies import SCRIPT_SOURCE
@@ -56,7 +62,7 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
     app.register_error_handler(HTTPException, _http_problem)
     app.register_error_handler(OSError, _os_error)
     app.register_error_handler(Exception, _internal_error)
-    app.after_request(lambda response: _finish(response, auth))
+    app.after_request(lambda response: _add_headers_and_compress(response, auth))
 
 
 def _handler(
@@ -83,7 +89,7 @@ def _caller(guests: bool) -> Caller:
         address=address_of(environ),
         trusted=environ[IS_TRUSTED],
         is_connected=environ.get(IS_CONNECTED, INTERNAL_CALLER.is_connected),
-        key=(key := key_of(environ)),
+        key=(key := guest_key_digest(environ)),
         is_guest=guests and bool(key),
     )
 
@@ -198,7 +204,7 @@ def _http_problem(error: HTTPException) -> Response:
 
 def _os_error(error: OSError) -> Response:
     """Report a full disk, which an upload can cause. Any other `OSError` is an internal error."""
-    if error.errno in NO_ROOM:
+    if error.errno in DISK_FULL_ERRNOS:
         return _problem(StorageFullError("the disk is full").problem)
     return _internal_error(error)
 
@@ -211,7 +217,7 @@ def _internal_error(error: Exception) -> Response:
 # --- headers -------------------------------------------------------------------------------------
 
 
-def _finish(response: Response, auth: AuthMiddleware) -> Response:
+def _add_headers_and_compress(response: Response, auth: AuthMiddleware) -> Response:
     headers = response.headers
     headers.setdefault("X-Content-Type-Options", "nosniff")
     if not auth.embedders:

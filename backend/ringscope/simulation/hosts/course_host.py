@@ -62,7 +62,7 @@ class CourseHost(Host[NodeT]):
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
         """Postpone a crash fault if the run uses the course's schedule, and return True if so."""
         if self._defers_crashes:
-            self.doomed[peer] = group_failure
+            self.deferred_crashes[peer] = group_failure
         return self._defers_crashes
 
     def own_membership_turns(

@@ -150,7 +150,7 @@ class CppHost(CourseHost[CppPeer]):
                 (wire.RECEIVE_MP1, peer, time, [envelope[2].payload for envelope in inbox][::-1])
             )
         calls += reversed(loops)
-        self._make(now, calls + rings if now >= self._store_from else calls, inboxes)
+        self._execute_calls(now, calls + rings if now >= self._store_from else calls, inboxes)
         sent, self._gossip = self._gossip, []
         return sent
 
@@ -182,7 +182,7 @@ class CppHost(CourseHost[CppPeer]):
                 calls.append(call)
             else:  # The coordinator has no turn in this tick.
                 self.requests.append((call, transaction))
-        self._make(now, calls, inboxes, operations)
+        self._execute_calls(now, calls, inboxes, operations)
         return [(peer, max(now + 1, self._store_from)) for peer in inboxes]
 
     def end_tick(self, now: int) -> Sequence[int]:
@@ -198,7 +198,7 @@ class CppHost(CourseHost[CppPeer]):
         failed = self._failures.end_tick(now, self.running_peers, self.emit)
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
 
-    def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
+    def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
         """Return the replicas of `key` according to `findNodes` on a random member.
 
         The course's driver does the same, so a solution that is slow to remove a peer loses more
@@ -208,7 +208,7 @@ class CppHost(CourseHost[CppPeer]):
             return None
         peer = choose()
         call = wire.FIND_NODES, peer, self.clock(peer), [wire.argument(key)]
-        records = self._make(now, [call], {peer: ()})
+        records = self._execute_calls(now, [call], {peer: ()})
         return next((record[1] for record in records if record[0] == wire.ANSWER), [])
 
     def variables(self, now: int, peer: int) -> PeerVariables | None:
@@ -230,7 +230,7 @@ class CppHost(CourseHost[CppPeer]):
 
     # --- calls and their records ----------------------------------------------------------------
 
-    def _make(
+    def _execute_calls(
         self,
         now: int,
         calls: Sequence[wire.Call],
@@ -260,7 +260,7 @@ class CppHost(CourseHost[CppPeer]):
                 message = CppMessage(code, channel, payload, stack, transaction)
                 posts[channel](envelope := (peer, target, message))
                 if step >= wire.CLIENT_CREATE:
-                    self.clients.learn_id(transaction, message.own_transaction)
+                    self.clients.record_student_id(transaction, message.own_transaction)
                 if is_watched:
                     watched[-1].sent.append(envelope)
             elif record[0] == wire.CALL:
@@ -371,7 +371,7 @@ class CppStoreHost(CppHost):
                 numbers = array("i", sorted(ring.listed)).tobytes()
                 calls.append((wire.TAKE_MEMBERS, peer, time, [numbers]))
                 calls.append((wire.UPDATE_RING, peer, time, ()))
-        self._make(now, calls, inboxes)
+        self._execute_calls(now, calls, inboxes)
         return super().turns(now, inboxes)
 
 

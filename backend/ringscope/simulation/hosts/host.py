@@ -126,9 +126,9 @@ class Host(ABC, Generic[NodeT]):
         group: The member lists of all peers. Its methods index peers from 0.
         nodes: The node of each peer, at index ``peer - 1``. A peer that is down has an empty node.
         disks: Maps each crashed peer to the disk that it had when it crashed.
-        doomed: Maps each peer that will crash at the end of this tick to its `group_failure` flag.
-            See `defer_crash`.
-        answering: Peers whose program has exited while their machine is still up. They count as
+        deferred_crashes: Maps each peer that will crash at the end of this tick to its
+            `group_failure` flag. See `defer_crash`.
+        exited_peers: Peers whose program has exited while their machine is still up. They count as
             down, but still get turns so that the simulated OS can close or refuse connections.
         interruptions: Maps each peer that crashed in the middle of its turn to the point at which
             it did. `end_tick` must also return these peers.
@@ -145,13 +145,13 @@ class Host(ABC, Generic[NodeT]):
     follows_rings = is_watched = True
     reports_prints = reports_replies = False
     ends_with_run = True
-    answering: Container[int] = ()
+    exited_peers: Container[int] = ()
 
     def __init__(self, capabilities: Capabilities, group: MemberLists) -> None:
         self.capabilities, self.group = capabilities, group
         self.nodes: list[NodeT] = []
         self.disks: dict[int, dict[str, Any]] = {}
-        self.doomed: dict[int, bool] = {}
+        self.deferred_crashes: dict[int, bool] = {}
         self.interruptions: dict[int, Interruption] = {}
 
     @staticmethod
@@ -211,7 +211,7 @@ class Host(ABC, Generic[NodeT]):
         """Return True to postpone the crash of `peer` until the end of this tick.
 
         The course's driver lets a peer take one last turn before it crashes. A subclass that
-        returns True must also store `group_failure` for the peer in `doomed`.
+        returns True must also store `group_failure` for the peer in `deferred_crashes`.
         """
         return False
 
@@ -278,7 +278,7 @@ class Host(ABC, Generic[NodeT]):
         """Return the peers that make up the ring on which keys are placed."""
         return self.group.members()
 
-    def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
+    def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
         """Return the replicas of `key` according to the peers' own code.
 
         Faults that target the replicas of a key use this. To query one member, call `choose`, which
@@ -343,10 +343,10 @@ class Host(ABC, Generic[NodeT]):
     def record_handlers(self) -> None:
         """Start recording coverage for `called_handlers` and `taken_branches`."""
 
-    def record_stakes(self, exercised: set[int]) -> None:
+    def record_exercised(self, exercised: set[int]) -> None:
         """Start adding the index of each exercised invariant to the set `exercised`.
 
-        An invariant is exercised when a value that it reads changes. See `nodes.stakes`.
+        An invariant is exercised when a value that it reads changes. See `nodes.vacuity`.
         """
 
     def has_exempted_pause(self) -> bool:

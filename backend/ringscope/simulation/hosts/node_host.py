@@ -25,7 +25,7 @@ from ringscope.nodes.node import Node
 from ringscope.nodes.printing import reporting_prints
 from ringscope.nodes.runaway import Allowance, Failures
 from ringscope.nodes.runner import NodeRunner
-from ringscope.nodes.stakes import Stakes
+from ringscope.nodes.vacuity import VacuityTracker
 from ringscope.nodes.values import describe
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.messages import QueryRequest
@@ -49,7 +49,7 @@ class NodeHost(LocalHost[NodeRunner]):
     """
 
     called: set[object] | None = None
-    _records_stakes = False
+    _records_exercised = False
     _branches: dict[int, set[int]] | None = None
 
     def __init__(self, scenario: Scenario, seed: int, ports: Ports) -> None:
@@ -61,7 +61,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self.node_class = _with_constants(code.cls, scenario.changed_constants)
         self.post, self.emit, self.clock, self._resting, self.crash_points = ports
         if code.layout:
-            self._follow(code.layout, ports)
+            self._wrap_ports_for_layout(code.layout, ports)
         self.features = features_under(code, scenario.rules)
         self._is_ring_fixed = self.features.has_fixed_ring and not group.has_protocol
         self.clients = NodeClients(
@@ -69,13 +69,13 @@ class NodeHost(LocalHost[NodeRunner]):
         )
         self.make_runner: Callable[[NodeHost, int], NodeRunner] = NodeRunner
         self.claims = ClaimChecker(code)
-        self._stakes = Stakes(code, set()) if code.invariants else None
+        self._vacuity = VacuityTracker(code, set()) if code.invariants else None
         scale = limit_scale(code, scenario)
         self.allowance = Allowance("messages", scale) if scale else None
         self.failures = Failures(bool(scale))
         self._crashed: dict[int, NodeRunner] = {}  # Crashed runners, kept only for display.
 
-    def _follow(self, layout: CheckedLayout, ports: Ports) -> None:
+    def _wrap_ports_for_layout(self, layout: CheckedLayout, ports: Ports) -> None:
         """Wrap `post` and `emit` for a node that defines its own ring layout.
 
         The wrappers report each hop of a client operation, and compute the position of every key
@@ -132,7 +132,7 @@ class NodeHost(LocalHost[NodeRunner]):
         """Return the peers on the ring: all peers if it is fixed, else the running members."""
         return [*range(1, self.group.size + 1)] if self._is_ring_fixed else super().ring_members()
 
-    def replicas_by(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
+    def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
         """Return the replicas of `key` if the ring is fixed (it keeps crashed peers), else None."""
         return self.ring_of(self.ring_members()).replicas(key) if self._is_ring_fixed else None
 
@@ -185,9 +185,9 @@ class NodeHost(LocalHost[NodeRunner]):
         """Start recording coverage for `called_handlers` and `taken_branches`."""
         self.called, self._branches = set(), defaultdict(set)
 
-    def record_stakes(self, exercised: set[int]) -> None:
+    def record_exercised(self, exercised: set[int]) -> None:
         """Start adding to `exercised` the index of each invariant that reads a changing value."""
-        self._stakes, self._records_stakes = Stakes(self.code, exercised), True
+        self._vacuity, self._records_exercised = VacuityTracker(self.code, exercised), True
 
     def has_exempted_pause(self) -> bool:
         """Return whether an invariant has held only because a paused peer was left out of it."""
@@ -219,19 +219,19 @@ class NodeHost(LocalHost[NodeRunner]):
             paused = self._resting(now)
             for event in claims.check(now, running, paused):
                 self.emit(event)
-            if self._stakes and (self.is_watched or self._records_stakes):
-                self._check_stakes(now, self._stakes, running, paused)
+            if self._vacuity and (self.is_watched or self._records_exercised):
+                self._check_vacuity(now, self._vacuity, running, paused)
         if self.allowance:
             self.allowance.end_tick()
         return self.failures.end_tick(now, self.running_peers, self.emit)
 
-    def _check_stakes(
-        self, now: int, stakes: Stakes, running: list[NodeRunner], paused: Collection[int]
+    def _check_vacuity(
+        self, now: int, tracker: VacuityTracker, running: list[NodeRunner], paused: Collection[int]
     ) -> None:
-        if stakes.check(running, paused, self.claims.crashed) and self.is_watched:
-            self.emit(InvariantsUnchanged(now, (*stakes.unchanged,)))
-        if not stakes.unchanged:
-            self._stakes = None
+        if tracker.check(running, paused, self.claims.crashed) and self.is_watched:
+            self.emit(InvariantsUnchanged(now, (*tracker.unchanged,)))
+        if not tracker.unchanged:
+            self._vacuity = None
 
     # --- for the runners ------------------------------------------------------------------------
 

@@ -51,7 +51,7 @@ class ProgramHost(NodeHost):
         self.make_runner, self.claims = ProgramRunner, _ViewClaims(self.code)
         self._last_tick, self.rules = scenario.ticks - 1, scenario.rules
         self.is_faithful = scenario.rules >= FAITHFUL_SYSTEM
-        self.answering: dict[int, ProgramRunner] = {}
+        self.exited_peers: dict[int, ProgramRunner] = {}
         self._fault: Fault | None = None
 
     def before_fault(self, fault: Fault | None) -> None:
@@ -60,7 +60,7 @@ class ProgramHost(NodeHost):
 
     def start(self, now: int, peer: int, keep: bool) -> int:
         """Start a peer, after cleaning up its previous process if that exited or was killed."""
-        if earlier := self.answering.pop(peer, None):
+        if earlier := self.exited_peers.pop(peer, None):
             earlier.turn(now, (), None)  # It may not have closed its connections yet.
             earlier.close()
         return super().start(now, peer, keep)
@@ -75,7 +75,7 @@ class ProgramHost(NodeHost):
         ends = self._fault is None and runner.is_ending and self.rules >= FAITHFUL_SYSTEM
         if ends or isinstance(self._fault, Kill):
             runner.kill()
-            self.answering[peer] = runner
+            self.exited_peers[peer] = runner
             # If the program exited by itself, this tick's messages have already been sent.
             if not ends:
                 runner.turn(now, (), None)
@@ -90,7 +90,7 @@ class ProgramHost(NodeHost):
         """
         wake_ups = []
         for peer, inbox in inboxes.items():
-            runner = self.answering.get(peer) or self.nodes[peer - 1]
+            runner = self.exited_peers.get(peer) or self.nodes[peer - 1]
             wake_ups.append((peer, runner.turn(now, inbox, None)))
         return wake_ups
 
@@ -108,7 +108,7 @@ class ProgramHost(NodeHost):
 
     def close(self) -> None:
         """Stop the processes of all peers."""
-        for runner in (*self.nodes, *self.answering.values()):
+        for runner in (*self.nodes, *self.exited_peers.values()):
             cast(ProgramRunner, runner).close()
 
     def on_end(self, peer: int) -> None:

@@ -57,7 +57,9 @@ class StoreHost(LocalHost[KeyValueNode]):
         self._views: dict[int, GroupView] = {}
         #: The rest of each crashed peer's disk: its promises, and the keys of its contested copies.
         self._promises: dict[int, tuple[dict[str, Promise], list[str]]] = {}
-        self._first_asked: int | None = None  # The tick of the first attempt to found the store.
+        self._first_founding_attempt: int | None = (
+            None  # The tick of the first attempt to found the store.
+        )
 
     def _new_node(self, now: int, peer: int, had_disk: bool = False) -> KeyValueNode:
         late, ports = None, self._ports
@@ -69,7 +71,7 @@ class StoreHost(LocalHost[KeyValueNode]):
     def disks_for_hash(self) -> object:
         """Return the disks, the roster and the other host state to include in `state_hash`."""
         disks = self.disks, self._promises, self._views
-        return disks, self._roster, self._running, self._first_asked
+        return disks, self._roster, self._running, self._first_founding_attempt
 
     # --- starting and stopping peers ------------------------------------------------------------
 
@@ -167,8 +169,8 @@ class StoreHost(LocalHost[KeyValueNode]):
         once, provided that they also list that member. We wait for `FOUNDERS` such peers, or fewer
         in a small group, but for at most `T_CLEANUP` ticks.
         """
-        if self._first_asked is None:
-            self._first_asked = now
+        if self._first_founding_attempt is None:
+            self._first_founding_attempt = now
         rings = {
             peer: ring
             for peer in self._running
@@ -177,7 +179,10 @@ class StoreHost(LocalHost[KeyValueNode]):
         for oldest, founding in [*rings.items()][:1]:
             founders = [p for p in founding.members if p in rings and oldest in rings[p].listed]
             expected = min(FOUNDERS, len(self._roster.peers - self.disks.keys()))
-            if len(founders) >= expected or now - self._first_asked >= self._config.t_cleanup:
+            if (
+                len(founders) >= expected
+                or now - self._first_founding_attempt >= self._config.t_cleanup
+            ):
                 self._roster.is_founded = True
                 for peer in founders:
                     self.nodes[peer - 1].hand_over.found(rings[peer], founding)

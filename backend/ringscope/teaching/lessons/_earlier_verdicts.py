@@ -22,11 +22,11 @@ from ringscope.teaching.lessons.lesson_file import LessonStep, ParsedLesson, Par
 #: The first sentence of every note that is added to a step's text.
 NOTE_PREFIX = "This step relies on a verdict of an earlier release of Ringscope."
 
-_NAMES = "|".join(PROPERTY_NAMES)
-_PROPERTY_CONDITION = re.compile(rf"(?i)\bproperty\s+({_NAMES})\b")
+_ANY_PROPERTY_PATTERN = "|".join(PROPERTY_NAMES)
+_PROPERTY_CONDITION = re.compile(rf"(?i)\bproperty\s+({_ANY_PROPERTY_PATTERN})\b")
 #: The condition "all list each other" also requires that the completeness property holds.
 _COMPLETE_CONDITION = re.compile(r"(?i)\ball\s+list\s+each\s+other\b")
-_VIOLATION_CAPTION = re.compile(rf"(?i)\b({_NAMES})[*`]* is violated\b")
+_VIOLATION_CAPTION = re.compile(rf"(?i)\b({_ANY_PROPERTY_PATTERN})[*`]* is violated\b")
 _STATUS_WORDS = {"holds": "holds", "open": "is open", "violated": "is violated"}
 
 
@@ -82,7 +82,7 @@ class _Release10State(ConditionState):
         return "open" if self._is_unchecked(name) else "holds"
 
     def _is_unchecked(self, name: str) -> bool:
-        change = _find_change(self.properties.changes, name, self.tick)
+        change = _find_last_change(self.properties.changes, name, self.tick)
         return change is not None and change.kind == "unchecked"
 
 
@@ -142,7 +142,7 @@ def outdated_violations(
         return
     for name in map(str.lower, _VIOLATION_CAPTION.findall(step.text)):
         # A story shows a violation in the last tick one tick early, so check the next tick too.
-        around = [_find_change(changes, name, tick) for tick in (step.tick, step.tick + 1)]
+        around = [_find_last_change(changes, name, tick) for tick in (step.tick, step.tick + 1)]
         if all(change and change.standing != "violated" for change in around):
             yield name
 
@@ -151,7 +151,7 @@ def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], t
     """Return a note that gives the current verdict on each named property after `tick` ticks."""
     sentences = [NOTE_PREFIX]
     for name in dict.fromkeys(names):
-        if change := _find_change(changes, name, tick):
+        if change := _find_last_change(changes, name, tick):
             status = _STATUS_WORDS[change.standing]
             if change.kind == "unchecked":
                 status = "is not checked"
@@ -159,6 +159,8 @@ def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], t
     return " ".join(sentences)
 
 
-def _find_change(changes: Sequence[PropertyChange], name: str, tick: int) -> PropertyChange | None:
+def _find_last_change(
+    changes: Sequence[PropertyChange], name: str, tick: int
+) -> PropertyChange | None:
     matching = (change for change in reversed(changes) if change.name == name)
     return next((change for change in matching if change.tick <= tick), None)

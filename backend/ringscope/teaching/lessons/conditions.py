@@ -34,7 +34,7 @@ from ringscope.protocol.ring import Placement
 from ringscope.workloads.answers import answer_text
 
 
-class StepPlace(NamedTuple):
+class StepLocation(NamedTuple):
     """The location of a step in a lesson file, for error messages.
 
     `number` counts the steps from 1. `line` is the step's first line, or None if it is unknown.
@@ -57,14 +57,14 @@ class LessonError(ValueError):
     """
 
     def __init__(
-        self, reason: str, step: StepPlace | None = None, line: int | None = None, file: str = ""
+        self, reason: str, step: StepLocation | None = None, line: int | None = None, file: str = ""
     ) -> None:
         super().__init__(": ".join(str(part) for part in (file, step, reason) if part))
         self.reason, self.step, self.line = reason, step, step.line if step else line
 
-    def at(self, location: str | StepPlace) -> "LessonError":
+    def at(self, location: str | StepLocation) -> "LessonError":
         """Return a copy of this error whose message begins with the given file name or step."""
-        if isinstance(location, StepPlace):
+        if isinstance(location, StepLocation):
             return type(self)(self.reason, location)
         return type(self)(self.reason, self.step, self.line, location)
 
@@ -150,27 +150,29 @@ def parse_condition(text: str) -> Condition:
 
     Raises `LessonError`, with examples of valid forms, if `text` is not a condition.
     """
-    facts = [_fact(fact.strip()) for fact in re.split(r"(?<=\s)(?:and|AND)(?=\s)", text.strip())]
+    facts = [
+        _parse_fact(fact.strip()) for fact in re.split(r"(?<=\s)(?:and|AND)(?=\s)", text.strip())
+    ]
     return Condition(text.strip(), lambda state: all(fact(state) for fact in facts))
 
 
-def _fact(text: str) -> ConditionTest:
+def _parse_fact(text: str) -> ConditionTest:
     if negations := re.match(r"(?i)(?:not\s+)+", text):
-        test, is_negated = _fact(text[negations.end() :]), len(negations[0].split()) % 2 == 1
+        test, is_negated = _parse_fact(text[negations.end() :]), len(negations[0].split()) % 2 == 1
         return lambda state: test(state) != is_negated
     for _, pattern, build in _FACTS:
         lenient = pattern.replace(" ", r"\s++").replace(r"(\d+)", f"({_NUMBER})")
         lenient = lenient.replace("peer", "(?:peer|node)")
         if found := re.fullmatch(f"{lenient}[.,;]?", text, re.IGNORECASE):
             group_patterns = re.findall(r"\((?!\?)(.*?)\)", pattern)
-            return build(*map(_plain, found.groups(), group_patterns))
+            return build(*map(_normalize_group, found.groups(), group_patterns))
     similar_forms = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
     raise LessonError(
         f"{text!r} is not a condition; write it like {' or '.join(similar_forms or FORMS)}"
     )
 
 
-def _plain(text: str, pattern: str) -> str:
+def _normalize_group(text: str, pattern: str) -> str:
     """Normalise the spelling of numbers and keywords in `text`, which a regex group matched.
 
     `pattern` is the pattern of that group. Free text, such as a key, is returned unchanged.
@@ -184,15 +186,15 @@ def _plain(text: str, pattern: str) -> str:
     return " ".join(words.upper().lower().replace("node", "peer").split())
 
 
-def _tick(number: str) -> ConditionTest:
+def _tick_test(number: str) -> ConditionTest:
     return lambda state: state.tick >= int(number)
 
 
-def _members(count: str) -> ConditionTest:
+def _member_count_test(count: str) -> ConditionTest:
     return lambda state: len(state.members()) == int(count)
 
 
-def _complete() -> ConditionTest:
+def _all_listed_test() -> ConditionTest:
     def test(state: ConditionState) -> bool:
         members = state.members()
         all_listed = len(members) > 1 and all(
@@ -208,7 +210,7 @@ def _check_peer(peer: str) -> None:
         raise LessonError("there is no peer 0; the first peer has the number 1")
 
 
-def _peer_state(peer: str, wanted: str) -> ConditionTest:
+def _peer_state_test(peer: str, wanted: str) -> ConditionTest:
     _check_peer(peer)
     index = int(peer) - 1
 
@@ -224,7 +226,7 @@ def _peer_state(peer: str, wanted: str) -> ConditionTest:
     return test
 
 
-def _observed(peer: str, verb: str, by: str) -> ConditionTest:
+def _observers_test(peer: str, verb: str, by: str) -> ConditionTest:
     _check_peer(peer)
 
     def test(state: ConditionState) -> bool:
@@ -246,7 +248,7 @@ def _observed(peer: str, verb: str, by: str) -> ConditionTest:
 _OUTCOMES = {"succeeds": "success", "fails": "failure", "times out": "timeout", "is lost": "lost"}
 
 
-def _operation(number: str, verb: str) -> ConditionTest:
+def _operation_test(number: str, verb: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
         if verb == "starts":
             return int(number) in state.started
@@ -256,7 +258,7 @@ def _operation(number: str, verb: str) -> ConditionTest:
     return test
 
 
-def _returns(number: str, value: str) -> ConditionTest:
+def _returned_value_test(number: str, value: str) -> ConditionTest:
     word = read_word(value)
     spellings = (value, word, answer_text(word))  # A workload's answers are JSON.
 
@@ -267,7 +269,7 @@ def _returns(number: str, value: str) -> ConditionTest:
     return test
 
 
-def _copies(key_text: str, count: str) -> ConditionTest:
+def _copy_count_test(key_text: str, count: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
         key = key_text if key_text in state.keys else read_word(key_text)
         newest = state.copies.newest(key)
@@ -278,12 +280,12 @@ def _copies(key_text: str, count: str) -> ConditionTest:
     return test
 
 
-def _property(name: str, status: str) -> ConditionTest:
+def _property_test(name: str, status: str) -> ConditionTest:
     wanted = {"holds": "holds", "is open": "open", "is violated": "violated"}[status]
     return lambda state: state.standing(name) == wanted
 
 
-def _attribute(count: str, name: str, value: str) -> ConditionTest:
+def _attribute_test(count: str, name: str, value: str) -> ConditionTest:
     def test(state: ConditionState) -> bool:
         running = (
             attributes
@@ -298,7 +300,7 @@ def _attribute(count: str, name: str, value: str) -> ConditionTest:
     return test
 
 
-def _lost() -> ConditionTest:
+def _message_lost_test() -> ConditionTest:
     return lambda state: state.lost > 0
 
 
@@ -309,33 +311,33 @@ PROPERTY_NAMES = [
 #: For each kind of fact: an example for error messages, its pattern, and a function that builds the
 #: test from the pattern's groups.
 _FACTS: Sequence[tuple[str, str, TestFactory]] = (
-    ("tick 120", r"tick (\d+)", _tick),
-    ("members 10", r"members (\d+)", _members),
-    ("all list each other", r"all list each other", _complete),
+    ("tick 120", r"tick (\d+)", _tick_test),
+    ("members 10", r"members (\d+)", _member_count_test),
+    ("all list each other", r"all list each other", _all_listed_test),
     (
         "peer 3 is up (down, member, leaving)",
         r"peer (\d+) is (up|down|member|leaving)",
-        _peer_state,
+        _peer_state_test,
     ),
     (
         "peer 3 suspected (listed, removed) by all (any, nobody, 4 peers, peer 7)",
         r"peer (\d+) (listed|suspected|removed) by (all|any|nobody|\d+ peers?|peer \d+)",
-        _observed,
+        _observers_test,
     ),
     (
         "operation 3 ends (starts, succeeds, fails, times out, is lost)",
         r"operation (\d+) (starts|ends|succeeds|fails|times out|is lost)",
-        _operation,
+        _operation_test,
     ),
-    ("operation 3 returns black", r"operation (\d+) returns (.+)", _returns),
-    ("key coffee has 3 copies", r"key (.+) has (\d+) cop(?:y|ies)", _copies),
+    ("operation 3 returns black", r"operation (\d+) returns (.+)", _returned_value_test),
+    ("key coffee has 3 copies", r"key (.+) has (\d+) cop(?:y|ies)", _copy_count_test),
     (
         "property agreement holds (is open, is violated)",
         rf"property ({'|'.join(PROPERTY_NAMES)}) (holds|is open|is violated)",
-        _property,
+        _property_test,
     ),
-    ("message lost", r"message lost", _lost),
-    ("1 peer has role leader", r"(\d+) peers? ha(?:s|ve) (\S+) (.+)", _attribute),
+    ("message lost", r"message lost", _message_lost_test),
+    ("1 peer has role leader", r"(\d+) peers? ha(?:s|ve) (\S+) (.+)", _attribute_test),
 )
 FORMS: Sequence[str] = tuple(form for form, _, _ in _FACTS)
 
@@ -394,18 +396,18 @@ def parse_prediction(text: str) -> Prediction:
     ticks = rf"{_NUMBER}(?:\s*{RANGE_SIGN}\s*{_NUMBER})?"
     if found := re.fullmatch(rf"(?is)(.+)\safter\s+({ticks})\s*ticks?\.?", text):
         try:
-            return _after(text, parse_condition(found[1]), *read_range(found[2]))
+            return _after_prediction(text, parse_condition(found[1]), *read_range(found[2]))
         except UnreadableError as error:
             raise LessonError(f"{text!r} cannot come true: its ticks {error}") from None
     if found := re.fullmatch(r"(?s)(.+)\s(?:before|BEFORE)\s(.+)", text):
-        return _before(text, parse_condition(found[1]), parse_condition(found[2]))
+        return _before_prediction(text, parse_condition(found[1]), parse_condition(found[2]))
     plain = parse_condition(text)
     return Prediction(
         text, (plain,), lambda times, window: window.first_of(times[plain.text]) is not None
     )
 
 
-def _after(text: str, condition: Condition, least: int, most: int) -> Prediction:
+def _after_prediction(text: str, condition: Condition, least: int, most: int) -> Prediction:
     def comes_true(times: ConditionTimes, window: TickWindow) -> bool:
         tick = window.first_of(times[condition.text])
         return tick is not None and least <= tick - window.first <= most
@@ -413,9 +415,12 @@ def _after(text: str, condition: Condition, least: int, most: int) -> Prediction
     return Prediction(text, (condition,), comes_true)
 
 
-def _before(text: str, earlier: Condition, later: Condition) -> Prediction:
+def _before_prediction(text: str, earlier: Condition, later: Condition) -> Prediction:
     def comes_true(times: ConditionTimes, window: TickWindow) -> bool:
         first, second = window.first_of(times[earlier.text]), window.first_of(times[later.text])
         return first is not None and (second is None or first < second)
 
     return Prediction(text, (earlier, later), comes_true)
+
+
+StepPlace = StepLocation  # its name in release 0.11

@@ -26,7 +26,7 @@ from ringscope.teaching.lessons.conditions import (
     Condition,
     LessonError,
     Prediction,
-    StepPlace,
+    StepLocation,
     parse_condition,
     parse_prediction,
 )
@@ -244,11 +244,11 @@ def parse_source(text: str) -> LessonSource:
     try:
         return msgspec.convert(read_toml(text, LessonSource), LessonSource)
     except tomllib.TOMLDecodeError as error:
-        raise _toml_mistake(text, str(error)) from None
+        raise _convert_toml_error(text, str(error)) from None
     except msgspec.ValidationError as error:
-        raise _field_mistake(text, str(error)) from None
+        raise _convert_validation_error(text, str(error)) from None
     except (RecursionError, ValueError):
-        raise LessonError(f"it has too many brackets or digits in a row\n{_SYNTAX}") from None
+        raise LessonError(f"it has too many brackets or digits in a row\n{_SYNTAX_HELP}") from None
 
 
 def format_source(source: LessonSource) -> str:
@@ -280,26 +280,26 @@ def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
         yield f"{field.name} = {text}"
 
 
-def step_location(text: str, number: int) -> StepPlace:
+def step_location(text: str, number: int) -> StepLocation:
     """Return the location of step `number`, counted from 1, in the text of a lesson file."""
     lines = enumerate(text.split("\n"), start=1)
     header_lines = [number for number, line in lines if line.strip().startswith("[[steps]]")]
-    return StepPlace(number, header_lines[number - 1] if number <= len(header_lines) else None)
+    return StepLocation(number, header_lines[number - 1] if number <= len(header_lines) else None)
 
 
-_SYNTAX = (
+_SYNTAX_HELP = (
     'Write texts between " and ", longer ones between """ and """.  Each step begins with '
     "[[steps]], its question with [steps.question], each choice with [[steps.question.choices]]."
 )
 
 
-def _toml_mistake(text: str, error: str) -> LessonError:
+def _convert_toml_error(text: str, error: str) -> LessonError:
     """Convert a TOML parser error to a `LessonError` that quotes the line and adds syntax help."""
     message, _, location = error.partition(" (at ")
     if found := re.match(r"line (\d+)", location):
         line = split_lines(text)[int(found[1]) - 1]
         message = f"{found[0]} cannot be read ({message}): {line.strip()}"
-    return LessonError(f"{message}\n{_SYNTAX}", line=int(found[1]) if found else None)
+    return LessonError(f"{message}\n{_SYNTAX_HELP}", line=int(found[1]) if found else None)
 
 
 _UNKNOWN_FIELD = "Object contains unknown field"
@@ -317,7 +317,7 @@ _PHRASES = {
 _TABLES = {"choices": ChoiceSource, "question": QuestionSource, "steps": StepSource}
 
 
-def _field_mistake(text: str, error: str) -> LessonError:
+def _convert_validation_error(text: str, error: str) -> LessonError:
     """Convert a msgspec validation error to a `LessonError` in plain words.
 
     A path such as `$.steps[2].wait` is replaced by the step's number and line, and the field.
@@ -341,7 +341,7 @@ def _field_mistake(text: str, error: str) -> LessonError:
 
 
 #: The maximum size of a lesson file, in bytes.
-MAX_FILE = 200_000
+MAX_LESSON_BYTES = 200_000
 #: The default rules version for a lesson that runs a user's node. It is the version of the first
 #: release that supported nodes.
 _NODE_RULES = 7
@@ -359,7 +359,7 @@ class ParsedStep(msgspec.Struct, frozen=True):
         predictions: The prediction of each choice of the step's question.
     """
 
-    location: StepPlace
+    location: StepLocation
     source: StepSource
     wait: Condition | None
     highlights: Sequence[Highlight]
@@ -378,12 +378,12 @@ class ParsedLesson(msgspec.Struct, frozen=True):
 def read_lesson(path: Path) -> ParsedLesson:
     """Read and parse a lesson file. Raises `LessonError` if it is invalid or unreadable."""
     try:
-        text = read_file(path, MAX_FILE).reported(path.name)
+        text = read_file(path, MAX_LESSON_BYTES).log_notes(path.name)
     except OSError as error:
         raise LessonError(f"{path}: cannot be read ({error.strerror}); name a .toml file") from None
     except IntakeError as error:
         raise LessonError(f"{path.name}: {error}") from None
-    return parse_lesson(unwrap(text).reported(path.name), path.stem.removesuffix(".toml"))
+    return parse_lesson(unwrap(text).log_notes(path.name), path.stem.removesuffix(".toml"))
 
 
 def parse_lesson(text: str, name: str) -> ParsedLesson:
@@ -404,12 +404,14 @@ def _parse(name: str, text: str) -> ParsedLesson:
     ]
     if source.form == "story" and any(step.hunt for step in source.steps):
         raise LessonError("a story cannot hunt for failures; leave out its form")
-    scenario = _scenario(name, source)
+    scenario = _load_scenario(name, source)
     keys = {vars(action).get("key") for action in scenario.timeline}
-    return ParsedLesson(name, source, scenario, [_with_keys(step, keys) for step in steps])
+    return ParsedLesson(
+        name, source, scenario, [_normalize_highlighted_keys(step, keys) for step in steps]
+    )
 
 
-def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
+def _normalize_highlighted_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
     """Return the step with its highlighted keys normalised to match the scenario's `keys`."""
     highlights = [
         highlight
@@ -420,7 +422,7 @@ def _with_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
     return msgspec.structs.replace(step, highlights=highlights)
 
 
-def _parse_step(location: StepPlace, source: StepSource) -> ParsedStep:
+def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
     try:
         if bool(source.wait) == bool(source.hunt):
             raise LessonError("a step needs a condition in wait, or else a store in hunt")
@@ -477,7 +479,7 @@ def _parse_highlight(text: str) -> Highlight:
     )
 
 
-def _scenario(name: str, source: LessonSource) -> Scenario:
+def _load_scenario(name: str, source: LessonSource) -> Scenario:
     text = source.scenario
     if "\n" not in text.strip() and not re.search("[:=]", text):
         files, text = shipped(), text.strip().lower().removesuffix(".conf")
@@ -498,3 +500,6 @@ def _scenario(name: str, source: LessonSource) -> Scenario:
         return parse_scenario(text, name, "scenario", _NODE_RULES) if scenario.code else scenario
     except ScenarioError as error:
         raise LessonError(str(error)) from None
+
+
+MAX_FILE = MAX_LESSON_BYTES  # its name in release 0.11

@@ -53,8 +53,8 @@ from ringscope.why.operation_trace import OperationTrace, trace_operations
 # --- placeholders: {tick}, {crash}, {since crash}, {replicas of coffee} ---------------------------
 
 _PLACEHOLDER = re.compile(r"\{([^{}]*)\}")
-_REPLICAS = "replicas of "
-_TICKS = re.compile(r"\bticks? (\d+)")
+_REPLICAS_PREFIX = "replicas of "
+_LITERAL_TICK = re.compile(r"\bticks? (\d+)")
 
 
 class TextValues(msgspec.Struct, frozen=True):
@@ -73,12 +73,12 @@ class TextValues(msgspec.Struct, frozen=True):
     replica_sets: Mapping[str, Sequence[int]]
 
 
-def keys_named(step: StepSource) -> Iterator[str]:
+def placeholder_keys(step: StepSource) -> Iterator[str]:
     """Yield the key of each `{replicas of KEY}` placeholder in the step's texts."""
     for text in _texts(step):
         for name in _PLACEHOLDER.findall(text):
-            if name.startswith(_REPLICAS):
-                yield name.removeprefix(_REPLICAS)
+            if name.startswith(_REPLICAS_PREFIX):
+                yield name.removeprefix(_REPLICAS_PREFIX)
 
 
 def fill_placeholders(text: str, values: TextValues) -> str:
@@ -88,8 +88,8 @@ def fill_placeholders(text: str, values: TextValues) -> str:
         name = placeholder[1]
         if name == "tick":
             return str(values.tick - 1)
-        if name.startswith(_REPLICAS):
-            return join_words(values.replica_sets[name.removeprefix(_REPLICAS)]) or "no peer"
+        if name.startswith(_REPLICAS_PREFIX):
+            return join_words(values.replica_sets[name.removeprefix(_REPLICAS_PREFIX)]) or "no peer"
         step = name.removeprefix("since ")
         if step not in values.named:
             steps = "".join(f", {{{name}}}, {{since {name}}}" for name in values.named)
@@ -110,7 +110,7 @@ def check_ticks(step: StepSource, scenario: Scenario) -> None:
     """
     written = set(re.findall(r"\b(?:AT|UNTIL)\s+(\d+)", scenario.text))
     for text in _texts(step):
-        for tick in _TICKS.findall(text):
+        for tick in _LITERAL_TICK.findall(text):
             if tick not in written:
                 raise LessonError(
                     f"'tick {tick}' is not in the scenario; write tick {{tick}}, or the name of a "
@@ -150,7 +150,7 @@ class ConditionTracker:
             if condition is not None
         }
         self.times: dict[str, list[int]] = {text: [] for text in self._conditions}
-        self._keys = sorted({key for step in lesson.steps for key in keys_named(step.source)})
+        self._keys = sorted({key for step in lesson.steps for key in placeholder_keys(step.source)})
         self._stored: dict[str, list[CopyStored]] = defaultdict(list)
         self._started: list[OperationStarted] = []
         self._scenario = lesson.scenario
@@ -224,8 +224,8 @@ def _resolve(lesson: ParsedLesson, tracker: ConditionTracker, today: ConditionTr
     """
     cluster = RunInputs.of(lesson.scenario).play([tracker])
     try:
-        ticks = list(_ticks(lesson.steps, tracker, cluster.ticks))
-        steps = list(_steps(lesson, tracker, ticks, cluster.ticks))
+        ticks = list(_step_ticks(lesson.steps, tracker, cluster.ticks))
+        steps = list(_resolve_steps(lesson, tracker, ticks, cluster.ticks))
         _check_highlights(lesson.steps, tracker.state.keys, cluster.size)
         _check_suggestions(lesson.steps, ticks, cluster.size, lesson.scenario)
     except LessonError as error:
@@ -259,7 +259,7 @@ def _with_todays_verdicts(
     return msgspec.structs.replace(step, text=f"{step.text}\n\n{note}")
 
 
-def _ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> Iterator[int]:
+def _step_ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> Iterator[int]:
     """Yield the time (in completed ticks) at which each step's condition is first true.
 
     Each search begins at the previous step's time. A `hunt` step keeps that time.
@@ -280,7 +280,7 @@ def _ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> 
         yield found
 
 
-def _steps(
+def _resolve_steps(
     lesson: ParsedLesson, tracker: ConditionTracker, ticks: Sequence[int], end: int
 ) -> Iterator[LessonStep]:
     rerun = RunInputs.of(lesson.scenario).rerun(end)
@@ -294,7 +294,9 @@ def _steps(
         try:
             check_ticks(source, lesson.scenario)
             text = fill_placeholders(source.text.strip(), values)
-            question = _question(step, tracker.times, TickWindow(tick, end), values, following)
+            question = _resolve_question(
+                step, tracker.times, TickWindow(tick, end), values, following
+            )
             traces = [_trace(rerun, int(h.what)) for h in step.highlights if h.kind == "operation"]
         except LessonError as error:
             raise error.at(step.location) from None
@@ -338,7 +340,7 @@ def _trace(rerun: Rerun, operation: int) -> OperationTrace:
     return trace_operations(rerun, [operations[operation]])[operation]
 
 
-def _question(
+def _resolve_question(
     step: ParsedStep,
     times: ConditionTimes,
     window: TickWindow,
@@ -356,7 +358,9 @@ def _question(
     if source.rules:
         stores = {store.rule: store for store in BUGGY_STORES.values()}
         missing = BUGGY_STORES[step.source.hunt].rule
-        return QuizQuestion(source.ask, [_rule(stores[rule], missing) for rule in source.rules])
+        return QuizQuestion(
+            source.ask, [_rule_choice(stores[rule], missing) for rule in source.rules]
+        )
     right = [number for number, p in enumerate(step.predictions) if p.comes_true(times, window)]
     if len(right) != 1:
         found = " and ".join(repr(source.choices[number].text) for number in right) or "none"
@@ -385,7 +389,7 @@ def _question(
     return QuizQuestion(ask, choices, None if after.tick == following else after.tick)
 
 
-def _rule(store: BuggyStore, missing: str) -> Choice:
+def _rule_choice(store: BuggyStore, missing: str) -> Choice:
     """Return the choice for the rule that `store` lacks. It is right if that rule is `missing`."""
     if store.rule == missing:
         return Choice(store.rule_text, right=True, because=f"{store.bug} {store.other_systems}")
@@ -457,7 +461,7 @@ def lesson_infos() -> list[LessonInfo]:
     return [_info(name, path) for name, path in lesson_files().items()]
 
 
-def forget_lessons() -> None:
+def clear_lesson_caches() -> None:
     """Clear the lesson caches. Call this when a node that lessons may use has changed."""
     _parsed.cache_clear()
     _resolved.cache_clear()
@@ -484,3 +488,8 @@ def _parsed(path: Path, modified: int) -> ParsedLesson:
 @lru_cache(maxsize=100)
 def _resolved(path: Path, modified: int) -> Lesson:
     return resolve_lesson(_parsed(path, modified))
+
+
+# Their names in release 0.11.
+forget_lessons = clear_lesson_caches
+keys_named = placeholder_keys

@@ -102,22 +102,22 @@ class _TestRun:
             for event in tick.events:
                 self._state.on_event(event)
                 self._log.on_event(event)
-                yield from self._of_event(event)
-        yield from self._at_end(self._scenario.ticks - 1)
+                yield from self._check_event(event)
+        yield from self._check_end(self._scenario.ticks - 1)
 
-    def _of_event(self, event: AnyEvent) -> Iterator[_Failure]:
+    def _check_event(self, event: AnyEvent) -> Iterator[_Failure]:
         match event:
             case NodeFailed():
                 yield _Failure(event.tick, event.text, brief=event.brief)
             case InvariantViolated():
                 yield _Failure(event.tick, event.text)
             case OperationEnded() if self._test.answers:
-                yield from _wrong_answer(event, self._test.answers[event.transaction - 1])
+                yield from _check_answer(event, self._test.answers[event.transaction - 1])
             case TickEnded():
                 self._sent += event.sent
-                yield from self._unexpected(event.tick)
+                yield from self._check_expectations(event.tick)
 
-    def _unexpected(self, tick: int) -> Iterator[_Failure]:
+    def _check_expectations(self, tick: int) -> Iterator[_Failure]:
         for expectation, condition in list(self._expected.items()):
             if expectation.first <= tick <= expectation.last:
                 is_true = condition.test(self._state)
@@ -126,7 +126,7 @@ class _TestRun:
                 elif not is_true and (tick == expectation.last or not expectation.once):
                     yield _Failure(tick, f"Tick {tick}: {expectation.otherwise}")
 
-    def _at_end(self, last: int) -> Iterator[_Failure]:
+    def _check_end(self, last: int) -> Iterator[_Failure]:
         test, scenario = self._test, self._scenario
         if len(self._state.ended) < len(test.answers):
             yield _Failure(last, "Not every operation was taken up: is a handler missing?")
@@ -153,7 +153,7 @@ class _TestRun:
                     yield _Failure(check.tick or last, f"{points}. {check.title}: {check.reason}")
 
 
-def _wrong_answer(end: OperationEnded, expected: str) -> Iterator[_Failure]:
+def _check_answer(end: OperationEnded, expected: str) -> Iterator[_Failure]:
     has_value = not OPERATIONS[end.kind].writes and end.outcome == "success"
     allowed = expected.split("|")
     if (end.value if has_value else end.outcome) not in allowed:

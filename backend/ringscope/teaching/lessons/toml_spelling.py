@@ -10,7 +10,7 @@ from ringscope.intake.values import ZERO_WIDTH, normalize
 
 #: The file is parsed again after each fixed line. This limits the total number of characters
 #: parsed.
-_MAX_READ = 1_000_000
+_MAX_PARSED_CHARS = 1_000_000
 _TABLE = re.compile(r"(?i)\[+steps[.\w]*\]+\s*")
 _ASSIGNMENT = re.compile(r"([\w-]+)\s*[=:]\s*(.*)")
 
@@ -25,13 +25,13 @@ def read_toml(text: str, kind: type) -> object:
         return read_as(tomllib.loads(text), kind)
     lines = [re.sub("[“”„]{3}", '"""', line) for line in split_lines(text)]
     lines = [line.lower() if _TABLE.fullmatch(line) else line for line in lines]
-    for _ in range(_MAX_READ // len(text)):
+    for _ in range(_MAX_PARSED_CHARS // len(text)):
         try:
             return read_as(tomllib.loads("\n".join(lines)), kind)
         except tomllib.TOMLDecodeError as error:
             found = re.search(r"\(at line (\d+), column \d+\)$", str(error))
             index = int(found[1]) - 1 if found else -1
-            if (line := _respelled(lines[index])) == lines[index]:
+            if (line := _correct_line(lines[index])) == lines[index]:
                 raise
             lines[index] = line
     return read_as(tomllib.loads("\n".join(lines)), kind)
@@ -42,7 +42,7 @@ def split_lines(text: str) -> list[str]:
     return re.split(r"\r{0,2}\n|\r", unwrap(text.rstrip("\x1a")).text)
 
 
-def _respelled(line: str) -> str:
+def _correct_line(line: str) -> str:
     line = re.sub(r"\s", " ", line).strip(ZERO_WIDTH + " ")
     if line.startswith("//"):
         return f"# {line}"

@@ -37,7 +37,11 @@ from ringscope.teaching.lessons.lesson_file import (
     button_labels,
     format_source,
 )
-from ringscope.teaching.story.claim_scenes import claim_causes, false_claims, with_counterexamples
+from ringscope.teaching.story.claim_scenes import (
+    find_violations,
+    violation_causes,
+    with_counterexamples,
+)
 from ringscope.teaching.story.client_scenes import ClientScenes, TraceOperation, describe_request
 from ringscope.teaching.story.facts import GroupChange, StoryFacts
 from ringscope.teaching.story.grade_scene import checks_of, log_to_grade, with_grade
@@ -66,9 +70,9 @@ _MAX_SCENES = {MINOR: 12, NORMAL: 16}
 #: In larger runs, stories neither check properties nor explain outcomes, because both are slow.
 _MAX_EXPLAINED_PEERS = 250
 #: If at most this many operations could get a scene, all of them are traced at once.
-_ALL_TRACED = 100
+_MAX_TRACED_AT_ONCE = 100
 #: The past participle for each kind of peer change, as in "peer 3 has come back".
-_DONE = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
+_PARTICIPLES = {"crashed": "crashed", "left": "left", "joined": "joined", "returned": "come back"}
 
 
 def build_story(
@@ -96,7 +100,7 @@ def build_story(
         return traces.get(operation.transaction) or trace_logged_operation(operation)
 
     def lesson(scenes: Sequence[Scene]) -> Lesson:
-        return _lesson(scenario.name, scenario.text, scenes, trace)
+        return _to_lesson(scenario.name, scenario.text, scenes, trace)
 
     first, log = None, log_to_grade(scenario)
     answers = AnswerTracker(scenario) if scenario.workload else None
@@ -115,11 +119,11 @@ def build_story(
     story = StoryContext(run, 0 if scenario.membership == "NODE" else scenario.t_fail, wrong)
     shown = [o for o in story.operations if story.is_followed(o) or o.transaction in story.wrong]
 
-    claims = false_claims(rerun, run)
+    claims = find_violations(rerun, run)
 
     def make_scenes() -> list[Scene]:
         fresh = StoryContext(run, story.t_fail, wrong)
-        return with_suggestion(fresh, _scenes(fresh, first, trace, claims=claims))
+        return with_suggestion(fresh, _make_scenes(fresh, first, trace, claims=claims))
 
     def untraced(scenes: Sequence[Scene]) -> list[OperationView]:
         return [o for scene in scenes for o in scene.operations if o.transaction not in traces]
@@ -127,7 +131,7 @@ def build_story(
     # Tracing thousands of operations is slow. So we build the scenes without traces first, and
     # trace only the operations that got a scene. The traces may give other operations a scene, so
     # we repeat this.
-    wanted = shown if len(shown) <= _ALL_TRACED else untraced(make_scenes())
+    wanted = shown if len(shown) <= _MAX_TRACED_AT_ONCE else untraced(make_scenes())
     for attempt in range(3):
         traces |= trace_operations(rerun, (rerun.cache.operations[o.transaction] for o in wanted))
         scenes = make_scenes()
@@ -138,8 +142,8 @@ def build_story(
     yield lesson(scenes)
     bad = [scene.operations[0].transaction for scene in scenes if _ends_badly(scene)]
     if is_explained and (bad or claims):
-        for index, roots in claim_causes(scenes, claims).items():
-            notes = [scenes[index].note, *_the_reason(roots)]
+        for index, roots in violation_causes(scenes, claims).items():
+            notes = [scenes[index].note, *_describe_root_causes(roots)]
             scenes[index] = scenes[index]._replace(note=" ".join(notes).strip())
         causes = outcome_causes(rerun, bad) if bad else {}
         yield lesson([_with_reason(scene, causes) for scene in scenes])
@@ -161,11 +165,11 @@ def build_log_story(
         if first is None and isinstance(event, TickEnded):
             first = opening_scene(run)
     story = StoryContext(run, t_fail=0, wrong=find_mistakes(run.operations))
-    scenes = _scenes(story, first, trace_logged_operation, "It fails.", checks)
-    return _lesson(name, "", with_grade(scenes, checks, "log"), trace_logged_operation)
+    scenes = _make_scenes(story, first, trace_logged_operation, "It fails.", checks)
+    return _to_lesson(name, "", with_grade(scenes, checks, "log"), trace_logged_operation)
 
 
-def _scenes(
+def _make_scenes(
     story: StoryContext,
     first: Scene | None,
     trace: TraceOperation,
@@ -187,11 +191,11 @@ def _scenes(
         scene._replace(values=(*story.values(scene.tick).items(),))
         if ("key", story.key) in scene.highlights
         else scene
-        for scene in _select(scenes if first is None else [first, *scenes])
+        for scene in _select_scenes(scenes if first is None else [first, *scenes])
     ]
 
 
-def _select(found: Sequence[Scene]) -> list[Scene]:
+def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
     """Return the most important scenes, with their times and chapters adjusted.
 
     If the scene of a crash, leave or join is dropped, the next remaining scene mentions the change.
@@ -208,12 +212,12 @@ def _select(found: Sequence[Scene]) -> list[Scene]:
         i = next(i for i, later in enumerate(kept) if later.tick > change.tick)
         mentioned.setdefault(i, []).append(change)
     for i, changes in mentioned.items():
-        notes = [kept[i].note, _mention(changes)]
+        notes = [kept[i].note, _describe_skipped_changes(changes)]
         # The note of the last scene sums up the run, so there the mention goes before it.
         notes = notes[::-1] if kept[i] is kept[-1] else notes
         kept[i] = kept[i]._replace(note=" ".join(filter(None, notes)))
     ends = [0, *(scene.tick for scene in kept)]
-    kept = [*_in_chapters(kept)]
+    kept = [*_mark_continued_chapters(kept)]
     return [
         scene if scene.operations else scene._replace(since=min(scene.tick, max(scene.since, end)))
         for scene, end in zip(kept, ends, strict=False)
@@ -233,7 +237,7 @@ def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
     ]
 
 
-def _in_chapters(scenes: Iterable[Scene]) -> Iterator[Scene]:
+def _mark_continued_chapters(scenes: Iterable[Scene]) -> Iterator[Scene]:
     """Yield the scenes, adding the title "X, continued" where they return to a chapter X."""
     chapter = ""
     for scene in scenes:
@@ -245,12 +249,12 @@ def _in_chapters(scenes: Iterable[Scene]) -> Iterator[Scene]:
             yield scene
 
 
-def _mention(changes: Iterable[GroupChange]) -> str:
+def _describe_skipped_changes(changes: Iterable[GroupChange]) -> str:
     """Return a sentence such as `In the meantime peer 3 has crashed and come back.`"""
     done: dict[int, list[str]] = {}  # Keyed by peer.
     for change in changes:
         for peer in change.peers:
-            done.setdefault(peer, []).append(_DONE[change.what])
+            done.setdefault(peer, []).append(_PARTICIPLES[change.what])
     peers: dict[str, list[int]] = {}  # Keyed by what the peers have done.
     for peer, verbs in done.items():
         peers.setdefault(" and ".join(verbs[-2:]), []).append(peer)
@@ -272,7 +276,7 @@ def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
     )
 
 
-def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
+def _describe_root_causes(roots: Iterable[Incident]) -> Iterator[str]:
     """Yield one sentence that lists the root causes, or nothing if there are none."""
     causes, peers = [], dict[str, list[int]]()
     for cause in roots:
@@ -291,7 +295,7 @@ def _the_reason(roots: Iterable[Incident]) -> Iterator[str]:
 
 
 def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
-    yield from _the_reason(outcome.faults)
+    yield from _describe_root_causes(outcome.faults)
     if outcome.over is not None:
         yield f"That was over by tick {outcome.over}, so the peers had time enough to recover."
     yield from outcome.decided
@@ -301,10 +305,11 @@ def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
         yield "Without that it would have succeeded."
 
 
-def _lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation) -> Lesson:
+def _to_lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation) -> Lesson:
     steps = []
     for scene, following in zip(scenes, [*scenes[1:], None], strict=True):
-        highlights = [Highlight(kind, str(what)) for kind, what in scene.highlights]  # type: ignore[arg-type]
+        # type: ignore[arg-type]
+        highlights = [Highlight(kind, str(what)) for kind, what in scene.highlights]
         highlights += [
             Highlight("operation", str(operation.transaction)) for operation in scene.operations
         ]
@@ -339,7 +344,7 @@ def story_to_toml(lesson: Lesson) -> str:
             ]
             choices = [
                 ChoiceSource(choice.text, f"operation {operation} {end}", choice.because)
-                for choice, end in zip(step.question.choices, _ENDS.values(), strict=True)
+                for choice, end in zip(step.question.choices, _OUTCOME_VERBS.values(), strict=True)
             ]
             question = QuestionSource(step.question.ask, choices)
         highlights = [f"{highlight.kind} {highlight.what}" for highlight in step.highlights]
@@ -368,7 +373,7 @@ def story_to_toml(lesson: Lesson) -> str:
 
 
 #: The verb for each outcome in a lesson condition, as in "operation 3 times out".
-_ENDS = {end: OUTCOME_WORDS[end].present for end in ("success", "failure", "timeout")}
+_OUTCOME_VERBS = {end: OUTCOME_WORDS[end].present for end in ("success", "failure", "timeout")}
 
 
 def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
@@ -396,6 +401,6 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
     answers = [success, "That it is not possible", "None in time"]
     choices = [
         Choice(text, end == operation.outcome, following.title)
-        for text, end in zip(answers, _ENDS, strict=True)
+        for text, end in zip(answers, _OUTCOME_VERBS, strict=True)
     ]
     return QuizQuestion(ask, choices)

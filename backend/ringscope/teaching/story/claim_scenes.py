@@ -16,10 +16,10 @@ from ringscope.why.nodes.counterexample import Counterexample
 from ringscope.why.violation import CLAIMS, ExplainedViolation
 
 #: How many of the last changes before a violation get a scene: for each peer, and in total.
-_CHANGES, _MAX_CHANGES = 3, 6
+_CHANGES_PER_PEER, _MAX_CHANGES = 3, 6
 
 
-def false_claims(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]:
+def find_violations(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]:
     """Return the first violation of the properties `invariant` and `eventually`, by name.
 
     A property is included only if it is still violated at the end of the run.
@@ -42,7 +42,7 @@ def with_counterexamples(
     """
     result = [*scenes]
     for name, violation in claims.items():
-        index, found = _index(result, name, violation), violation.counterexample
+        index, found = _find_scene_index(result, name, violation), violation.counterexample
         if index is None or found is None:
             continue
         if values := " ".join(map(_caption, found.held())):
@@ -50,7 +50,7 @@ def with_counterexamples(
             result[index] = result[index]._replace(note=values, highlights=shown)
         if name == "invariant":
             for scene in _change_scenes(found):
-                same = (i for i, other in enumerate(result) if _tells_the_same(other, scene))
+                same = (i for i, other in enumerate(result) if _already_shows(other, scene))
                 if (index := next(same, None)) is None:
                     result.insert(0, scene)
                 else:
@@ -58,17 +58,21 @@ def with_counterexamples(
     return result
 
 
-def claim_causes(
+def violation_causes(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> dict[int, Sequence[Incident]]:
     """Return the root causes of each violation in `claims`, keyed by the index of its scene."""
-    found = {_index(scenes, name, violation): violation for name, violation in claims.items()}
+    found = {
+        _find_scene_index(scenes, name, violation): violation for name, violation in claims.items()
+    }
     return {
         index: violation.causes.roots for index, violation in found.items() if index is not None
     }
 
 
-def _index(scenes: Sequence[Scene], name: str, violation: ExplainedViolation) -> int | None:
+def _find_scene_index(
+    scenes: Sequence[Scene], name: str, violation: ExplainedViolation
+) -> int | None:
     indexes = (i for i, scene in enumerate(scenes) if scene.violates == name)
     return next(
         (i for i in indexes if violation.tick <= scenes[i].tick <= violation.tick + 1), None
@@ -76,19 +80,19 @@ def _index(scenes: Sequence[Scene], name: str, violation: ExplainedViolation) ->
 
 
 def _change_scenes(found: Counterexample) -> Iterator[Scene]:
-    changes = [change for change in found.last_changes(_CHANGES) if change.old is not None]
+    changes = [change for change in found.last_changes(_CHANGES_PER_PEER) if change.old is not None]
     for change in reversed(changes[-_MAX_CHANGES:]):
-        new_values = change.news()
-        title = f"Peer {change.peer} now has {join_words(_states(new_values), NAMED)}."
-        highlights, states = highlight_peers([change.peer]), tuple(_states(new_values))
+        new_values = change.as_fact()
+        title = f"Peer {change.peer} now has {join_words(_format_values(new_values), NAMED)}."
+        highlights, states = highlight_peers([change.peer]), tuple(_format_values(new_values))
         yield Scene(change.tick, change.tick + 1, title, "", MAJOR, "", highlights, states=states)
 
 
 def _caption(held: ValuesHeld) -> str:
-    return f"{held.opening} {join_words(_states(held), NAMED)}."
+    return f"{held.opening} {join_words(_format_values(held), NAMED)}."
 
 
-def _states(held: ValuesHeld) -> Iterator[str]:
+def _format_values(held: ValuesHeld) -> Iterator[str]:
     """Yield each value formatted as code. Single words lose their quotes, as in other captions."""
     for location, value in held.values.items():
         word = re.fullmatch(r"'([A-Za-z]\w*)'", value)
@@ -96,7 +100,12 @@ def _states(held: ValuesHeld) -> Iterator[str]:
     yield from (f"no {as_code(location)}" for location in held.missing)
 
 
-def _tells_the_same(scene: Scene, change: Scene) -> bool:
+def _already_shows(scene: Scene, change: Scene) -> bool:
     """Return whether `scene` already shows the same tick, peer and values as the scene `change`."""
     is_there = scene.tick == change.tick and change.highlights[0] in scene.highlights
     return is_there and not scene.violates and {*change.states} <= {*scene.states}
+
+
+# Their names in release 0.11.
+false_claims = find_violations
+claim_causes = violation_causes

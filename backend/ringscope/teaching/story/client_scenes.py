@@ -43,15 +43,15 @@ def describe_request(operation: OperationView) -> str:
     if operation.request:
         return f"sends {quote_names(operation.request)} to peer {operation.coordinator}"
     kind = OPERATIONS[operation.kind]
-    plea = _filled(kind.plea or f"to {kind.phrase}", operation)
+    plea = _fill_template(kind.plea or f"to {kind.phrase}", operation)
     return f"asks peer {operation.coordinator} {plea}"
 
 
-def _needed(operation: OperationView) -> str:
+def _describe_quorum(operation: OperationView) -> str:
     return f"{number_word(operation.quorum)} {verb(operation.quorum, 'is', 'are')} needed"
 
 
-def _filled(template: str, operation: OperationView) -> str:
+def _fill_template(template: str, operation: OperationView) -> str:
     """Fill in a template with the operation's key and values, giving `change coffee to white`."""
     kind = OPERATIONS[operation.kind]
     texts = dict(zip(kind.operand_names, operation.operands, strict=True))
@@ -88,7 +88,7 @@ class ClientScenes:
         A *crowd* is a large batch of operations that start in one tick. The scenes that introduce
         crowds come first, and the scenes that sum up their results come last.
         """
-        yield from self._crowds()
+        yield from self._crowd_scenes()
         followed = [*filter(self._story.is_followed, self._story.operations)]
         covered: set[int] = set()  # Operations that an earlier scene has covered.
         timeouts = 0
@@ -104,7 +104,7 @@ class ClientScenes:
                 if other.transaction not in covered
                 and (other.key, other.kind) == (operation.key, operation.kind)
             ]  # fmt: skip
-            if scene := self._on_all_sides([operation, *simultaneous]):
+            if scene := self._partition_scene([operation, *simultaneous]):
                 covered.update(other.transaction for other in simultaneous)
                 yield scene
                 values.pop(operation.key, None)
@@ -124,7 +124,9 @@ class ClientScenes:
             if operation.outcome == "success":
                 kind = OPERATIONS[operation.kind]
                 scene = (
-                    self._written(operation) if kind.writes else self._read(operation, is_repeated)
+                    self._write_scene(operation)
+                    if kind.writes
+                    else self._read_scene(operation, is_repeated)
                 )
                 value = None if kind.deletes else operation.value
                 is_new = operation.key in unanswered or values.get(operation.key) != value
@@ -148,7 +150,7 @@ class ClientScenes:
 
     # --- many clients ----------------------------------------------------------------------------
 
-    def _crowds(self) -> Iterator[Scene]:
+    def _crowd_scenes(self) -> Iterator[Scene]:
         """Yield a scene for each tick in which many operations start, if any of them times out."""
         for tick, crowd in self._story.crowds.items():
             timeouts = [op for op in crowd if op.outcome == "timeout"]
@@ -173,10 +175,8 @@ class ClientScenes:
             how_many = capitalize(number_word(len(unanswered)))
             subject = f"{how_many} of the {number_word(len(crowd))} clients"
             title = f"{subject} {verb(len(unanswered), 'gets', 'get')} no answer."
-            note, crashed = (
-                "",
-                sorted({op.coordinator for op in unanswered if op.outcome == "lost"}),
-            )
+            note = ""
+            crashed = sorted({op.coordinator for op in unanswered if op.outcome == "lost"})
             if all(op.outcome == "lost" for op in unanswered):
                 they = verb(len(unanswered), "It", "They")
                 note = f"{they} had asked {name_peers(crashed)}, which crashed before answering."
@@ -186,10 +186,10 @@ class ClientScenes:
 
     # --- successful operations -------------------------------------------------------------------
 
-    def _written(self, operation: OperationView) -> Scene:
+    def _write_scene(self, operation: OperationView) -> Scene:
         story, end = self._story, (operation.ended or 0) + 1
         kind = OPERATIONS[operation.kind]
-        does = _filled(kind.phrase, operation).replace(" ", "s ", 1)
+        does = _fill_template(kind.phrase, operation).replace(" ", "s ", 1)
         title, note, weight, chapter = f"A client {does}.", "", OMITTED, ""
         if operation.key == story.key:
             stored = None if kind.deletes else operation.value
@@ -234,7 +234,7 @@ class ClientScenes:
         position = "Its name gives a key its position on the ring."
         return f"{position} The next {number_word(len(replicas))} peers clockwise {keep}."
 
-    def _read(self, operation: OperationView, is_repeated: bool) -> Scene:
+    def _read_scene(self, operation: OperationView, is_repeated: bool) -> Scene:
         story, trace, end = self._story, self._trace(operation), (operation.ended or 0) + 1
         answered = {answer.peer for answer in trace.answers}
         silent = [peer for peer in trace.replicas if peer not in answered]
@@ -246,7 +246,7 @@ class ClientScenes:
         elif is_repeated:
             title = f"A client asks for {key} once more. It gets {value}."
             peers = capitalize(count(len(answered), "peer has", "peers have"))
-            note = f"{peers} answered, and {_needed(operation)}."
+            note = f"{peers} answered, and {_describe_quorum(operation)}."
         elif silent:
             peers = name_peers(silent)
             if {*silent} & {*self._run.members(end)}:
@@ -279,7 +279,7 @@ class ClientScenes:
         highlights = (("key", operation.key),) if operation.key == self._story.key else ()
         title, note, weight = f"A client {describe_request(operation)}.", "", NORMAL
         if operation.outcome == "timeout" and not is_repeated:
-            yield from self._timeout(operation, title, highlights)
+            yield from self._timeout_scenes(operation, title, highlights)
             return
         if operation.outcome == "failure":
             title = f"{title} {self._failure}"
@@ -290,7 +290,7 @@ class ClientScenes:
                 subject = (
                     f"Only {count(answers, 'peer has', 'peers have')}" if answers else "No peer has"
                 )
-                note = f"{subject} answered, and {_needed(operation)}."
+                note = f"{subject} answered, and {_describe_quorum(operation)}."
         elif operation.outcome == "lost":
             title = (
                 f"{title} But peer {operation.coordinator} goes down, so there will be no answer."
@@ -301,7 +301,7 @@ class ClientScenes:
             start, end, title, note, weight, "", highlights, (operation,), reveals_outcome=True
         )
 
-    def _timeout(
+    def _timeout_scenes(
         self, operation: OperationView, request: str, highlights: Highlights
     ) -> Iterator[Scene]:
         """Yield up to three scenes for an operation that timed out.
@@ -348,7 +348,7 @@ class ClientScenes:
         else:
             title = f"{request} {after} it has no answer."
             if is_few:
-                note = f"{clause}, and {_needed(operation)}."
+                note = f"{clause}, and {_describe_quorum(operation)}."
         yield Scene(
             start, end, title, note, MAJOR, "", highlights, (operation,), reveals_outcome=True
         )
@@ -375,7 +375,7 @@ class ClientScenes:
 
     # --- partitions ------------------------------------------------------------------------------
 
-    def _on_all_sides(self, operations: Sequence[OperationView]) -> Scene | None:
+    def _partition_scene(self, operations: Sequence[OperationView]) -> Scene | None:
         """Return one scene for all `operations` if each side of a partition has one, else None.
 
         The operations must have the same kind and key.

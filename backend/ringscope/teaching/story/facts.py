@@ -131,7 +131,7 @@ class StoryFacts:
         forgotten: (tick, peer) for each time that the store was told to go on without a peer.
         relistings: Recorded only for users' nodes. The built-in lists are too large for that.
         counts: The current numbers of copies, of missing copies, and of keys without any copy.
-        first: The number of peers that the run starts with.
+        initial_peers: The number of peers that the run starts with.
         complete: The first snapshot in which at least that many members all list each other.
     """
 
@@ -166,13 +166,15 @@ class StoryFacts:
         self.properties = judged
         self.incidents = IncidentTracker()
         self._operations = OperationTracker()
-        self.first = 0
+        self.initial_peers = 0
         self.complete: int | None = None
         self._processed = -1  # The last value of `MembershipMatrix.changes` that was handled.
         self._members: list[tuple[int, NDArray[np.intp]]] = [(0, np.zeros(0, np.intp))]
         self._listing_counts: dict[int, list[ListingCounts]] = defaultdict(list)  # Keyed by peer.
         self._sides: tuple[NDArray[np.intp], ...] = ()
-        self._number = 0  # Numbers the changes of copies, to keep their order within a tick.
+        self._copy_change_count = (
+            0  # Numbers the changes of copies, to keep their order within a tick.
+        )
         self._stored: dict[str, list[tuple[int, int, int, StoredCopy | None]]] = defaultdict(list)
         self._emptied: list[tuple[int, int, int, None]] = []
         self._handlers: dict[type[Any], Callable[[Any], None]] = {
@@ -217,12 +219,12 @@ class StoryFacts:
 
     def members(self, snapshot: int) -> Sequence[int]:
         """Return the live members after `snapshot` ticks."""
-        members: list[int] = _at(self._members, snapshot)[1].tolist()
+        members: list[int] = _entry_at(self._members, snapshot)[1].tolist()
         return members
 
-    def lost_at(self, snapshot: int) -> int:
+    def lost_keys_at(self, snapshot: int) -> int:
         """Return the number of keys that have lost all their copies after `snapshot` ticks."""
-        return int(_at(self._lost, snapshot)[1])
+        return int(_entry_at(self._lost, snapshot)[1])
 
     def replica_set(self, key: str, snapshot: int, down: Iterable[int] = ()) -> tuple[int, ...]:
         """Return the replicas of `key` after `snapshot` ticks, with the primary first.
@@ -265,7 +267,7 @@ class StoryFacts:
     # --- events ----------------------------------------------------------------------------------
 
     def _run_started(self, event: RunStarted) -> None:
-        self.first = event.peers
+        self.initial_peers = event.peers
 
     def _add_change(
         self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
@@ -341,12 +343,12 @@ class StoryFacts:
         self._change_copy(event.tick, event.peer, event.key, None)
 
     def _change_copy(self, tick: int, peer: int, key: str, copy: StoredCopy | None) -> None:
-        self._number += 1
-        self._stored[key].append((self._number, tick + 1, peer, copy))
+        self._copy_change_count += 1
+        self._stored[key].append((self._copy_change_count, tick + 1, peer, copy))
 
     def _drop_all(self, tick: int, peer: int) -> None:
-        self._number += 1
-        self._emptied.append((self._number, tick + 1, peer, None))
+        self._copy_change_count += 1
+        self._emptied.append((self._copy_change_count, tick + 1, peer, None))
 
     def _tick_ended(self, event: TickEnded) -> None:
         self.tick = event.tick + 1
@@ -360,7 +362,7 @@ class StoryFacts:
         live = np.flatnonzero(self._membership.live_members())
         listed = np.count_nonzero(self._membership.listed[np.ix_(live, live)])
         is_complete = self.has_lists and len(live) > 0 and listed == len(live) * (len(live) - 1)
-        if self.complete is None and is_complete and len(live) >= self.first:
+        if self.complete is None and is_complete and len(live) >= self.initial_peers:
             self.complete = self.tick
         if is_complete != self.complete_since[-1][1]:
             self.complete_since.append((self.tick, is_complete))
@@ -418,6 +420,6 @@ def partition_sides(fault: LastingFault, live: Sequence[int]) -> tuple[tuple[int
     return tuple(sides) if len(sides) > 1 else ()
 
 
-def _at(changes: Sequence[tuple[int, Any]], snapshot: int) -> tuple[int, Any]:
+def _entry_at(changes: Sequence[tuple[int, Any]], snapshot: int) -> tuple[int, Any]:
     """Return the last entry at or before `snapshot` in a sorted list of (snapshot, value) pairs."""
     return changes[bisect_right(changes, snapshot, key=lambda change: change[0]) - 1]

@@ -43,7 +43,7 @@ class FaultScenes:
         fault, tick = change.fault, change.tick
         assert fault is not None
         if change.sides:
-            yield from self._split(change)
+            yield from self._partition_scenes(change)
             return
         # Some faults' docstrings have a sentence "It stands for ...", which names a real cause.
         purpose = re.search(r" It (stands[^.;]*)", fault.__doc__ or "")
@@ -64,7 +64,7 @@ class FaultScenes:
         live = {*self._run.members(change.tick + 1)}
         found: dict[tuple[int, int], list[int]] = {}
         for peer in [peer for peer in change.fault.peers if peer in live][:NAMED]:
-            suspected, removed = self._reactions.times(change._replace(peers=(peer,)))
+            suspected, removed = self._reactions.detection_times(change._replace(peers=(peer,)))
             if suspected:
                 found.setdefault((suspected, removed or 0), []).append(peer)
         if found:
@@ -77,7 +77,7 @@ class FaultScenes:
         elif change.fault.peers:
             yield from self._suspected_by_some(change)
         elif isinstance(change.fault, NetworkFault):
-            yield from self.false_suspicions(change.tick, self._next_fault(change))
+            yield from self.false_suspicions(change.tick, self._next_fault_tick(change))
 
     def false_suspicions(self, since: int, until: int) -> Iterator[Scene]:
         """Yield a scene for the moment at which the most live peers are suspected, if any are.
@@ -106,7 +106,10 @@ class FaultScenes:
             if peer in self._run.members(change.tick + 1)
             for counts in self._run.listing_counts(peer, change.tick + 1)
             if counts.snapshot
-            <= min(self._next_fault(change), self._reactions.end_of(change._replace(peers=(peer,))))
+            <= min(
+                self._next_fault_tick(change),
+                self._reactions.end_of(change._replace(peers=(peer,))),
+            )
         ]
         number, time, peer, others = max(found, default=(0, 0, 0, 0))
         if number:
@@ -116,14 +119,14 @@ class FaultScenes:
             note = "To them, silence looks just like a crash."
             yield Scene(-time - 3, -time, title, note, NORMAL, "", (("peer", peer),))
 
-    def _next_fault(self, change: GroupChange) -> int:
+    def _next_fault_tick(self, change: GroupChange) -> int:
         """Return the next tick in which any fault begins or ends, or else the end of the run."""
         others = (c.tick for c in self._run.changes if c.tick > change.tick and c.fault)
         return min(others, default=self._run.tick)
 
     # --- partitions ------------------------------------------------------------------------------
 
-    def _split(self, change: GroupChange) -> Iterator[Scene]:
+    def _partition_scenes(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of a partition, in which the sides suspect and remove each other."""
         sides, tick = change.sides, change.tick
         two = len(sides) == 2
@@ -137,7 +140,7 @@ class FaultScenes:
             link = "part to part"
         note = "This is not a crash: all peers keep running, but no message gets from "
         yield Scene(tick, tick + 1, title, f"{note}{link}.", MAJOR, "The network splits")
-        until = self._next_fault(change)
+        until = self._next_fault_tick(change)
         across = [counts for counts in self._run.across if tick < counts.snapshot <= until]
         size = sum(map(len, sides))
         pairs = sum(len(side) * (size - len(side)) for side in sides)
@@ -182,19 +185,19 @@ class FaultScenes:
             (time for time, is_complete in self._run.complete_since if is_complete and time > tick),
             None,
         )
-        if complete and complete > min(self._next_fault(change), tick + 2 * AFTERMATH_TICKS):
+        if complete and complete > min(self._next_fault_tick(change), tick + 2 * AFTERMATH_TICKS):
             complete = None
         note = ""
         if complete:
             peers = count(len(self._run.members(complete)), "peer")
             note = f"{ticks_after(tick, complete)} later all {peers} list each other again."
         if change.sides:
-            yield from self._merged(tick, complete, note)
+            yield from self._merge_scenes(tick, complete, note)
         else:
             title = fault.format_sentence(fault.ended)
             yield Scene(tick, complete or tick + 1, title, note, NORMAL if complete else MINOR)
 
-    def _merged(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
+    def _merge_scenes(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
         """Yield the scenes in which the sides of a partition merge, and the newest copy wins."""
         story, key = self._story, quote_names(self._story.key)
         settled = self._settled_since(tick)
@@ -217,9 +220,9 @@ class FaultScenes:
         title = "The network is whole again."
         yield Scene(since, time, title, note, MAJOR, "Together again", story.highlights())
         if len(values) > 1 and settled:
-            yield from self._winner(time, settled)
+            yield from self._winner_scenes(time, settled)
 
-    def _winner(self, before: int, time: int) -> Iterator[Scene]:
+    def _winner_scenes(self, before: int, time: int) -> Iterator[Scene]:
         """Yield a scene in which one value has replaced the conflicting values of time `before`."""
         story = self._story
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)

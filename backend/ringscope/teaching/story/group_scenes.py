@@ -10,7 +10,7 @@ from ringscope.teaching.story.fault_scenes import FaultScenes, active_faults
 from ringscope.teaching.story.node_scenes import describe_failures, describe_states
 from ringscope.teaching.story.peer_scenes import PeerScenes
 from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext
-from ringscope.teaching.story.wait_scenes import last_wait, wait_scenes
+from ringscope.teaching.story.wait_scenes import describe_final_wait, wait_scenes
 
 
 def opening_scene(run: StoryFacts) -> Scene | None:
@@ -22,13 +22,13 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     time = run.tick
     members = len(run.members(time))
     peers = capitalize(count(members, "peer"))
-    if run.complete_since[-1][1] and members >= run.first:
+    if run.complete_since[-1][1] and members >= run.initial_peers:
         title = f"{peers} have found each other." if members > 1 else "One peer is on its own."
     elif (
         run.changes
         or run.operations
         or run.nodes.violations
-        or (members >= run.first and not run.has_lists)
+        or (members >= run.initial_peers and not run.has_lists)
     ):
         title = f"{peers} {verb(members, 'is', 'are')} in the group."
     else:
@@ -60,7 +60,7 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
     yield from wait_scenes(story)
 
 
-def _not_checked(story: StoryContext) -> Iterator[str]:
+def _describe_unchecked(story: StoryContext) -> Iterator[str]:
     """Yield sentences about what the run did not exercise, so that the story does not mislead."""
     monitor, names = story.run.properties, {"invariant", "eventually"}
     if story.run.offered.may_crash and any(not operation.writes for operation in story.operations):
@@ -87,7 +87,7 @@ def closing_scene(story: StoryContext) -> Scene:
     if run.keeps_lists and (down := run.listed_while_down()):
         are = verb(len(down), "is", "are")
         notes.insert(0, f"{capitalize(name_peers(down))} {are} down, but still listed.")
-    if wait := last_wait(run):
+    if wait := describe_final_wait(run):
         notes.append(wait)
     elif lost:
         keys = capitalize(count(lost, "key is", "keys are"))
@@ -114,7 +114,7 @@ def closing_scene(story: StoryContext) -> Scene:
         and run.offered.shows_rounds
     ):
         notes.append(f"The log does not show how {count(open_, 'request')} ended.")
-    notes += _not_checked(story)
+    notes += _describe_unchecked(story)
     # A peer that leaves keeps its own member list until the end, so this test is unreliable then.
     has_left = any(change.what == "left" for change in run.changes)
     if run.complete_since[-1][0] <= complete < run.false_suspicions[-1][0] and not has_left:

@@ -31,7 +31,7 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
             groups.append(group)
         group.append(change)
     for number, group in enumerate(groups[:_MAX_CHANGES]):
-        yield _changed(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)
+        yield _state_change_scene(run, group, MAJOR if number < _MAIN_CHANGES else MINOR)
     for violation in run.nodes.violations:
         time = violation.tick + 1
         title = (
@@ -42,16 +42,17 @@ def node_scenes(story: StoryContext) -> Iterator[Scene]:
         yield Scene(violation.tick, time, title, note, MAJOR, is_wrong=True, violates="invariant")
 
 
-def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:
+def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scene:
     first, time, peers = group[0], group[-1].time, sorted({change.peer for change in group})
-    title = (
-        f"{capitalize(name_peers(peers))} now {verb(len(peers))} {_pair(first.name, first.value)}."
-    )
+    assignment = _format_assignment(first.name, first.value)
+    title = f"{capitalize(name_peers(peers))} now {verb(len(peers))} {assignment}."
     notes = []
     if all(change.before == first.before for change in group):
         notes.append(f"Before, that was {', then '.join(map(as_code, first.before[-3:]))}.")
     along, *others = (run.nodes.changed_with(change).items() for change in group)
-    if shared := [_pair(*pair) for pair in along if all(pair in other for other in others)]:
+    if shared := [
+        _format_assignment(*pair) for pair in along if all(pair in other for other in others)
+    ]:
         notes.append(f"With it {verb(len(shared), 'comes', 'come')} {join_words(shared[:3])}.")
     same = [
         peer
@@ -59,8 +60,8 @@ def _changed(run: StoryFacts, group: Sequence[StateChange], weight: int) -> Scen
         if peer not in peers and run.nodes.value(first.name, peer, time) == first.value
     ]
     if len(same) == 1:
-        notes.append(f"Peer {same[0]} has {_pair(first.name, first.value)}, too.")
-    shown = _pair(first.name, first.value), *shared[:3]
+        notes.append(f"Peer {same[0]} has {_format_assignment(first.name, first.value)}, too.")
+    shown = _format_assignment(first.name, first.value), *shared[:3]
     note, highlights = " ".join(notes), highlight_peers(peers)
     return Scene(first.since - 1, time, title, note, weight, "", highlights, states=shown)
 
@@ -79,7 +80,8 @@ def describe_states(
             by_value[run.nodes.value(name, peer, time)].append(peer)
         by_value.pop(None, None)
         for value, group in sorted(by_value.items(), key=lambda item: len(item[1]))[:3]:
-            yield f"{capitalize(name_peers(group))} {had or verb(len(group))} {_pair(name, value)}."
+            assignment = _format_assignment(name, value)
+            yield f"{capitalize(name_peers(group))} {had or verb(len(group))} {assignment}."
 
 
 def describe_failures(run: StoryFacts) -> Iterator[str]:
@@ -111,7 +113,7 @@ def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
     )
 
 
-def _pair(name: str, value: object) -> str:
+def _format_assignment(name: str, value: object) -> str:
     return as_code(f"{name} = {value}")
 
 

@@ -34,7 +34,7 @@ class PeerScenes:
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
         self._reactions = Reactions(story)
-        self._main = self._choose_main_crash()
+        self._main_crash = self._choose_main_crash()
 
     def _choose_main_crash(self) -> GroupChange | None:
         """Return the crash for which the story shows all reactions, or None if no peer crashes.
@@ -64,7 +64,7 @@ class PeerScenes:
         before, after = story.values(tick), story.values(tick + 1)
         holders = {*peers} & before.keys()
         lost = holders - after.keys()
-        is_main = change == self._main
+        is_main = change == self._main_crash
         note = "Nothing announces a crash. It takes time until the others notice."
         if not self._run.has_lists:
             note = "Nothing announces a crash."
@@ -81,7 +81,7 @@ class PeerScenes:
                 clause = incident.within.clause
                 note = f"Peer {incident.peer} stops in the middle of a step, {clause}. {note}"
         highlights = story.highlights(peers) if before else highlight_peers(peers)
-        if keys := 0 if lost else self._run.lost_at(tick + 1) - self._run.lost_at(tick):
+        if keys := 0 if lost else self._run.lost_keys_at(tick + 1) - self._run.lost_keys_at(tick):
             are = capitalize(count(keys, "key is", "keys are"))
             note = f"{are} lost: no other peer had a copy."
         if is_last := self._ends_group(change):
@@ -93,7 +93,7 @@ class PeerScenes:
         note = " ".join([*describe_states(self._run, peers, tick, "had"), note])
         crash_scene = Scene(tick, tick + 1, title, note, weight, chapter, highlights, change=change)
         yield with_error(story, crash_scene, change)
-        suspected, removed = self._reactions.times(change)
+        suspected, removed = self._reactions.detection_times(change)
         if is_main and suspected:
             yield self._reactions.suspected(change, suspected)
         # A removal at once means that no peer had listed the crashed peer yet.
@@ -127,7 +127,7 @@ class PeerScenes:
 
     def left(self, change: GroupChange) -> Iterator[Scene]:
         """Yield the scenes of peers that leave, and of any copies that are made as a result."""
-        _, removed = self._reactions.times(change)
+        _, removed = self._reactions.detection_times(change)
         peers, tick = change.peers, change.tick
         leave = verb(len(peers), "begins to leave", "begin to leave")
         title = f"{capitalize(name_peers(peers))} {leave}."

@@ -36,7 +36,7 @@ class Reactions:
 
     # --- when ------------------------------------------------------------------------------------
 
-    def times(self, change: GroupChange) -> tuple[int | None, int | None]:
+    def detection_times(self, change: GroupChange) -> tuple[int | None, int | None]:
         """Return when the peers of `change` were suspected by all others, and when removed by all.
 
         Either time is None if that never happens, or if no other peer is left by then.

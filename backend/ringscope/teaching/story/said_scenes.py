@@ -18,7 +18,7 @@ _MAX_SCENES = 12
 #: Sentences of the same form within this many ticks are combined into one scene.
 _TOGETHER_TICKS = 3
 #: How many ticks a scene shows before its sentence.
-_LEAD_IN = 2
+_LEAD_IN_TICKS = 2
 #: The maximum number of further sentences that a scene's note quotes.
 _MAX_QUOTED = 2
 
@@ -59,13 +59,15 @@ def _scene(group: Sequence[NodeSaid], notes: Sequence[str]) -> Scene:
     by_text: dict[str, set[int]] = defaultdict(set)
     for said in group:
         by_text[said.text].add(said.peer)
-    title, *others = (_plain(quote(sorted(peers), f"“{text}”")) for text, peers in by_text.items())
+    title, *others = (
+        _escape_markup(quote(sorted(peers), f"“{text}”")) for text, peers in by_text.items()
+    )
     note = " ".join([*notes, *others[:_MAX_QUOTED]])
-    since, time = max(0, group[0].tick + 1 - _LEAD_IN), group[-1].tick + 1
+    since, time = max(0, group[0].tick + 1 - _LEAD_IN_TICKS), group[-1].tick + 1
     speakers = highlight_peers(sorted({said.peer for said in group}))
     return Scene(since, time, title, note, MAJOR, "", speakers, is_said=True)
 
 
-def _plain(text: str) -> str:
+def _escape_markup(text: str) -> str:
     """Replace the characters that a caption would read as markup for code or emphasis."""
     return text.replace("`", "'").replace("*", "\N{ASTERISK OPERATOR}")

@@ -15,7 +15,7 @@ from ringscope.teaching.story.facts import GroupChange, StoredCopy, StoryFacts
 
 #: If more than this many operations start in one tick, they form a *crowd*. The story follows only
 #: one key in a crowd.
-_CROWD = 8
+_CROWD_THRESHOLD = 8
 #: Copies that are made within this many ticks after a change count as its consequence.
 AFTERMATH_TICKS = 20
 #: The weights of scenes. An `OMITTED` scene is never shown, and a `MAJOR` one always is. `NORMAL`
@@ -98,7 +98,9 @@ class StoryContext:
         starts: dict[int, list[OperationView]] = defaultdict(list)
         for operation in self.operations:
             starts[operation.started].append(operation)
-        self.crowds = {tick: batch for tick, batch in sorted(starts.items()) if len(batch) > _CROWD}
+        self.crowds = {
+            tick: batch for tick, batch in sorted(starts.items()) if len(batch) > _CROWD_THRESHOLD
+        }
         self.key = self._choose_key()
         self.key_history = run.copies_over_time(self.key)
         self._topics: set[str] = set()

@@ -30,12 +30,12 @@ def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
     ]
     if not faults:
         return next((scene for scene in scenes if scene.operations), scenes[0])
-    suffers = next((scene.tick for scene in scenes if _client_suffers(scene)), 0)
+    suffers = next((scene.tick for scene in scenes if _shows_failure(scene)), 0)
     cause = max((tick for tick in faults if tick < suffers), default=faults[0])
     return next(scene for scene in scenes if scene.tick > cause)
 
 
-def _client_suffers(scene: Scene) -> bool:
+def _shows_failure(scene: Scene) -> bool:
     return scene.is_wrong or any(op.outcome in ("timeout", "lost") for op in scene.operations)
 
 

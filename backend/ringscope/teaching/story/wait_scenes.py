@@ -18,7 +18,7 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
     The `FORGET` actions of one tick share a scene.
     """
     run = story.run
-    changes = _progress(run)
+    changes = _progress_changes(run)
     for change, after in zip(changes, [*changes[1:], None], strict=False):
         if change.cures and (after is None or after.tick - change.tick >= _LASTING_TICKS):
             fix = change.cures[0].lines
@@ -30,16 +30,19 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
         yield Scene(tick, tick + 1, title, note, MAJOR, highlights=highlight_peers(peers))
 
 
-def last_wait(run: StoryFacts) -> str:
+def describe_final_wait(run: StoryFacts) -> str:
     """Describe which peers the store still waits for at the end of the run, and how to fix that.
 
     Returns "" if the store is not waiting.
     """
     return "".join(
-        f"{change.brief} {change.advice}" for change in _progress(run)[-1:] if change.cures
+        f"{change.brief} {change.advice}" for change in _progress_changes(run)[-1:] if change.cures
     )
 
 
-def _progress(run: StoryFacts) -> list[PropertyChange]:
+def _progress_changes(run: StoryFacts) -> list[PropertyChange]:
     changes = run.properties.changes if run.properties else []
     return [change for change in changes if change.name == "progress"]
+
+
+last_wait = describe_final_wait  # its name in release 0.11

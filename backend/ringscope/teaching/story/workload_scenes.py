@@ -25,10 +25,8 @@ class WorkloadScenes(ClientScenes):
                 result = operation.kind, operation.outcome, operation.value
                 title = f"A client {describe_request(operation)}. {_describe_answer(operation)}"
                 weight = MINOR if result in seen else NORMAL
-                span, shown = (
-                    (operation.started + 1, (operation.ended or 0) + 1),
-                    story.highlights(),
-                )
+                span = (operation.started + 1, (operation.ended or 0) + 1)
+                shown = story.highlights()
                 seen.add(result)
                 yield Scene(*span, title, "", weight, "", shown, (operation,), reveals_outcome=True)
             elif operation.outcome and (unanswered := unanswered + 1) <= _MAX_UNANSWERED:

@@ -17,7 +17,7 @@ from ringscope.teaching.story.scene import MAJOR, Scene, StoryContext
 
 #: The first this many wrong answers get a scene, as do all that cost points. The closing scene
 #: counts all wrong answers.
-_MAX_TOLD = 3
+_MAX_WRONG_SCENES = 3
 
 
 def find_wrong_answers(operations: Iterable[OperationView]) -> dict[int, str]:
@@ -82,13 +82,15 @@ def with_wrong_scenes(
             yield scene
     wrong = [operation for operation in story.operations if operation.transaction in story.wrong]
     if not wrong:
-        yield from _violation(story)
-    costs: dict[OperationView, list[Check]] = {operation: [] for operation in wrong[:_MAX_TOLD]}
+        yield from _violation_scenes(story)
+    costs: dict[OperationView, list[Check]] = {
+        operation: [] for operation in wrong[:_MAX_WRONG_SCENES]
+    }
     for check in (check for check in checks if check.passed is False):
         if operation := next((op for op in wrong if _is_about(check, op)), None):
             costs.setdefault(operation, []).append(check)
         else:
-            yield _lost_check(check, story.run.tick)
+            yield _failed_check_scene(check, story.run.tick)
     for op, lost in costs.items():
         title = f"A client {describe_request(op)}. {story.wrong[op.transaction]}"
         note = f"{_describe_cost(lost)} {escape_undecoded(lost[0].reason)}" if lost else ""
@@ -98,7 +100,7 @@ def with_wrong_scenes(
         )
 
 
-def _violation(story: StoryContext) -> Iterator[Scene]:
+def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
     """Yield a scene about the first property that stays violated until the end, if there is one."""
     lasting: dict[str, PropertyChange] = {}
     for change in story.run.properties.changes if story.run.properties else ():
@@ -127,7 +129,7 @@ def _is_about(check: Check, operation: OperationView) -> bool:
     return check.id.startswith(operation.kind) and any(words <= {*text.split()} for text in lines)
 
 
-def _lost_check(check: Check, end: int) -> Scene:
+def _failed_check_scene(check: Check, end: int) -> Scene:
     """Return a scene, before time `end`, for a failed check that no wrong answer explains."""
     time = max(0, min(end - 1, end if check.tick is None else check.tick + 1))
     title = f"The log fails the check “{check.title}”. {_describe_cost([check])}"

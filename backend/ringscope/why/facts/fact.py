@@ -11,7 +11,7 @@ from ringscope.phrasing import capitalize, join_words, peer_list, verb
 #: A sentence names at most this many peers, lines or changes, and counts the others.
 NAMED = 6
 #: A sentence names at most this many root causes.
-_CAUSES = 10
+_MAX_NAMED_CAUSES = 10
 
 #: Maps each injected scenario line to what the user did, such as `crashed peer 3 at tick 40`.
 Deeds: TypeAlias = Mapping[str, str]
@@ -95,7 +95,7 @@ def written_and_done(lines: Sequence[str], deeds: Deeds) -> tuple[str, str]:
     """
     written = [line for line in lines if line not in deeds]
     done = [deeds[line] for line in lines if line in deeds]
-    return join_words(written, _CAUSES), join_words(done, _CAUSES)
+    return join_words(written, _MAX_NAMED_CAUSES), join_words(done, _MAX_NAMED_CAUSES)
 
 
 def name_copy(value: str | None) -> str:

@@ -11,7 +11,7 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.counterexample import Counterexample
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker
 from ringscope.why.nodes.handler_steps import call_steps, store_changes
-from ringscope.why.nodes.story import Story, behind, record_story, story_ticks
+from ringscope.why.nodes.story import Story, calls_leading_to, record_story, story_ticks
 from ringscope.why.nodes.suspects import stem
 from ringscope.why.nodes.waiting import waiting_step
 
@@ -41,7 +41,7 @@ def claim_steps(
     story = Story(rerun.cache.operations, calls, symptoms, written, is_stuck)
     story.show({call.peer: call for call in reversed(symptoms)}.values(), _SYMPTOMS - 1)
     story.show((call for call in symptoms if call.name != "start" or call.is_restart), 1)
-    story.show(behind(symptoms[0] if symptoms else None, 1))
+    story.show(calls_leading_to(symptoms[0] if symptoms else None, 1))
     story.show_causes(roots, incidents, found.tick)
     steps = story.steps()
     missing = [*MissingMessages(story.missed, incidents, found.tick).steps()][:_MISSING]
@@ -80,7 +80,7 @@ def error_steps(rerun: Rerun, peer: int, tick: int) -> list[ExplanationStep]:
     if not failed:
         return []
     if not (scenario.capabilities.shows_variables and failed[0].is_handler):
-        return call_steps([failed[0], *behind(failed[0], _BEFORE)][::-1])
+        return call_steps([failed[0], *calls_leading_to(failed[0], _BEFORE)][::-1])
     story = Story(rerun.cache.operations, calls[: calls.index(failed[0]) + 1], failed)
-    story.show([failed[0], *behind(failed[0], _BEFORE)])
+    story.show([failed[0], *calls_leading_to(failed[0], _BEFORE)])
     return story.steps()

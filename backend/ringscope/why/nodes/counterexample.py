@@ -28,7 +28,7 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.node_claims import refute, without_overdue
 from ringscope.simulation.hosts.node_host import NodeHost
 from ringscope.simulation.rerun import Rerun, RerunCache
-from ringscope.why.causes import merged
+from ringscope.why.causes import merge_facts
 from ringscope.why.facts.code import ValuesHeld
 from ringscope.why.minimal_causes import fewest
 
@@ -48,8 +48,8 @@ _NAMED = 6
 class ValueChange(NamedTuple):
     """A change, in `tick`, of the values that the condition reads from `peer`.
 
-    `old` is None if the peer had just started. `sets` maps the label of a set element, such as `3
-    in votes`, to the name of its set.
+    `old` is None if the peer had just started. `sets` maps the label of a set element, such as
+    `3 in votes`, to the name of its set.
     """
 
     tick: int
@@ -58,7 +58,7 @@ class ValueChange(NamedTuple):
     new: Values
     sets: Mapping[str, str]
 
-    def news(self) -> ValuesHeld:
+    def as_fact(self) -> ValuesHeld:
         """Return a fact with the new or changed values, and the entries that have disappeared."""
         old = self.old or {}
         new = {name: value for name, value in self.new.items() if old.get(name) != value}
@@ -68,7 +68,7 @@ class ValueChange(NamedTuple):
 
     def places(self) -> list[str]:
         """Return the variables and entries that changed. A set element is reported as its set."""
-        news = self.news()
+        news = self.as_fact()
         return [self.sets.get(label, label) for label in (*news.values, *news.missing)]
 
 
@@ -104,7 +104,7 @@ class Counterexample(NamedTuple):
             )
             for peer, held, is_past in every
         )
-        return merged(facts)[:_NAMED] if places else []
+        return merge_facts(facts)[:_NAMED] if places else []
 
     def last_changes(self, most: int) -> list[ValueChange]:
         """Return the last `most` changes of each of the first few peers, in order of time."""
@@ -125,7 +125,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
     peers, kept = [*after.nodes], None
     error = after.refute(peers, kept)
     # The condition behaves differently with proxies, so show all attributes of all peers.
-    if error is None or (error and error != after.own_error()):
+    if error is None or (error and error != after.refute_directly()):
         names = [*dict.fromkeys(n for node in after.nodes.values() for n in attributes_of(node))]
     else:
         if was_true and tick > 0:
@@ -165,9 +165,9 @@ class _Scene:
             self.nodes |= {-number: node for number, node in enumerate(host.claims.crashed, 1)}
         self.read: dict[str, list[object]] = {}
 
-    def own_error(self) -> str | None:
+    def refute_directly(self) -> str | None:
         """Like `refute`, but evaluate the condition on the real nodes instead of proxies."""
-        return self._ask(self.nodes)
+        return self._evaluate(self.nodes)
 
     def refute(self, peers: Sequence[int], kept: _Kept) -> str | None:
         """Evaluate the condition on proxies of `peers` that show only the `kept` keys.
@@ -176,15 +176,17 @@ class _Scene:
         """
         self.read = defaultdict(list)
         visible = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
-        return self._ask({peer: _StandIn(self.nodes[peer], kept, self.read) for peer in visible})
+        return self._evaluate(
+            {peer: _NodeProxy(self.nodes[peer], kept, self.read) for peer in visible}
+        )
 
-    def _ask(self, nodes: Mapping[int, Any]) -> str | None:
+    def _evaluate(self, nodes: Mapping[int, Any]) -> str | None:
         running = [node for peer, node in nodes.items() if peer > 0]
         extras = self._claim.extras(self._paused, (nodes[peer] for peer in nodes if peer < 0))
         return refute(self._code, self._claim, running, extras, self._is_invariant)
 
 
-class _StandIn:
+class _NodeProxy:
     """A proxy for a node that records attribute reads and hides all but the `kept` keys."""
 
     def __init__(self, node: Node, kept: _Kept, read: dict[str, list[object]]) -> None:
@@ -196,7 +198,7 @@ class _StandIn:
             return MethodType(value.__func__, self)
         if not callable(value):
             self.__read[name].append(value)
-        return value if self.__kept is None else _only(value, self.__kept)
+        return value if self.__kept is None else _hide_other_keys(value, self.__kept)
 
 
 def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept]:
@@ -228,10 +230,8 @@ def _find_unsatisfied(scene: _Scene) -> list[int]:
     everyone = [*scene.nodes]
     if len(everyone) > _MAX_TRIED:
         return everyone
-    running, crashed = (
-        [peer for peer in everyone if peer > 0],
-        [peer for peer in everyone if peer < 0],
-    )
+    running = [peer for peer in everyone if peer > 0]
+    crashed = [peer for peer in everyone if peer < 0]
 
     def is_true_for(peers: Sequence[int]) -> bool:
         return scene.refute([*peers, *crashed], None) is None
@@ -254,7 +254,7 @@ def _keys(value: object, depth: int = _DEPTH) -> Iterator[object]:
             yield from (key, *_keys(item, depth - 1))
 
 
-def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
+def _hide_other_keys(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
     if isinstance(value, set | frozenset):
         return value.intersection(kept)
     if not (isinstance(value, dict) and depth):
@@ -263,7 +263,7 @@ def _only(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
     smaller.clear()
     for key, item in value.items():
         if key in kept:
-            smaller[key] = _only(item, kept, depth - 1)
+            smaller[key] = _hide_other_keys(item, kept, depth - 1)
     return smaller
 
 

@@ -172,7 +172,7 @@ class HandlerTracker:
                 and runner.is_running
                 and runner.node.id in self.detailed
             ):
-                self.timers[tick.number, runner.node.id] = runner.waking()
+                self.timers[tick.number, runner.node.id] = runner.scheduled_handlers()
 
     def _watch_python(self, cluster: Cluster) -> None:
         host: Any = cluster.hosting
@@ -327,7 +327,7 @@ class _WatchedRunner(NodeRunner):
         self._before_crash = tracker.last_states.get(peer, {})
         self._file_name = cache(self._code.file_name)
         self._is_back = peer in tracker.started
-        self._made: HandlerCall | None = None  # The current call, if it is recorded.
+        self._current_call: HandlerCall | None = None  # The current call, if it is recorded.
         self._setters: dict[object, HandlerCall] = {}  # by timer
         # The tick of the last recorded call, and the state after that call.
         self._seen: tuple[int, NodeState] = -1, {}
@@ -349,21 +349,23 @@ class _WatchedRunner(NodeRunner):
             return
         # Between two ticks, invariants may have changed the node.
         old = self._seen[1] if self._seen[0] == self._now else self._state()
-        call = self._made = HandlerCall(self._now, self._peer, name, 0, self._envelope, [], [])
+        call = self._current_call = HandlerCall(
+            self._now, self._peer, name, 0, self._envelope, [], []
+        )
         call.is_restart, call.is_complete = is_restart, self._peer in tracker.detailed
         call.before = self._before_crash if is_restart else old
         if not self._envelope:
-            call.arguments = _by_name(handler, arguments)
+            call.arguments = _arguments_by_name(handler, arguments)
             call.setter = self._setters.pop(_timer_key(handler, arguments), None)
         sent, events = len(self._outbox), len(self._events)
         has_lines = tracker.with_lines and call.is_complete
         try:
-            with tracing(self._is_own, self._on_line) if has_lines else nullcontext():
+            with tracing(self._is_user_code, self._on_line) if has_lines else nullcontext():
                 super()._call(transaction, handler, arguments, fields)
         finally:
             new = self._state()
             call.after = tracker.last_states[self._peer] = old if new == old else new
-            self._seen, self._made = (self._now, call.after), None
+            self._seen, self._current_call = (self._now, call.after), None
             call.transaction, call.events = self._transaction, self._events[events:]
             if call.after is not call.before:
                 call.changes = _changes(call)
@@ -372,28 +374,28 @@ class _WatchedRunner(NodeRunner):
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
         """Set a timer, and record which call set it."""
         super().set_timer(ticks, method, arguments)
-        if self._made:
-            self._setters[_timer_key(method, arguments)] = self._made
-            self._made.timers.append(getattr(method, "__name__", "a function"))
+        if self._current_call:
+            self._setters[_timer_key(method, arguments)] = self._current_call
+            self._current_call.timers.append(getattr(method, "__name__", "a function"))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
         """Cancel a timer, and record that in the current call if the timer was set."""
-        if self._made and _timer_key(method, arguments) in self._timers:
-            self._made.cancelled.append(getattr(method, "__name__", "a function"))
+        if self._current_call and _timer_key(method, arguments) in self._timers:
+            self._current_call.cancelled.append(getattr(method, "__name__", "a function"))
         super().cancel_timer(method, arguments)
 
-    def waking(self) -> list[str]:
+    def scheduled_handlers(self) -> list[str]:
         """Return the names of the handlers that will run by themselves: timers, and `tick`."""
         names = [getattr(timer.handler, "__name__", "a function") for timer in self.timers]
         return [*dict.fromkeys([*names, "tick"] if self._tick else names)]
 
-    def _is_own(self, code: CodeType) -> bool:
+    def _is_user_code(self, code: CodeType) -> bool:
         return code.co_filename in self._code._files
 
     def _on_line(self, frame: FrameType) -> None:
-        if self._made and len(self._made.lines) < _MAX_LINES:
+        if self._current_call and len(self._current_call.lines) < _MAX_LINES:
             file = self._file_name(frame.f_code.co_filename)
-            self._made.lines.append(CodeLine(frame.f_code, frame.f_lineno, file))
+            self._current_call.lines.append(CodeLine(frame.f_code, frame.f_lineno, file))
 
     def _state(self) -> NodeState:
         try:
@@ -417,7 +419,9 @@ def _changes(call: HandlerCall) -> list[StateChange]:
         return []
 
 
-def _by_name(handler: Callable[..., object], arguments: Sequence[object]) -> dict[str, object]:
+def _arguments_by_name(
+    handler: Callable[..., object], arguments: Sequence[object]
+) -> dict[str, object]:
     body = getattr(handler, "__code__", None)
     names = body.co_varnames[hasattr(handler, "__self__") : body.co_argcount] if body else ()
     return {name: copy_value(argument) for name, argument in zip(names, arguments, strict=False)}

@@ -7,7 +7,7 @@ from ringscope.history.incidents import ABSENCES
 from ringscope.why.causes import blocks_turns, incident_steps
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts.membership import LastNews, MemberDetected, NoNews
-from ringscope.why.found_detection import FoundDetection, ToldDetection
+from ringscope.why.found_detection import DetectionParts, FoundDetection
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.handler_calls import (
     HandlerCall,
@@ -29,7 +29,7 @@ _WATCHED_TICKS = 60
 class NodeDetection(FoundDetection):
     """Explains a suspicion or removal by a user's node that keeps its own member list."""
 
-    def explain(self) -> ToldDetection:
+    def explain(self) -> DetectionParts:
         """Return the answer, the steps and the root causes of the suspicion or removal."""
         tick, incidents, pair = self._tick, self._incidents, {self._observer, self._member}
         first = max(0, tick - _WATCHED_TICKS)
@@ -38,7 +38,9 @@ class NodeDetection(FoundDetection):
         calls = handlers.calls(first, tick)
         observer_calls = [call for call in calls if call.peer == self._observer]
         decisive = next(filter(self._decides, reversed(observer_calls)), None)
-        news = last_news(handlers, self._observer, self._member, range(first, tick + 1), decisive)
+        news = last_update_step(
+            handlers, self._observer, self._member, range(first, tick + 1), decisive
+        )
         sent = [message for call in calls if call.tick >= news.tick for message in call.sent]
         missing = MissingMessages(
             unhandled(filter(self._concerns_member, sent), tick), incidents, tick
@@ -54,7 +56,7 @@ class NodeDetection(FoundDetection):
         plain = MemberDetected(tick, (self._observer,), self._verb, self._member)
         answer = self._how(plain, decisive, handlers), self._verdict(causes or stops, first, causes)
         steps = in_order(reasons, [news], missing.steps(), chain)
-        return ToldDetection(answer, [*steps, new_step(plain, "effect")], found)
+        return DetectionParts(answer, [*steps, new_step(plain, "effect")], found)
 
     def _concerns_member(self, message: SentMessage) -> bool:
         """Return whether the message is from the member, or from the observer to the member."""
@@ -81,7 +83,7 @@ class NodeDetection(FoundDetection):
         return replace(plain, limit=self._scenario.t_fail) if is_by_age else plain
 
 
-def last_news(
+def last_update_step(
     handlers: HandlerTracker,
     observer: int,
     member: int,
@@ -112,3 +114,6 @@ def last_news(
             continue
         return new_step(fact, "cause", [call.cause.traced] if call.cause else [])
     return new_step(NoNews(ticks.start, peers, member, ticks[-1]), "missing")
+
+
+last_news = last_update_step  # its name in release 0.11

@@ -8,7 +8,7 @@ from ringscope.actions.operations import OPERATIONS
 from ringscope.events import ReplicaAnswered
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.phrasing import capitalize, peer_set
-from ringscope.why.causes import incident_steps, merged
+from ringscope.why.causes import incident_steps, merge_facts
 from ringscope.why.explanation import ExplanationStep, Part, in_order, new_step
 from ringscope.why.facts.clients import (
     ClientAsked,
@@ -28,7 +28,7 @@ from ringscope.why.nodes.handler_steps import (
     trigger_of,
     unhandled,
 )
-from ringscope.why.nodes.story import Story, behind, story_ticks
+from ringscope.why.nodes.story import Story, calls_leading_to, story_ticks
 from ringscope.why.nodes.waiting import waiting_step
 from ringscope.why.outcome import ExplainedOutcome
 from ringscope.why.traced_operation import TracedOperation
@@ -111,7 +111,9 @@ class NodeOutcome(ExplainedOutcome):
             for step in group.steps(number, meanwhile=not number)
         ]
         capabilities = self._run.rerun.scenario.capabilities
-        if capabilities.shows_variables and (self.wrong or self._is_calm_timeout or self.is_stuck):
+        if capabilities.shows_variables and (
+            self.wrong or self._is_fault_free_timeout or self.is_stuck
+        ):
             story = self._story()
             calls, missing = (
                 story.steps(),
@@ -216,7 +218,7 @@ class NodeOutcome(ExplainedOutcome):
         story = Story(run.operations, calls, [*end, *confirmed], written, not self.wrong, unrelated)
         story.show([*end, *confirmed[:2]])
         story.show(storing, 1)
-        story.show(behind(end[0] if end else None, 1))
+        story.show(calls_leading_to(end[0] if end else None, 1))
         story.show_causes(self._faults, run.incidents, last)
         return story
 
@@ -322,7 +324,7 @@ class NodeOutcome(ExplainedOutcome):
         for event in self._run.dropped[key]:
             if since <= event.tick <= traced.last_tick and event not in in_lineage:
                 facts.append(CopiesChanged(event.tick, (event.peer,), key, None, is_dropped=True))
-        yield from map(new_step, merged(facts)[-_MAX_COPIES:])
+        yield from map(new_step, merge_facts(facts)[-_MAX_COPIES:])
         stops = [
             incident
             for incident in traced.incidents.until(traced.last_tick)

@@ -14,7 +14,7 @@ from ringscope.why.facts.code import StateChange
 NodeState: TypeAlias = Mapping[str, Any]
 
 _SCALARS = frozenset({str, int, float, bool, bytes, type(None)})
-_BOXES = (list, dict, set, frozenset, deque)
+_CONTAINERS = (list, dict, set, frozenset, deque)
 #: Containers are copied up to this many levels deep. The limit also stops cycles.
 _DEPTH = 6
 
@@ -63,7 +63,7 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
         values[entry := f"disk[{describe(key)}]"] = value
         if value is node.store:
             doubles[entry] = "store"
-        elif isinstance(value, _BOXES) and value is values.get(key):
+        elif isinstance(value, _CONTAINERS) and value is values.get(key):
             doubles[entry] = key
     if has_members:
         values["members"] = node.members
@@ -76,7 +76,7 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
         state.update({entry: state[name] for entry, name in doubles.items()})
         state.doubles = doubles
         return state
-    boxes = {name: value for name, value in values.items() if isinstance(value, _BOXES)}
+    boxes = {name: value for name, value in values.items() if isinstance(value, _CONTAINERS)}
     state = _Variables({f"len({name})": len(box) for name, box in boxes.items()})
     state.update(
         {name: copy_value(value, 2) for name, value in values.items() if name not in boxes}
@@ -85,7 +85,7 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
     return state
 
 
-def is_double(state: NodeState, name: str) -> bool:
+def is_alias(state: NodeState, name: str) -> bool:
     """Return whether `name` is a disk entry that is only an alias of another variable."""
     return isinstance(state, _Variables) and name in state.doubles
 
@@ -124,7 +124,7 @@ def is_word(value: object) -> bool:
 def differences(old: NodeState, new: NodeState) -> Iterator[StateChange]:
     """Yield the changes between two snapshots. For containers, only the changed parts are given."""
     for name in {**old, **new}:
-        if not (is_double(new, name) and (is_double(old, name) or name not in old)):
+        if not (is_alias(new, name) and (is_alias(old, name) or name not in old)):
             yield from _entry(name, "", old, new, name)
 
 
@@ -175,3 +175,6 @@ def _compare_lists(name: str, entry: str, old: list[Any], new: list[Any]) -> Sta
 
 def _elements(values: list[Any]) -> str:
     return shorten(", ".join(map(show, values[:SHOWN_CHARACTERS])))
+
+
+is_double = is_alias  # its name in release 0.11

@@ -23,7 +23,7 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.code_lines import CodeLine
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, SentMessage
 from ringscope.why.nodes.handler_steps import call_fact, group_step
-from ringscope.why.nodes.state import is_double, show
+from ringscope.why.nodes.state import is_alias, show
 from ringscope.why.nodes.suspects import Ranking, compaction, losses, stem, unusual
 
 #: The most steps about calls in a story, and the most of them that are marked as suspects.
@@ -98,7 +98,7 @@ class Story:
                 break
             if call and not any(call in group for group in self._shown.values()):
                 self._shown[call] = self._alike(call)
-                self._ranking.count_as_told(call)
+                self._ranking.mark_as_shown(call)
 
     def show_best(self, calls: Iterable[HandlerCall], most: int) -> None:
         """Select up to `most` of these calls as steps, the highest-ranked first."""
@@ -111,8 +111,8 @@ class Story:
         a root cause blocked, unless such a call is already selected.
         """
         calls = [call for group in self._by_tick.values() for call in group]
-        self.show_best(_hit_by(calls, roots, causes), 2)
-        self._missed = _missed_by(calls, roots, causes, until)
+        self.show_best(_calls_affected_by(calls, roots, causes), 2)
+        self._missed = _messages_blocked_by(calls, roots, causes, until)
         if not self.missed:
             self.show_best((message.sender for message in self._missed), 1)
 
@@ -132,14 +132,16 @@ class Story:
         self.show(map(self._ranking.writer_of_loss, suspects), min(1, slots_left - SUSPECTS))
         self.show(
             candidate
-            for candidate in self._ranking.untold()
+            for candidate in self._ranking.not_yet_shown()
             if candidate.is_handler or candidate.changes
         )
         steps = []
         for call, alike in sorted(self._shown.items(), key=lambda item: item[0].number):
             suspect = next((candidate for candidate in suspects if candidate in alike), None)
-            fact, kept = self._fact(suspect or call), _kept(suspect or call)
-            if (suspect or call.handled) and all(_kept(other) == kept for other in alike):
+            fact, kept = self._fact(suspect or call), _relevant_values(suspect or call)
+            if (suspect or call.handled) and all(
+                _relevant_values(other) == kept for other in alike
+            ):
                 fact = replace(fact, kept=kept)
             if suspect:
                 fact = replace(_with_timers(fact, suspect), unusual=unusual(suspect))
@@ -190,12 +192,12 @@ def place_of(call: HandlerCall, name: str = "") -> str:
     return f"{function}, {line.file}:{line.number}"
 
 
-def behind(call: HandlerCall | None, most: int) -> Iterator[HandlerCall]:
+def calls_leading_to(call: HandlerCall | None, most: int) -> Iterator[HandlerCall]:
     """Yield up to `most` calls of the message chain that led to `call`, the nearest first."""
     return islice(call.chain(0), 1, most + 1) if call else iter(())
 
 
-def _hit_by(
+def _calls_affected_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker
 ) -> Iterator[HandlerCall]:
     """Yield the calls that a root cause triggered or affected.
@@ -219,7 +221,7 @@ def _hit_by(
                 yield call
 
 
-def _missed_by(
+def _messages_blocked_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker, until: int
 ) -> list[SentMessage]:
     """Return the messages of these calls that a root cause kept from being handled by `until`."""
@@ -258,7 +260,7 @@ def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
     return next(acting, None) or next(testing, None) or next(iter(call.lines), None)
 
 
-def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
+def _relevant_values(call: HandlerCall) -> tuple[tuple[str, str], ...]:
     """Return (name, value before the call) for the few variables that best explain a call.
 
     First come variables that differ from the message field of the same name, since a missing
@@ -277,7 +279,7 @@ def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
     ranked: dict[tuple[str, str], tuple[int, str]] = {}
     for name, value in call.before.items():
         word, shown = stem(name), show(value)
-        if name in replaced or len(shown) > _KEPT_LENGTH or is_double(call.before, name):
+        if name in replaced or len(shown) > _KEPT_LENGTH or is_alias(call.before, name):
             continue
         if word in fields and show(fields[word]) != shown:
             ranked.setdefault((word, shown), (0, name))
@@ -285,3 +287,6 @@ def _kept(call: HandlerCall) -> tuple[tuple[str, str], ...]:
             ranked.setdefault((word, shown), (2 if name in changed or word in fields else 1, name))
     best = sorted(ranked.items(), key=lambda item: item[1][0])[:_KEPT]
     return tuple((name, shown) for (_, shown), (_, name) in best)
+
+
+behind = calls_leading_to  # its name in release 0.11

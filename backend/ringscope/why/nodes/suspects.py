@@ -53,7 +53,7 @@ def losses(call: HandlerCall) -> list[StateChange]:
 
     Log compaction does not count. Nor does deleting an entry whose key the handler received.
     """
-    given = [f"[{value!r}]" for value in _given(call).values() if isinstance(value, int | str)]
+    given = [f"[{value!r}]" for value in _inputs(call).values() if isinstance(value, int | str)]
     compacted, lowered = compaction(call), {*_lowered(call)}
     return [
         change
@@ -107,11 +107,11 @@ def _is_lower(old: Any, new: Any) -> bool:
         return False
 
 
-def _acts(call: HandlerCall) -> bool:
+def _has_effect(call: HandlerCall) -> bool:
     return bool(call.changes or call.sent or call.events)
 
 
-def _given(call: HandlerCall) -> dict[str, object]:
+def _inputs(call: HandlerCall) -> dict[str, object]:
     return call.handled[2].fields() if call.handled else dict(call.arguments)
 
 
@@ -122,7 +122,7 @@ def unusual(call: HandlerCall) -> Unusual | None:
     not. A late message, a loss, a rare code path or a mere dependency did not, so those traits only
     affect the ranking.
     """
-    acts = _acts(call)
+    acts = _has_effect(call)
     field = _stale_field(call) if acts else ""
     # Only a version in a dict counts. A plain number that decreases is usually a peer's id.
     lowered = (change for change in losses(call) if change.how == "changed" and change.entry)
@@ -162,7 +162,7 @@ class Ranking:
             for call in calls
             if (call.name != "start" or call.is_restart) and call not in aside
         }
-        self._told: list[HandlerCall] = []
+        self._shown: list[HandlerCall] = []
 
     def first(self, most: int) -> list[HandlerCall]:
         """Return the `most` highest-scoring calls, preferring calls with different code paths."""
@@ -171,9 +171,9 @@ class Ranking:
             found.append(best)
         return found
 
-    def count_as_told(self, call: HandlerCall) -> None:
+    def mark_as_shown(self, call: HandlerCall) -> None:
         """Record that `call` is shown in the explanation, so that similar calls score lower."""
-        self._told.append(call)
+        self._shown.append(call)
 
     def best_of(self, calls: Iterable[HandlerCall]) -> Iterator[HandlerCall]:
         """Yield the calls that are not shown yet, the highest score first.
@@ -181,19 +181,19 @@ class Ranking:
         The scores are updated before each item, so calls like those already shown move down.
         """
         rest = {call: None for call in calls if call in self._scores}
-        while best := self._best(rest, self._told):
+        while best := self._best(rest, self._shown):
             del rest[best]
             yield best
 
-    def untold(self) -> Iterator[HandlerCall]:
+    def not_yet_shown(self) -> Iterator[HandlerCall]:
         """Yield all calls that are not shown yet, the highest score first.
 
         Stops at the first call that handled no message, had no effect, and took the same code path
         as a call that is already shown.
         """
         for call in self.best_of(self._scores):
-            shown_paths = (self._paths.get(shown_call) for shown_call in self._told)
-            if not (call.handled or _acts(call)) and self._paths[call] in shown_paths:
+            shown_paths = (self._paths.get(shown_call) for shown_call in self._shown)
+            if not (call.handled or _has_effect(call)) and self._paths[call] in shown_paths:
                 return
             yield call
 
@@ -252,7 +252,7 @@ class Ranking:
 
     def _traits(self, call: HandlerCall) -> dict[str, float]:
         lost, distance = losses(call), self._distances.get(call)
-        acts = _acts(call)
+        acts = _has_effect(call)
         sent = call.cause.traced.tick if call.cause else call.tick
         is_odd = call.is_repeated or call.tick > sent + 1
         return {
@@ -277,7 +277,7 @@ def _stale_field(call: HandlerCall) -> str:
     Returns an empty string if there is none.
     """
     variables = {stem(name): value for name, value in call.before.items()}
-    for name, value in _given(call).items() if call.handled else ():
+    for name, value in _inputs(call).items() if call.handled else ():
         if type(value) in (int, tuple) and type(variables.get(name)) is type(value):
             try:
                 if value < variables[name]:

@@ -58,7 +58,7 @@ def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
     state: KeyState = "absent" if value is None else "differs"
     if value is not None and not OPERATIONS[started.kind].compares:
         state = "exists"
-        created = traced.by_its_end(traced.run.created[started.key])
+        created = traced.stored_by_end(traced.run.created[started.key])
         creates = (
             Copy(event.version, event.value) for event in created if event.version <= copy.version
         )

@@ -26,7 +26,7 @@ from ringscope.protocol.store.messages import (
     Version,
     WriteRequest,
 )
-from ringscope.why.causes import merged
+from ringscope.why.causes import merge_facts
 from ringscope.why.explanation import ExplanationStep, Part, new_step
 from ringscope.why.facts.store import (
     CopyObtained,
@@ -41,7 +41,7 @@ from ringscope.why.store.repairs import find_repair
 from ringscope.why.traced_operation import TracedOperation
 
 #: The message types in which peers transfer copies to each other.
-CARRIERS = (Transfer, HandOverReply, Relay, LeaveTransfer)
+COPY_MESSAGE_TYPES = (Transfer, HandOverReply, Relay, LeaveTransfer)
 
 
 class _Link(NamedTuple):
@@ -103,7 +103,7 @@ class MissedWrite:
         links = sorted(self._links, key=lambda link: (link.fact.tick, link.fact.peers))
         # Several replies can lead back to the same fact, which should appear only once.
         links = [*{link.fact.text: link for link in links}.values()]
-        for fact in merged(link.fact for link in links):
+        for fact in merge_facts(link.fact for link in links):
             alike = (link for link in links if replace(link.fact, peers=fact.peers) == fact)
             messages = {message.id: message for link in alike for message in link.messages}
             part: Part = "cause" if isinstance(fact, CopyObtained | CopyRepaired) else "missing"
@@ -248,7 +248,11 @@ class MissedWrite:
         obtained = partial(CopyObtained, got.tick, (got.peer,), got.key, copy.value, got.cause)
         for message, content in self._messages if got.cause == "stabilisation" else ():
             is_there = (message.target, message.arrival) == (got.peer, got.tick)
-            if is_there and isinstance(content, CARRIERS) and (got.key, copy) in content.copies:
+            if (
+                is_there
+                and isinstance(content, COPY_MESSAGE_TYPES)
+                and (got.key, copy) in content.copies
+            ):
                 yield _Link(obtained(source=message.source), (message,))
                 yield from self._follow(message.source, copy, message.tick)
                 return
@@ -263,3 +267,6 @@ class MissedWrite:
         if got.version not in self._repairs:
             self._repairs[got.version] = find_repair(run.rerun, got, run.alternatives.count_work)
         return self._repairs[got.version]
+
+
+CARRIERS = COPY_MESSAGE_TYPES  # its name in release 0.11

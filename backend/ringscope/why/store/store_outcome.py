@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from ringscope.actions.operations import OPERATIONS
 from ringscope.history.incidents import Incident
 from ringscope.protocol.store.messages import QueryRequest
-from ringscope.why.causes import merged
+from ringscope.why.causes import merge_facts
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import KeyInTheWay, NeverWritten
@@ -124,7 +124,7 @@ class StoreOutcome(ExplainedOutcome):
         An earlier operation is a root cause only if no fault is, and this operation succeeds
         without it. A key that was never written is always a root cause.
         """
-        for fact in merged(reason.fact for reason in self._reasons):
+        for fact in merge_facts(reason.fact for reason in self._reasons):
             writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
             line = self._run.calls.actions_of(writer) if writer else None
             is_root = isinstance(fact, NeverWritten) or (line and not self._is_as_bad_without(line))

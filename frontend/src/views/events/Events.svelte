@@ -10,7 +10,7 @@
   import { scale } from "../../ui/theme.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { OperationView } from "../../wire";
-  import { chooseLines, type FeedLine, feedEvents, feedLines, ofOperation } from "./feed";
+  import { chooseLines, type FeedLine, feedEvents, feedLines, eventOfOperation } from "./feed";
   import OperationField from "./OperationField.svelte";
 
   /** `onlyOperations` hides all other events and the field for sending operations. Lessons use it. */
@@ -45,7 +45,7 @@
   const past = $derived(feedLines(events, count));
   const all = $derived.by(() => {
     const chosen = (test: (operation: OperationView) => boolean) =>
-      run.operations.filter(test).map((operation) => ofOperation(operation, run));
+      run.operations.filter(test).map((operation) => eventOfOperation(operation, run));
     const newestFirst = (lines: FeedLine[]) => lines.sort((a, b) => b.tick - a.tick);
     if (searchText) return newestFirst(chosen((operation) => matches(operation, searchText)).reverse());
     const waiting = chosen(({ ended }) => ended === null);

@@ -157,7 +157,7 @@ const OPERATION_TONES: Record<Ending | "waiting", FeedLine["tone"]> = {
 };
 
 /** Return the event for an operation. Its tick is the operation's end, or its start if it is still running. */
-export function ofOperation(operation: OperationView, { expected, wrong }: Judged, isOwn = false): FeedEvent {
+export function eventOfOperation(operation: OperationView, { expected, wrong }: Judged, isOwn = false): FeedEvent {
   const { transaction, kind, key, request, started, ended } = operation;
   const end = ended === null ? "waiting" : wrong.has(transaction) ? "wrong" : endingOf(operation);
   const words = end === "waiting" ? { one: "waits", many: "wait" } : OUTCOME_WORDS[end];
@@ -223,7 +223,7 @@ export function feedEvents(
     .map((mark) => eventOfMark(mark, properties, userActions));
   const ends = operations
     .filter(({ ended }) => ended !== null)
-    .map((operation) => ofOperation(operation, judged, isOwnOperation(operation, userActions)));
+    .map((operation) => eventOfOperation(operation, judged, isOwnOperation(operation, userActions)));
   // Within a tick, sort operations with the same outcome together, so that they can share a line.
   ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
   return [...markEvents, ...ends, ...recoveryEvents(properties)].sort((a, b) => a.tick - b.tick);

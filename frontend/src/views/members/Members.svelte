@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Shows the member lists of all peers, as a matrix or as a table. */
-  import { ageOf, agesOf, blockOf, others } from "../../run/peers";
+  import { ageOf, agesOf, blockSizeOf, others } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
   import { explainAge } from "../../run/phrasing";
@@ -25,7 +25,7 @@
   const shown = $derived(run.shown!);
   const limits = $derived(run.info!);
   /** In large clusters a cell represents `block` × `block` peers. */
-  const block = $derived(blockOf(shown));
+  const block = $derived(blockSizeOf(shown));
   /** The age in ticks above which a member is overdue. Without the built-in gossip protocol, no member ever is. */
   const cleanup = $derived(run.has.gossip ? limits.t_cleanup : NOT_LISTED);
   const listedOnly = $derived(run.unknown.has("ages"));

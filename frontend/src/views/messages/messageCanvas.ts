@@ -21,7 +21,7 @@ import {
   type Cell,
   countBars,
   type MessageLine,
-  linesOfSlice,
+  linesOfExplanation,
   type MessageScene,
   type ExplainedMessages,
 } from "./messageScene";
@@ -126,7 +126,7 @@ export function drawMessages(
   paintOperations(pen, context, scene.bars, faded, explained);
   paintMoments(pen, context, messages?.moments ?? [], faded);
   paintCursor(pen, context);
-  if (slice) paintLines(pen, context, linesOfSlice(slice, lines, context.lanes, context.axis), false, true);
+  if (slice) paintLines(pen, context, linesOfExplanation(slice, lines, context.lanes, context.axis), false, true);
   if (focus) paintFocus(pen, context, focus);
   if (slice) paintSteps(pen, context, slice.steps, step);
 }

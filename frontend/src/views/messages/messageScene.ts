@@ -157,7 +157,7 @@ export function explainedMessages({ steps }: Explanation): ExplainedMessages {
  *
  * A message that is missing from `lines`, for example because the filter hides it, gets a line built from its step.
  */
-export function linesOfSlice(
+export function linesOfExplanation(
   slice: ExplainedMessages,
   lines: readonly MessageLine[],
   lanes: LaneLayout,

@@ -4,13 +4,13 @@
    *
    * It is hidden for large clusters, because their snapshots do not contain individual member lists.
    */
-  import { blockOf } from "../../run/peers";
+  import { blockSizeOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
 
   let { run }: { run: Run } = $props();
 </script>
 
-{#if run.has.lists && blockOf(run.shown!) === 1}
+{#if run.has.lists && blockSizeOf(run.shown!) === 1}
   <label>
     Seen by
     <select value={run.observer ?? 0} onchange={(event) => (run.observer = Number(event.currentTarget.value) || null)}>

@@ -1,11 +1,11 @@
 <script lang="ts">
   /** Details of the selected peer: its actual state, buttons to inject faults, its variables and its member list. */
   import DebugHere from "../../cpp/DebugHere.svelte";
-  import { atTurn, canLookInto } from "../../cpp/looks";
+  import { debugOptionsForTurn, canInspectCpp } from "../../cpp/looks";
   import Variables from "../../cpp/Variables.svelte";
   import PeerActions from "../../faults/PeerActions.svelte";
   import Cell from "../../ring/Cell.svelte";
-  import { address, ageOf, blockOf, isUp, peerAppearances, actualAppearance } from "../../run/peers";
+  import { address, ageOf, blockSizeOf, isUp, peerAppearances, actualAppearance } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { describePeer, explainAge, plural } from "../../run/phrasing";
   import Suspicions from "../../why/Suspicions.svelte";
@@ -22,7 +22,7 @@
   const view = $derived(shown.peers[peer - 1] ?? null);
   const status = $derived(view ? actualAppearance(view, shown.peers, limits).status : "");
   /** Whether the peer's member list is available. Snapshots of large clusters do not contain member lists. */
-  const hasLocalView = $derived(run.has.lists && view !== null && isUp(view) && blockOf(shown) === 1);
+  const hasLocalView = $derived(run.has.lists && view !== null && isUp(view) && blockSizeOf(shown) === 1);
   const members = $derived.by(() => {
     if (!hasLocalView || shown.ages === null) return [];
     const all = peerAppearances(shown, peer, limits)
@@ -62,9 +62,9 @@
           See it a tick before
         </button>{/if}
     </p>
-    <DebugHere {run} options={atTurn(error.tick, peer)} label="Debug this crash" />
+    <DebugHere {run} options={debugOptionsForTurn(error.tick, peer)} label="Debug this crash" />
   {/if}
-  {#if canLookInto(run) && isUp(view)}<Variables {run} {peer} />{/if}
+  {#if canInspectCpp(run) && isUp(view)}<Variables {run} {peer} />{/if}
   {#if attributes.length}
     <dl class="facts small wrap" data-panel="attributes">
       {#each attributes as [name, value] (name)}

@@ -64,7 +64,7 @@ def _explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: W
         return cause
     sentence = f"In that tick {step.place} runs because {_describe_condition(branch, code)}."
     # Once the student sees both the age and the limit, it is clear which of the two is wrong.
-    is_settled = cause.id == defects.TOO_SOON.id and len(_values(branch)) > 1
+    is_settled = cause.id == defects.TOO_SOON.id and len(_operand_ranges(branch)) > 1
     return replace(
         cause,
         finding=f"{cause.finding} {sentence}",
@@ -121,9 +121,11 @@ def _explain_missing_step(
         if early_exit := flow.find_early_exit(guard):
             sentences.append(f"Its loop ends early: {_describe(early_exit, code)}.")
             place, is_settled = (early_exit.jump or guard).place, True
-        elif (filtered := flow.find_filter(guard)) and _values(filtered).keys() & _values(branch):
+        elif (filtered := flow.find_filter(guard)) and _operand_ranges(
+            filtered
+        ).keys() & _operand_ranges(branch):
             sentences.append(f"It is not even tested when {_describe(filtered, code)}.")
-        elif not _values(branch) and (source := flow.find_assignment(guard)):
+        elif not _operand_ranges(branch) and (source := flow.find_assignment(guard)):
             sentences.append(f"Its variable is set in {_quote(code.text_of(source, source.span))}.")
             place = source.place
     is_settled = is_settled and not any(trace.counts[statement] for statement in targets)
@@ -198,10 +200,12 @@ def _shows_mistake(branch: Branch) -> bool:
 
     If an operand is constant, the real mistake may be that nothing updates it.
     """
-    return branch.jump is not None or any(low < high for low, high in _values(branch).values())
+    return branch.jump is not None or any(
+        low < high for low, high in _operand_ranges(branch).values()
+    )
 
 
-def _values(branch: Branch) -> dict[str, tuple[float, float]]:
+def _operand_ranges(branch: Branch) -> dict[str, tuple[float, float]]:
     """Map the source text of each operand in the condition to its lowest and highest value."""
     seen: dict[str, list[float]] = defaultdict(list)
     for tested in branch.evaluations:
@@ -235,7 +239,7 @@ def _describe_values(branch: Branch) -> str:
         f"{_quote(text)} = {low:.15g}"
         if low == high
         else f"{_quote(text)} from {low:.15g} to {high:.15g}"
-        for text, (low, high) in [*_values(branch).items()][-_MAX_VALUES:]
+        for text, (low, high) in [*_operand_ranges(branch).items()][-_MAX_VALUES:]
     ]
     return f", with {join_words(described)}" if described else ""
 

@@ -121,10 +121,10 @@ def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None
         return _missing_result(peer, at_once, f"log{kind.title()}Success")
     if cause.id == defects.NO_REFUSAL.id:
         return _missing_result(peer, at_once, f"log{kind.title()}Fail")
-    return _ask_about_coordinator(cause, peer, tick, live)
+    return _find_coordinator_step(cause, peer, tick, live)
 
 
-def _ask_about_coordinator(
+def _find_coordinator_step(
     cause: Cause, peer: int, tick: int, live: LiveRun
 ) -> MissingStep | WrongStep | None:
     started = [op for op in live.operations if op.coordinator == peer and op.tick <= tick]

@@ -3,24 +3,24 @@
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.journey import Journey
-from ringscope.grader.causes.links.replicas import wrong_result
+from ringscope.grader.causes.links.journey import OperationTrace
+from ringscope.grader.causes.links.replicas import find_wrong_field
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.course_log import ANSWER_DUE
 from ringscope.grader.logs.records import quote_line
 
 #: The course's test waits this many ticks for an operation without a quorum to fail.
-_PATIENCE = 50
+_RESULT_WAIT_TICKS = 50
 
 
-def is_settled(trace: Journey) -> bool:
+def has_correct_result(trace: OperationTrace) -> bool:
     """Return whether the operation's coordinator logs the correct result, once and in time."""
-    return _fault(trace) is None
+    return _find_wrong_result(trace) is None
 
 
-def counted(trace: Journey) -> LossCause | None:
+def find_counting_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if the coordinator's result is missing, wrong, repeated or late."""
-    if (fault := _fault(trace)) is None:
+    if (fault := _find_wrong_result(trace)) is None:
         return None
     run, (defect, logs, line) = trace.live, fault
     replies = [reply for reply in trace.replies if reply.target == trace.coordinator]
@@ -34,7 +34,7 @@ def counted(trace: Journey) -> LossCause | None:
         f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. "
         f"It {logs}."
     )
-    if rival := _same_number(trace):
+    if rival := _find_same_transaction(trace):
         finding += f" Its transID, {trace.own_id}, is also that of {rival.name}."
         location = run.sender(trace.requests[0])
         return LossCause(
@@ -48,7 +48,7 @@ def counted(trace: Journey) -> LossCause | None:
     function = run.handler("serve", replies[0]) if replies else run.function("serve")
     shown = [trace.results[line]] if line is not None else []
     location = "".join(map(run.decider if defect.link == "counted" else run.logger, shown))
-    if defect == defects.QUORUM_IGNORED and not _is_early(trace):
+    if defect == defects.QUORUM_IGNORED and not _has_early_result(trace):
         # The code that logs success for other operations is where replies are counted.
         results = (result for other in run.log.requests.all for result in other.successes)
         success = min(results, key=lambda result: result.kind != trace.kind, default=None)
@@ -56,16 +56,16 @@ def counted(trace: Journey) -> LossCause | None:
     return cause(evidence=shown, place=location or function.place, tick=trace.tick + 2)
 
 
-def _is_early(trace: Journey) -> bool:
+def _has_early_result(trace: OperationTrace) -> bool:
     return any(result.tick <= trace.tick + 2 for result in trace.results)
 
 
-def _has_quorum(trace: Journey) -> bool:
+def _has_quorum(trace: OperationTrace) -> bool:
     serving = len(trace.reached) + len(trace.asked) - len(trace.requests)
     return serving >= trace.live.log.conditions.quorum(trace.request.operation.kind)
 
 
-def _fault(trace: Journey) -> tuple[defects.Defect, str, int | None] | None:
+def _find_wrong_result(trace: OperationTrace) -> tuple[defects.Defect, str, int | None] | None:
     """Return what is wrong with the coordinator's results, or None if they are correct.
 
     The tuple has the defect, a phrase that says what the coordinator logs, and the index of the
@@ -78,7 +78,7 @@ def _fault(trace: Journey) -> tuple[defects.Defect, str, int | None] | None:
         return (
             defects.QUORUM_IGNORED if is_ok else defect,
             # A much later line could belong to another operation.
-            f"logs no result up to tick {min(trace.live.end, trace.tick + _PATIENCE)}",
+            f"logs no result up to tick {min(trace.live.end, trace.tick + _RESULT_WAIT_TICKS)}",
             None,
         )
     first = results[0]
@@ -86,17 +86,17 @@ def _fault(trace: Journey) -> tuple[defects.Defect, str, int | None] | None:
     if first.ok != is_ok:
         defect = defects.QUORUM_IGNORED if is_ok else defects.NO_QUORUM
         return defect, f"{logs}, where a {'success' if is_ok else 'fail'} is due", 0
-    if wrong := wrong_result(trace, first):
+    if wrong := find_wrong_field(trace, first):
         return wrong[0], f"{logs}, {wrong[1]}", 0
     if len(results) > 1 and results[1].transaction == first.transaction:
         again = f"and again at tick {results[1].tick}: {quote_line(results[1].line)}"
         return defects.REPEATED_RESULTS, f"logs a result at tick {first.tick}, {again}", 1
-    if first.tick - trace.tick >= (ANSWER_DUE + 1 if is_ok else _PATIENCE):
+    if first.tick - trace.tick >= (ANSWER_DUE + 1 if is_ok else _RESULT_WAIT_TICKS):
         return defects.LATE_RESULTS, f"logs the result only at tick {first.tick}", 0
     return None
 
 
-def _same_number(trace: Journey) -> Journey | None:
+def _find_same_transaction(trace: OperationTrace) -> OperationTrace | None:
     """Return another operation with the same coordinator, tick and transaction number, if any."""
     together = (
         request
@@ -104,19 +104,19 @@ def _same_number(trace: Journey) -> Journey | None:
         if request is not trace.request
         and (request.coordinator, request.tick) == (trace.coordinator, trace.tick)
     )
-    others = filter(None, (Journey.of(trace.live, request) for request in together))
+    others = filter(None, (OperationTrace.of(trace.live, request) for request in together))
     return next((other for other in others if trace.own_id == other.own_id is not None), None)
 
 
-def _reasons(trace: Journey, defect: defects.Defect) -> list[str]:
+def _reasons(trace: OperationTrace, defect: defects.Defect) -> list[str]:
     if defect == defects.QUORUM_IGNORED:
-        if len(trace.reached) < len(trace.requests) and not _is_early(trace):
+        if len(trace.reached) < len(trace.requests) and not _has_early_result(trace):
             return ["it waits for all replicas, and not for two", "a reply is not counted"]
         reasons = [
             "a reply is not recognised, or not matched with its operation",
             "the counter is not kept, or is compared wrongly",
         ]
-        if _is_early(trace):
+        if _has_early_result(trace):
             reasons.append("it gives up before the replies can arrive")
         return reasons
     if defect == defects.NO_QUORUM:
@@ -126,11 +126,16 @@ def _reasons(trace: Journey, defect: defects.Defect) -> list[str]:
                 "the result is logged as a success in any case",
             ]
         too_few = "fewer than two successes are taken for a quorum"
-        return [too_few] if _is_early(trace) else [too_few, "the timeout logs success"]
+        return [too_few] if _has_early_result(trace) else [too_few, "the timeout logs success"]
     if defect == defects.NO_FAIL:
         return [
             "there is no timeout",
             "it is only checked when a message arrives, or never fires",
-            f"it is longer than the {_PATIENCE - 1} ticks that the test waits",
+            f"it is longer than the {_RESULT_WAIT_TICKS - 1} ticks that the test waits",
         ]
     return []
+
+
+# Their names in release 0.11.
+is_settled = has_correct_result
+counted = find_counting_defect

@@ -18,12 +18,12 @@ _COMPARES = (
     rf"\bif\b(?!.*(?i:type))(?=.*{_HEARTBEAT})(?=.*{_LESS})",
 )
 #: The maximum number of comparing lines that advice names.
-_NAMED = 3
+_MAX_NAMED_LINES = 3
 #: The smallest heartbeat worth searching for. Most messages have lower numbers as ids or counts.
-_DISTINCT = 11
+_MIN_DISTINCT_HEARTBEAT = 11
 
 
-def counts(view: View, peer: int) -> list[int]:
+def own_heartbeats(view: View, peer: int) -> list[int]:
     """Return the values of `peer`'s own heartbeat in `view`, which holds that peer's variables.
 
     There are up to two: `Member.heartbeat`, and the heartbeat in the peer's own list entry.
@@ -32,7 +32,7 @@ def counts(view: View, peer: int) -> list[int]:
     return [value for value in (view.heartbeat, entry.heartbeat if entry else -1) if value != -1]
 
 
-def renews(turn: Turn, member: int) -> bool:
+def is_refresh(turn: Turn, member: int) -> bool:
     """Return whether `turn` adds the entry for `member` or gives it a new timestamp.
 
     A lower timestamp counts only if the turn handled a message. Otherwise it is taken for a marker.
@@ -43,7 +43,7 @@ def renews(turn: Turn, member: int) -> bool:
     return new.timestamp > old.timestamp or (new.timestamp < old.timestamp and bool(turn.handled))
 
 
-def storing(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
+def locate_heartbeat_store(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
     """Guess the `file:line` at which the student's code stores heartbeats.
 
     Returns the location, and a sentence that names the lines which compare heartbeats. The sentence
@@ -51,24 +51,24 @@ def storing(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
     peer was not handling a message.
     """
     lines = next(filter(None, map(run.lines_with, _COMPARES)), ())
-    if is_handling and 0 < len(lines) <= _NAMED:
+    if is_handling and 0 < len(lines) <= _MAX_NAMED_LINES:
         where = lines[0].quote if len(lines) == 1 else join_words(line.place for line in lines)
         return lines[0].place, f" Heartbeats are compared in {where}."
     return run.function("receive" if is_handling else "tick").place, ""
 
 
-def too_high(run: LiveRun, member: int, until: int) -> LossCause | None:
+def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause | None:
     """Return the cause if a peer stores a higher heartbeat for `member` than the member has.
 
     Only ticks up to and including `until` are examined.
     """
-    earlier = (turn for turn in _inflating(run, member) if turn.tick <= until)
+    earlier = (turn for turn in _inflating_turns(run, member) if turn.tick <= until)
     if not (turns := sorted(earlier, key=lambda turn: turn.tick)):
         return None
-    turn = next((turn for turn in turns if turn.tick >= _DISTINCT + TFAIL), turns[0])
+    turn = next((turn for turn in turns if turn.tick >= _MIN_DISTINCT_HEARTBEAT + TFAIL), turns[0])
     old, new, message = turn.before.entry(member), turn.after.entry(member), turn.handled
     assert new is not None
-    actual = max(counts(run.view(turn.tick, member), member))
+    actual = max(own_heartbeats(run.view(turn.tick, member), member))
     finding = (
         f"{turn.doing}, and stores heartbeat {new.heartbeat} for peer {member}, which has itself "
         f"only got to {actual}."
@@ -86,11 +86,12 @@ def too_high(run: LiveRun, member: int, until: int) -> LossCause | None:
     return LossCause(defect, finding, peers=[turn.peer], place=location, tick=turn.tick)
 
 
-def _inflating(run: LiveRun, member: int) -> Iterator[Turn]:
+def _inflating_turns(run: LiveRun, member: int) -> Iterator[Turn]:
     """Yield the turns that store a heartbeat of `member` that neither it nor the sender had."""
     for peer in (peer for peer in run.log.group.members if peer != member):
         for turn in run.changes(peer, member):
-            actual, new = counts(run.view(turn.tick, member), member), turn.after.entry(member)
+            actual = own_heartbeats(run.view(turn.tick, member), member)
+            new = turn.after.entry(member)
             known = turn.before.entry(member), turn.handled and turn.handled.view.entry(member)
             highest = max(
                 [
@@ -101,3 +102,10 @@ def _inflating(run: LiveRun, member: int) -> Iterator[Turn]:
             )
             if actual and new and new.heartbeat > highest:
                 yield turn
+
+
+# Their names in release 0.11.
+counts = own_heartbeats
+renews = is_refresh
+storing = locate_heartbeat_store
+too_high = find_inflated_heartbeat

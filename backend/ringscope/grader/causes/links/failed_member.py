@@ -4,20 +4,25 @@ from collections.abc import Sequence
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.entries import counts, renews, storing, too_high
-from ringscope.grader.causes.links.joining import SILENCE
-from ringscope.grader.causes.links.new_member import follow_join
-from ringscope.grader.causes.links.sending import silence
+from ringscope.grader.causes.links.entries import (
+    find_inflated_heartbeat,
+    is_refresh,
+    locate_heartbeat_store,
+    own_heartbeats,
+)
+from ringscope.grader.causes.links.joining import SILENCE_TICKS
+from ringscope.grader.causes.links.new_member import diagnose_unlogged_join
+from ringscope.grader.causes.links.sending import find_silence
 from ringscope.grader.causes.live_run import LiveRun, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import JoinedRecord, RemovedRecord, quote_line
 from ringscope.phrasing import peer_set
 
 #: This many ticks after a failure, gossip should have no newer heartbeats of the failed peer.
-_LAST_NEWS = 60
+_LAST_UPDATE_TICKS = 60
 
 
-def missing_removal(run: LiveRun) -> LossCause | None:
+def diagnose_missing_removal(run: LiveRun) -> LossCause | None:
     """Return why a surviving peer never logs the removal of a failed member.
 
     Only the first missing removal is examined. Returns None if there is none or no cause is found.
@@ -25,10 +30,10 @@ def missing_removal(run: LiveRun) -> LossCause | None:
     group = run.log.group
     pairs = ((peer, member) for member in group.failed for peer in group.survivors)
     missing = next((pair for pair in pairs if pair[1] not in group.removals.get(pair[0], ())), None)
-    return follow_removal(run, *missing) if missing else None
+    return diagnose_unremoved(run, *missing) if missing else None
 
 
-def repeated_removal(run: LiveRun, until: int) -> LossCause | None:
+def diagnose_repeated_removal(run: LiveRun, until: int) -> LossCause | None:
     """Return why a peer logs the removal of a failed member again before tick `until`.
 
     Returns None if no cause is found. It also does if only one peer fails, because the course
@@ -39,22 +44,22 @@ def repeated_removal(run: LiveRun, until: int) -> LossCause | None:
         first = group.removals[record.peer][record.member]
         is_due = record.member in group.failed and not group.is_alive(record.member, first.tick)
         if is_due and first.tick < record.tick < until:
-            return _repeated(run, first, record)
+            return _diagnose_repetition(run, first, record)
     return None
 
 
-def follow_removal(run: LiveRun, peer: int, member: int) -> LossCause | None:
+def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None:
     """Return why `peer` never logs the removal of the failed `member`, or None if unknown."""
     group, changes = run.log.group, run.changes(peer, member)
     failed_at, tick = group.failed[member].tick, run.function("tick")
     if not changes and member not in group.joins.get(peer, ()):
-        return follow_join(run, peer, member)
+        return diagnose_unlogged_join(run, peer, member)
     cause = partial(LossCause, peers=[peer])
     about = f"peer {member}, which fails at tick {failed_at}"
     instead = (
         record for record in group.false_removals if record.peer == peer and record.tick > failed_at
     )
-    if run.has_introducer and run.is_calm and (line := next(instead, None)):
+    if run.has_introducer and run.is_lossless and (line := next(instead, None)):
         finding = f"Peer {peer} logs no removal of {about}, but logs {quote_line(line.line)}."
         return cause(defects.WRONG_REMOVED, finding, (), [line], place=run.logger(line))
     calls = run.lines_with(r"[.>]\s*logNodeRemove\b")
@@ -66,10 +71,10 @@ def follow_removal(run: LiveRun, peer: int, member: int) -> LossCause | None:
         reasons = [] if calls or group.removals else ["logNodeRemove is called nowhere"]
         location = run.function("receive" if turn.handled else "tick").place
         return cause(defects.REMOVAL_UNLOGGED, finding, reasons, place=location, tick=turn.tick)
-    if silent := silence(run, range(failed_at - SILENCE, failed_at)):
+    if silent := find_silence(run, range(failed_at - SILENCE_TICKS, failed_at)):
         return silent
-    if len(late := [turn for turn in changes if turn.tick > failed_at + _LAST_NEWS]) > 2:
-        return _kept_fresh(run, late, member, about)
+    if len(late := [turn for turn in changes if turn.tick > failed_at + _LAST_UPDATE_TICKS]) > 2:
+        return _diagnose_late_refresh(run, late, member, about)
     finding = f"Peer {peer} never removes {about}."
     if entry := (view := run.view(run.end, peer)).entry(member):
         finding = (
@@ -98,7 +103,9 @@ def follow_removal(run: LiveRun, peer: int, member: int) -> LossCause | None:
     return cause(defect, finding, reasons, place=location, tick=run.end)
 
 
-def _kept_fresh(run: LiveRun, late: Sequence[Turn], member: int, about: str) -> LossCause | None:
+def _diagnose_late_refresh(
+    run: LiveRun, late: Sequence[Turn], member: int, about: str
+) -> LossCause | None:
     """Return the cause for the turns `late`, which update an entry long after `member` failed.
 
     `about` describes the failed member, for use in the finding.
@@ -106,16 +113,22 @@ def _kept_fresh(run: LiveRun, late: Sequence[Turn], member: int, about: str) -> 
     turn = late[0]
     old, new = turn.before.entry(member), turn.after.entry(member)
     highest = [entry.heartbeat for entry in (new, late[-1].after.entry(member)) if entry]
-    has_count = any(counts(run.view(turn.tick, member), member))
-    if highest[-1] > highest[0] and has_count and (wrong := too_high(run, member, run.end)):
+    has_count = any(own_heartbeats(run.view(turn.tick, member), member))
+    if (
+        highest[-1] > highest[0]
+        and has_count
+        and (wrong := find_inflated_heartbeat(run, member, run.end))
+    ):
         wrong.finding = f"Peer {turn.peer} never removes {about}. {wrong.finding}"
         return wrong
-    location, compared = storing(run, bool(turn.handled))
+    location, compared = locate_heartbeat_store(run, bool(turn.handled))
     finding = f"{turn.doing}. Its entry of {about}, goes from {old} to {new}.{compared}"
     return LossCause(defects.KEPT_FRESH, finding, peers=[turn.peer], place=location, tick=turn.tick)
 
 
-def _repeated(run: LiveRun, first: RemovedRecord, second: RemovedRecord) -> LossCause | None:
+def _diagnose_repetition(
+    run: LiveRun, first: RemovedRecord, second: RemovedRecord
+) -> LossCause | None:
     peer, member, turn = first.peer, first.member, run.turn_of(first)
     twice = (
         f"Peer {peer} logs the removal of the failed peer {member} at tick {first.tick}, and "
@@ -141,8 +154,8 @@ def _repeated(run: LiveRun, first: RemovedRecord, second: RemovedRecord) -> Loss
             defects.COMES_BACK, f"{finding}.", reasons, peers=[peer], place=location, tick=back.tick
         )
     renewals = (turn for turn in run.changes(peer, member) if first.tick < turn.tick < second.tick)
-    if back := next((turn for turn in renewals if turn.handled and renews(turn, member)), None):
-        location, compared = storing(run)
+    if back := next((turn for turn in renewals if turn.handled and is_refresh(turn, member)), None):
+        location, compared = locate_heartbeat_store(run)
         old, new = back.before.entry(member), back.after.entry(member)
         finding = f"{twice} {back.doing}, and its entry goes from {old} to {new}.{compared}"
         return LossCause(defects.COMES_BACK, finding, peers=[peer], place=location, tick=back.tick)
@@ -158,3 +171,9 @@ def _repeated(run: LiveRun, first: RemovedRecord, second: RemovedRecord) -> Loss
             finding += " The entry is erased only later."
         return cause(defects.LOGGED_TWICE, finding)
     return cause(defects.NOT_ERASED, f"{twice} After the first line it still lists that peer.")
+
+
+# Their names in release 0.11.
+missing_removal = diagnose_missing_removal
+repeated_removal = diagnose_repeated_removal
+follow_removal = diagnose_unremoved

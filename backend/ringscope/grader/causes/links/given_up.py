@@ -4,14 +4,14 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ringscope.grader.causes.defects import Defect
-from ringscope.grader.causes.links.entries import renews
-from ringscope.grader.causes.links.messages import to_others
+from ringscope.grader.causes.links.entries import is_refresh
+from ringscope.grader.causes.links.messages import sent_to_others
 from ringscope.grader.causes.live_run import LiveRun, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import RemovedRecord
 
 #: No new heartbeat can be expected to arrive within this many ticks.
-AT_ONCE = 2
+MIN_UPDATE_TICKS = 2
 
 
 class Moment(NamedTuple):
@@ -31,7 +31,7 @@ class Moment(NamedTuple):
     removal: RemovedRecord | None = None
 
 
-def first_given_up(run: LiveRun, until: int) -> Moment | None:
+def find_first_given_up(run: LiveRun, until: int) -> Moment | None:
     """Return the first moment at which a peer removes or erases a live member, up to `until`.
 
     Returns None if there is none, or if message loss or an injected fault may be to blame.
@@ -52,16 +52,16 @@ def first_given_up(run: LiveRun, until: int) -> Moment | None:
         if len(turn.after.ids) < len(turn.before.ids)  # Otherwise it was overwritten.
     ]
     first = min([*logged, *erased], key=lambda moment: moment.tick, default=None)
-    return first if first and first.tick <= until and run.is_calm else None
+    return first if first and first.tick <= until and run.is_lossless else None
 
 
-def last_word(run: LiveRun, peer: int, until: int) -> Moment | None:
+def find_last_send(run: LiveRun, peer: int, until: int) -> Moment | None:
     """Return the moment just after the last message that `peer` sent before tick `until`.
 
     The moment's member is the one with the oldest entry in the peer's list. Returns None if the
     list has no other member.
     """
-    sent = to_others(run, range(until), peer)
+    sent = sent_to_others(run, range(until), peer)
     tick = sent[-1].tick + 1 if sent else 0
     view = run.view(tick, peer)
     ages = [
@@ -92,7 +92,7 @@ class GivenUp:
             if turn.tick <= self.tick and turn is not self.turn and turn.after.entry(self.member)
         ]
         self.renewal = next(
-            (turn for turn in self.changes[::-1] if renews(turn, self.member)), None
+            (turn for turn in self.changes[::-1] if is_refresh(turn, self.member)), None
         )
         self.entry = self.renewal.after.entry(self.member) if self.renewal else None
         joined = run.log.group.joins.get(self.peer, {}).get(self.member)
@@ -110,11 +110,17 @@ class GivenUp:
     ) -> LossCause:
         """Create a cause whose text describes the wrong removal, followed by `finding`."""
         cause = LossCause(defect, finding, reasons, peers=[self.peer], place=place, tick=tick)
-        return self.preceded(cause)
+        return self.with_moment(cause)
 
-    def preceded(self, cause: LossCause) -> LossCause:
+    def with_moment(self, cause: LossCause) -> LossCause:
         """Prepend a sentence about the wrong removal to `cause.finding`, and return `cause`."""
         whom = "itself" if self.member == self.peer else f"the live peer {self.member}"
         moment = f"Peer {self.peer} {self.moment.does} {whom} at tick {self.tick}."
         cause.finding = f"{moment} {cause.finding}"
         return cause
+
+
+# Their names in release 0.11.
+first_given_up = find_first_given_up
+last_word = find_last_send
+AT_ONCE = MIN_UPDATE_TICKS

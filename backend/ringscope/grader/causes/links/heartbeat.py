@@ -2,12 +2,15 @@
 
 from collections.abc import Iterator
 
-from ringscope.grader.causes.links.failed_member import missing_removal, repeated_removal
-from ringscope.grader.causes.links.joining import JOINING, has_left, not_joined
-from ringscope.grader.causes.links.lines import wrong_erasure, wrong_line
-from ringscope.grader.causes.links.live_member import before_silence, false_removal
-from ringscope.grader.causes.links.new_member import missing_join
-from ringscope.grader.causes.links.sending import backlog
+from ringscope.grader.causes.links.failed_member import (
+    diagnose_missing_removal,
+    diagnose_repeated_removal,
+)
+from ringscope.grader.causes.links.joining import JOIN_END_TICK, diagnose_joining, find_group_exit
+from ringscope.grader.causes.links.lines import find_wrong_erasure, find_wrong_line
+from ringscope.grader.causes.links.live_member import diagnose_false_removal, diagnose_group_silence
+from ringscope.grader.causes.links.new_member import diagnose_missing_join
+from ringscope.grader.causes.links.sending import find_backlog
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.logs.records import JoinedRecord, RemovedRecord
@@ -15,27 +18,27 @@ from ringscope.grader.logs.records import JoinedRecord, RemovedRecord
 
 def heartbeat(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
     """Detect the first membership step that fails in the run, from joining to logging a removal."""
-    follow = _joins if lost.part == "join" else _removals
-    if cause := not_joined(run) or backlog(run) or follow(lost, run):
+    follow = _diagnose_joins if lost.part == "join" else _diagnose_removals
+    if cause := diagnose_joining(run) or find_backlog(run) or follow(lost, run):
         yield cause
 
 
-def before_crash(run: LiveRun) -> LossCause | None:
+def diagnose_before_crash(run: LiveRun) -> LossCause | None:
     """Return the cause of a bogus join or a false removal before the program crashed, if any.
 
     Either would cost points even without the crash.
     """
     joins, members = run.log.records.of(JoinedRecord), run.log.group.members
     strangers = [join for join in joins if join.member not in members and join.tick < run.end]
-    return wrong_line(run, strangers) or false_removal(run, run.end - 1)
+    return find_wrong_line(run, strangers) or diagnose_false_removal(run, run.end - 1)
 
 
-def _joins(lost: LostCheck, run: LiveRun) -> LossCause | None:
-    wrong = wrong_line(run, lost.log.records.of(JoinedRecord))
-    return wrong or false_removal(run, JOINING) or missing_join(run)
+def _diagnose_joins(lost: LostCheck, run: LiveRun) -> LossCause | None:
+    wrong = find_wrong_line(run, lost.log.records.of(JoinedRecord))
+    return wrong or diagnose_false_removal(run, JOIN_END_TICK) or diagnose_missing_join(run)
 
 
-def _removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
+def _diagnose_removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
     """Return the cause of wrong or missing removals, or None if none is found.
 
     Only the accuracy check counts false and repeated removals. The earlier of the two is diagnosed.
@@ -45,15 +48,22 @@ def _removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
     first = min(
         (record.tick for record in log.group.false_removals if record.tick <= until), default=None
     )
-    if is_accuracy and (again := repeated_removal(run, first or run.end)):
+    if is_accuracy and (again := diagnose_repeated_removal(run, first or run.end)):
         return again
     lines = [
         record for record in log.records.of(RemovedRecord) if record.tick <= (first or run.end)
     ]
-    if cause := wrong_erasure(run, first or run.end) or wrong_line(run, lines):
+    if cause := find_wrong_erasure(run, first or run.end) or find_wrong_line(run, lines):
         return cause
-    if cause := false_removal(run, until) or before_silence(run) or has_left(run):
+    if (
+        cause := diagnose_false_removal(run, until)
+        or diagnose_group_silence(run)
+        or find_group_exit(run)
+    ):
         return cause
     if is_accuracy and log.group.false_removals:
         return None
-    return missing_removal(run)
+    return diagnose_missing_removal(run)
+
+
+before_crash = diagnose_before_crash  # its name in release 0.11

@@ -5,11 +5,11 @@ from functools import partial
 
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.messages import (
+    find_refusal,
+    find_refusal_in,
     has_number,
     is_readable,
-    refusal,
-    refusal_in,
-    to_others,
+    sent_to_others,
 )
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause
@@ -17,22 +17,22 @@ from ringscope.grader.causes.members import INTRODUCER
 from ringscope.phrasing import peer_set
 
 #: A protocol that detects failures is never silent for this many ticks.
-SILENCE = 50
+SILENCE_TICKS = 50
 #: Until this tick, messages about the initial joins may still be spreading.
-JOINING = 15
+JOIN_END_TICK = 15
 #: Matches the template's JOINREP, and the other names that students give it.
 _REPLY = re.compile(r"(?i)JOIN_?(REP|RSP|RES|ACK)")
 
 
-def not_joined(run: LiveRun) -> LossCause | None:
+def diagnose_joining(run: LiveRun) -> LossCause | None:
     """Return why a peer never enters the group, or None if no peer stays outside.
 
     For a Python node, this checks only that some peer sends a message to another.
     """
     if not run.has_introducer:
-        return _of_a_node(run)
+        return _diagnose_python_node(run)
     end = min(run.log.conditions.crash_tick - 1, run.end)
-    talking = {message.source for message in to_others(run, range(end - SILENCE, end))}
+    talking = {message.source for message in sent_to_others(run, range(end - SILENCE_TICKS, end))}
     outside = [
         peer
         for peer in run.log.group.members
@@ -40,10 +40,10 @@ def not_joined(run: LiveRun) -> LossCause | None:
     ]
     if outside[:1] == [INTRODUCER] and len(outside) > 1:
         del outside[0]
-    return _way_in(run, outside[0], end) if outside else None
+    return _diagnose_join_request(run, outside[0], end) if outside else None
 
 
-def has_left(run: LiveRun) -> LossCause | None:
+def find_group_exit(run: LiveRun) -> LossCause | None:
     """Return the cause if a live peer sets `inGroup` back to false and never rejoins."""
     for peer in run.log.group.survivors:
         if _was_in_group(run, peer) and not run.view(run.end, peer).in_group:
@@ -60,8 +60,8 @@ def _was_in_group(run: LiveRun, peer: int) -> bool:
     return any(turn.after.in_group for turn in run.turns[peer])
 
 
-def _of_a_node(run: LiveRun) -> LossCause | None:
-    if to_others(run, range(run.end + 1)):
+def _diagnose_python_node(run: LiveRun) -> LossCause | None:
+    if sent_to_others(run, range(run.end + 1)):
         return None
     return LossCause(
         defects.FIRST_MESSAGE,
@@ -73,7 +73,7 @@ def _of_a_node(run: LiveRun) -> LossCause | None:
     )
 
 
-def _way_in(run: LiveRun, peer: int, end: int) -> LossCause | None:
+def _diagnose_join_request(run: LiveRun, peer: int, end: int) -> LossCause | None:
     receive, cause = run.function("receive"), partial(LossCause, peers=[peer])
     sent = [message for message in run.gossip if message.source == peer]
     request = next((message for message in sent if message.target == INTRODUCER), None)
@@ -88,7 +88,7 @@ def _way_in(run: LiveRun, peer: int, end: int) -> LossCause | None:
                 f"{sent[0].target}, and nothing to the introducer, peer 1."
             )
             location = run.sender(sent[0])
-        return refusal(run, range(end), peer) or cause(
+        return find_refusal(run, range(end), peer) or cause(
             defects.NO_JOIN_REQUEST, finding, place=location, tick=run.turns[peer][0].tick
         )
     answers = request.turn.sent if request.turn else []
@@ -118,7 +118,7 @@ def _way_in(run: LiveRun, peer: int, end: int) -> LossCause | None:
     if is_readable(request) and not has_number(request, peer):
         finding = f"{asked}, and the id {peer} is not in its {len(request.payload)} bytes."
         return cause(defects.NAMELESS_REQUEST, finding, place=run.writer(request))
-    if refused := request.turn and refusal_in(run, request.turn):
+    if refused := request.turn and find_refusal_in(run, request.turn):
         finding = f"{asked}, and peer {peer} never gets an answer. {refused.finding}"
         return cause(defects.ANSWER_ASTRAY, finding, place=refused.place)
     if receive.is_empty:
@@ -135,3 +135,10 @@ def _way_in(run: LiveRun, peer: int, end: int) -> LossCause | None:
         return cause(defects.ANSWER_ASTRAY, finding, place=run.sender(answers[-1]))
     finding = f"{asked}, and sends nothing in return. Peer {peer} never gets a message."
     return cause(defects.SILENT_INTRODUCER, finding, place=receive.place)
+
+
+# Their names in release 0.11.
+not_joined = diagnose_joining
+has_left = find_group_exit
+SILENCE = SILENCE_TICKS
+JOINING = JOIN_END_TICK

@@ -10,7 +10,7 @@ from ringscope.grader.logs.course_log import ANSWER_DUE, ANSWER_LIMIT, LoggedReq
 from ringscope.grader.logs.records import ResultRecord
 
 
-class Journey:
+class OperationTrace:
     """The messages and log lines of one client operation in a recorded run.
 
     Attributes:
@@ -25,14 +25,16 @@ class Journey:
         self.live, self.operation, self.request = run, operation, request
         self.kind, self.key, self.tick = operation.kind, operation.key, operation.tick
         self.coordinator, self.name = operation.coordinator, f"the {self.kind} of {self.key}"
-        self.messages = [sent for sent in run.of_store if sent.transaction == operation.transaction]
+        self.messages = [
+            sent for sent in run.store_messages if sent.transaction == operation.transaction
+        ]
         self.requests = [sent for sent in self.messages if sent.tick == self.tick]
         self.asked = [sent.target for sent in self.requests]
         if self.coordinator not in self.asked and self.lines_of(self.coordinator):
             self.asked.append(self.coordinator)
 
     @classmethod
-    def of(cls, run: LiveRun, request: LoggedRequest) -> "Journey | None":
+    def of(cls, run: LiveRun, request: LoggedRequest) -> "OperationTrace | None":
         """Find the logged `request` in the run, and return its trace.
 
         Returns None if the run has no such operation, or ends before the answer is due.
@@ -60,10 +62,12 @@ class Journey:
         return self.key != INVALID_KEY
 
     @cached_property
-    def creation(self) -> "Journey | None":
+    def creation(self) -> "OperationTrace | None":
         """The trace of the create of this key, or None if it is unknown or is this operation."""
         creates = self.live.log.requests.for_key("create", self.key)
-        return Journey.of(self.live, creates[0]) if creates and self.kind != "create" else None
+        return (
+            OperationTrace.of(self.live, creates[0]) if creates and self.kind != "create" else None
+        )
 
     def value_at(self, peer: int, tick: int) -> str | None:
         """Return the value that `peer` stores for the operation's key after `tick`, or None."""
@@ -79,7 +83,7 @@ class Journey:
         turns = [sent.turn for sent in self.requests if sent.target == replica and sent.turn]
         during = (line for turn in turns for line in turn.logged if isinstance(line, ResultRecord))
         replies = (line for line in self.request.replies if self._author(line) == replica)
-        others = {id(line) for line in self._of_others}
+        others = {id(line) for line in self._all_results}
         return [*dict.fromkeys([*replies, *(line for line in during if id(line) not in others)])]
 
     @cached_property
@@ -113,10 +117,13 @@ class Journey:
         return turn.peer if (turn := self.live.turn_of(line)) else line.peer
 
     @cached_property
-    def _of_others(self) -> list[ResultRecord]:
+    def _all_results(self) -> list[ResultRecord]:
         """The coordinators' result lines of all operations.
 
         A peer may log these while it handles an unrelated request, so they are not replica lines.
         """
         requests = self.live.log.requests.all
         return [line for request in requests for line in request.results]
+
+
+Journey = OperationTrace  # its name in release 0.11

@@ -6,7 +6,12 @@ from functools import partial
 from ringscope.exports.debug_log import address
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.entries import TFAIL
-from ringscope.grader.causes.links.messages import described, has_answers, has_number, is_readable
+from ringscope.grader.causes.links.messages import (
+    described,
+    has_number,
+    has_ping_answers,
+    is_readable,
+)
 from ringscope.grader.causes.live_run import LiveRun, Sent, Turn
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import JoinedRecord, RemovedRecord, quote_line
@@ -14,27 +19,27 @@ from ringscope.phrasing import peer_set
 
 AboutMember = JoinedRecord | RemovedRecord
 #: A message of up to this many bytes may not be meant to contain a member list.
-_WITHOUT_LIST = 24
+_MAX_BYTES_WITHOUT_LIST = 24
 _MISREAD = (
     "the message is read with another layout or count than it was written with",
     "fewer bytes are copied or sent than the message needs",
 )
 
 
-def wrong_line(run: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
+def find_wrong_line(run: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
     """Return the cause of the first join or removal line in `records` with a wrong address.
 
     An address is wrong if no peer has it, or if it does not fit what the logging peer did in that
     turn. Returns None if no line is found to be wrong.
     """
-    found = (_checked(run, record, turn) for record in records if (turn := run.turn_of(record)))
+    found = (_check_line(run, record, turn) for record in records if (turn := run.turn_of(record)))
     return next(filter(None, found), None)
 
 
-def _checked(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
+def _check_line(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
     group, member, is_join = run.log.group, record.member, isinstance(record, JoinedRecord)
     if member not in group.members and member in _unsigned([*turn.before.ids, *turn.after.ids]):
-        return _stranger(run, turn.peer, member)
+        return _trace_bogus_entry(run, turn.peer, member)
     if member not in group.members and is_join and turn.handled and not run.shows_lists:
         finding = (
             f"{turn.doing}, with {len(turn.handled.payload)} bytes, and logs "
@@ -46,7 +51,7 @@ def _checked(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
     logged = {line.member for line in turn.logged if isinstance(line, type(record))}
     changed = {*new.ids} - {*old.ids}
     if is_join and (strangers := changed - {*group.members}):
-        return _stranger(run, turn.peer, min(strangers) % 2**32)
+        return _trace_bogus_entry(run, turn.peer, min(strangers) % 2**32)
     unlogged = changed - logged - {turn.peer}
     is_other = bool(unlogged) and member not in changed
     if is_join and member == turn.peer:
@@ -69,7 +74,7 @@ def _checked(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | None:
     return LossCause(defect, finding, reason * is_swapped, [record], [turn.peer], place=location)
 
 
-def wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
+def find_wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause if a peer erases a live member instead of a failed one by tick `until`."""
     group, start = run.log.group, run.log.group.first_failure or until
     turns = (
@@ -83,14 +88,14 @@ def wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
             if listed in group.members and group.is_alive(listed, turn.tick)
         }
         staying = [listed for listed in group.failed if listed in turn.after.ids]
-        if not (alive and staying and run.is_calm):
+        if not (alive and staying and run.is_lossless):
             continue
         member, failed = min(alive), min(staying, key=partial(_timestamp, turn))
         logged = [record for record in turn.logged if isinstance(record, RemovedRecord)]
         is_meant = any(record.member in staying for record in logged)
         fresh = _timestamp(turn, member)
         is_younger = fresh > _timestamp(turn, failed) + TFAIL and fresh >= turn.tick - 2 * TFAIL
-        if is_meant or (is_younger and not has_answers(run)):
+        if is_meant or (is_younger and not has_ping_answers(run)):
             finding = (
                 f"{turn.doing}. It erases the live peer {member}, with "
                 f"{turn.before.entry(member)}, and keeps the failed peer {failed}, with "
@@ -104,7 +109,7 @@ def wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
     return None
 
 
-def misaddressed(run: LiveRun, until: int) -> LossCause | None:
+def find_bogus_target(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause if a peer lists a nonexistent address and sends to it by tick `until`."""
     refused = (
         message for message in run.refused if message.tick <= until and not message.is_too_large
@@ -117,7 +122,7 @@ def misaddressed(run: LiveRun, until: int) -> LossCause | None:
         ),
         None,
     )
-    return _stranger(run, first.source, first.target % 2**32) if first else None
+    return _trace_bogus_entry(run, first.source, first.target % 2**32) if first else None
 
 
 def _tick(turn: Turn) -> int:
@@ -132,7 +137,7 @@ def _unsigned(numbers: Sequence[int]) -> list[int]:
     return [number % 2**32 for number in numbers]
 
 
-def _stranger(run: LiveRun, peer: int, member: int) -> LossCause:
+def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
     """Trace the nonexistent `member` in the list of `peer` back to the turn that first added it."""
     turn = next(turn for turn in run.turns[peer] if member in _unsigned(turn.after.ids))
     while (message := turn.handled) and member in _unsigned(message.view.ids):
@@ -162,7 +167,7 @@ def _stranger(run: LiveRun, peer: int, member: int) -> LossCause:
             f"{peer_set(_left_out(run, example))}, but no such id is in the "
             f"{described(example)} that it sends."
         )
-        if len(example.payload) > _WITHOUT_LIST:
+        if len(example.payload) > _MAX_BYTES_WITHOUT_LIST:
             return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], place=run.writer(example))
     finding = (
         f"{added} The sender has no such entry, and has sent {len(message.payload)} bytes in "
@@ -178,3 +183,9 @@ def _left_out(run: LiveRun, message: Sent) -> set[int]:
     before = message.origin.before.ids if message.origin and is_readable(message) else ()
     known = {*before} & {*run.log.group.members} - {message.target}
     return {listed for listed in known if not has_number(message, listed)}
+
+
+# Their names in release 0.11.
+wrong_line = find_wrong_line
+wrong_erasure = find_wrong_erasure
+misaddressed = find_bogus_target

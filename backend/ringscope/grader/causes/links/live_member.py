@@ -19,37 +19,43 @@ from functools import cached_property
 from statistics import median_low
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.entries import TFAIL, counts, renews, storing, too_high
+from ringscope.grader.causes.links.entries import (
+    TFAIL,
+    find_inflated_heartbeat,
+    is_refresh,
+    locate_heartbeat_store,
+    own_heartbeats,
+)
 from ringscope.grader.causes.links.given_up import (
-    AT_ONCE,
+    MIN_UPDATE_TICKS,
     GivenUp,
     Moment,
-    first_given_up,
-    last_word,
+    find_first_given_up,
+    find_last_send,
 )
-from ringscope.grader.causes.links.joining import SILENCE
-from ringscope.grader.causes.links.lines import misaddressed, wrong_line
+from ringscope.grader.causes.links.joining import SILENCE_TICKS
+from ringscope.grader.causes.links.lines import find_bogus_target, find_wrong_line
 from ringscope.grader.causes.links.messages import (
     described,
+    find_refusal,
     has_counter,
     has_number,
     is_readable,
-    refusal,
-    to_others,
+    sent_to_others,
 )
-from ringscope.grader.causes.links.probes import unanswered, unnoted
-from ringscope.grader.causes.links.sending import silence
+from ringscope.grader.causes.links.probes import find_ignored_answer, find_unanswered_ping
+from ringscope.grader.causes.links.sending import find_silence
 from ringscope.grader.causes.live_run import Entry, LiveRun, Sent
 from ringscope.grader.causes.lost_check import LossCause, nearly_all
 from ringscope.phrasing import peer_set, pluralize
 
 #: If an entry is removed within this many ticks (half the template's TREMOVE), a timeout that is
 #: too short is a more likely cause than slow gossip.
-_SHORT = 10
+_SHORT_TIMEOUT_TICKS = 10
 #: A larger message may contain entries for other members than its sender.
-_ONE_ENTRY = 40
+_MAX_SINGLE_ENTRY_BYTES = 40
 #: How many false removals are compared to decide whether they have a common cause.
-_COMPARED = 20
+_REMOVAL_SAMPLE_SIZE = 20
 #: A member seems to gossip to a fixed set of peers if it sends more than `_FEW_MESSAGES` messages
 #: to at most `_FEW_TARGETS` different peers.
 _FEW_MESSAGES = 10
@@ -58,19 +64,19 @@ _FEW_TARGETS = 5
 _MAX_IGNORED_MESSAGES = 2
 
 
-def false_removal(run: LiveRun, until: int) -> LossCause | None:
+def diagnose_false_removal(run: LiveRun, until: int) -> LossCause | None:
     """Return the cause of the first removal of a live member, up to and including tick `until`.
 
     Returns None if there is no such removal, if the network or an injected fault may be to blame,
     or if the cause cannot be determined.
     """
-    moment = first_given_up(run, until)
-    if moment and moment.removal and (wrong := wrong_line(run, [moment.removal])):
+    moment = find_first_given_up(run, until)
+    if moment and moment.removal and (wrong := find_wrong_line(run, [moment.removal])):
         return wrong
-    return moment and (misaddressed(run, moment.tick) or _follow(run, moment))
+    return moment and (find_bogus_target(run, moment.tick) or _diagnose(run, moment))
 
 
-def before_silence(run: LiveRun) -> LossCause | None:
+def diagnose_group_silence(run: LiveRun) -> LossCause | None:
     """Return the reason why all peers stopped sending before the test's first crash.
 
     Some solutions gossip only to members that they do not suspect. If heartbeats are not stored,
@@ -78,36 +84,48 @@ def before_silence(run: LiveRun) -> LossCause | None:
     Returns None if the group is not silent, or if the cause cannot be determined.
     """
     end = run.log.conditions.crash_tick
-    if to_others(run, range(end - SILENCE // 2, end)) or not run.is_calm:
+    if sent_to_others(run, range(end - SILENCE_TICKS // 2, end)) or not run.is_lossless:
         return None
-    moments = filter(None, (last_word(run, peer, end) for peer in run.log.group.members))
+    moments = filter(None, (find_last_send(run, peer, end) for peer in run.log.group.members))
     for trace in (
-        _Heartbeat(run, moment) for moment in sorted(moments, key=lambda moment: moment.tick)
+        _HeartbeatTrace(run, moment) for moment in sorted(moments, key=lambda moment: moment.tick)
     ):
         # Use the first peer that went silent while the member was still sending.
-        if len(trace.gap) >= TFAIL and to_others(run, trace.gap[AT_ONCE:], trace.member):
-            return trace.timestamp() or trace.raised() or trace.sent() or trace.stored()
+        if len(trace.gap) >= TFAIL and sent_to_others(
+            run, trace.gap[MIN_UPDATE_TICKS:], trace.member
+        ):
+            return (
+                trace.find_timestamp_defect()
+                or trace.find_increment_defect()
+                or trace.find_send_defect()
+                or trace.find_store_defect()
+            )
     return None
 
 
-def _follow(run: LiveRun, moment: Moment) -> LossCause | None:
-    trace = _Heartbeat(run, moment)
-    if wrong := trace.listed_twice() or unanswered(trace):
+def _diagnose(run: LiveRun, moment: Moment) -> LossCause | None:
+    trace = _HeartbeatTrace(run, moment)
+    if wrong := trace.find_duplicate_entry() or find_unanswered_ping(trace):
         return wrong
-    if not trace.expires:
-        return unnoted(trace) or trace.without_entries()
-    if wrong := trace.timestamp():
+    if not trace.uses_timestamps:
+        return find_ignored_answer(trace) or trace.find_defect_from_log()
+    if wrong := trace.find_timestamp_defect():
         return wrong
     # No new heartbeat could have arrived in so short a time.
-    if len(trace.gap) <= AT_ONCE:
-        return trace.timed_out()
+    if len(trace.gap) <= MIN_UPDATE_TICKS:
+        return trace.blame_timeout()
     if trace.member == trace.peer:
-        return trace.own_entry() or trace.timed_out()
-    broken = trace.raised() or trace.sent() or trace.stored() or trace.spread()
-    return broken or trace.timed_out()
+        return trace.find_stale_own_entry() or trace.blame_timeout()
+    broken = (
+        trace.find_increment_defect()
+        or trace.find_send_defect()
+        or trace.find_store_defect()
+        or trace.find_gossip_defect()
+    )
+    return broken or trace.blame_timeout()
 
 
-class _Heartbeat(GivenUp):
+class _HeartbeatTrace(GivenUp):
     """The history of one member's entry in one peer's list, up to its removal.
 
     `gap` is the range of ticks from the last refresh of the entry to the removal. To *refresh* an
@@ -117,15 +135,15 @@ class _Heartbeat(GivenUp):
     # --- How the student's protocol behaves -------------------------------------------------------
 
     @cached_property
-    def _renewals(self) -> list[tuple[Entry, Entry]]:
+    def _refreshes(self) -> list[tuple[Entry, Entry]]:
         """All refreshes by any peer of any other peer's entry, as (old, new) pairs.
 
         If there are some, then heartbeats do get through in general. The window is the second half
         of the gap, or a wider one if the gap is too short to tell.
         """
         ticks = self.gap[len(self.gap) // 2 :]
-        if len(self.gap) <= _SHORT:
-            ticks = range(min(self.gap.start + AT_ONCE + 1, TFAIL), self.tick + TFAIL)
+        if len(self.gap) <= _SHORT_TIMEOUT_TICKS:
+            ticks = range(min(self.gap.start + MIN_UPDATE_TICKS + 1, TFAIL), self.tick + TFAIL)
         return [
             (old, new)
             for peer, turns in self.live.turns.items()
@@ -133,41 +151,42 @@ class _Heartbeat(GivenUp):
             if turn.tick in ticks and turn.before is not turn.after
             for member in {*turn.before.ids} - {peer}
             if (old := turn.before.entry(member)) and (new := turn.after.entry(member))
-            if old != new and renews(turn, member)
+            if old != new and is_refresh(turn, member)
         ]
 
     @cached_property
-    def expires(self) -> bool:
+    def uses_timestamps(self) -> bool:
         """Whether the timestamps in `memberList` seem to decide when a member is removed.
 
         This is assumed if entries get updated, or if they are all removed at about the same age.
         """
         if self.entry is None:
             return False
-        run, first = self.live, self.live.log.group.false_removals[:_COMPARED]
+        run, first = self.live, self.live.log.group.false_removals[:_REMOVAL_SAMPLE_SIZE]
         turns = ((removal, turn) for removal in first if (turn := run.turn_of(removal)))
         entries = ((removal, turn.before.entry(removal.member)) for removal, turn in turns)
         ages = [removal.tick - entry.timestamp for removal, entry in entries if entry]
-        return len(self.changes) > 1 or bool(self._renewals) or _are_alike(ages)
+        return len(self.changes) > 1 or bool(self._refreshes) or _are_nearly_equal(ages)
 
     # --- The five steps, in order -----------------------------------------------------------------
 
-    def raised(self) -> LossCause | None:
+    def find_increment_defect(self) -> LossCause | None:
         """Check that the member increments its heartbeat, also in its own list entry.
 
-        The gap must be longer than `AT_ONCE` ticks.
+        The gap must be longer than `MIN_UPDATE_TICKS` ticks.
         """
         run, member, gap = self.live, self.member, self.gap
-        if self._renewals or self._is_carried:
+        if self._refreshes or self._heartbeat_ever_arrives:
             return None
-        first, last = (run.view(tick, member) for tick in (gap[AT_ONCE], gap[-1]))
+        first, last = (run.view(tick, member) for tick in (gap[MIN_UPDATE_TICKS], gap[-1]))
         own_entry, location = last.entry(member), run.function("tick").place
         if last.heartbeat > first.heartbeat:
             # The counter does increase. But if the member gossips its list, and its own entry in
             # that list is out of date, the other peers never see the new value.
-            sent = to_others(run, gap[len(gap) // 2 :], member)
+            sent = sent_to_others(run, gap[len(gap) // 2 :], member)
             sends_counter = any(
-                len(message.payload) <= _ONE_ENTRY and self._carries(message) for message in sent
+                len(message.payload) <= _MAX_SINGLE_ENTRY_BYTES and self._may_contain(message)
+                for message in sent
             )
             if not own_entry or own_entry.heartbeat >= first.heartbeat or sends_counter or not sent:
                 return None
@@ -177,75 +196,83 @@ class _Heartbeat(GivenUp):
                 "No peer renews an entry."
             )
             return self.cause(defects.OWN_ENTRY, finding, place=location, tick=gap[-1])
-        if counts(last, member) > counts(first, member) or len(gap) <= AT_ONCE + 1:
+        if (
+            own_heartbeats(last, member) > own_heartbeats(first, member)
+            or len(gap) <= MIN_UPDATE_TICKS + 1
+        ):
             return None
         # The student may keep the counter in a variable that the grader cannot see, so also look
         # for an increasing number in the bytes of the messages.
-        sent, heartbeats = to_others(run, gap[AT_ONCE:], member), counts(last, member)
-        can_read = len({message.tick for message in sent}) > AT_ONCE and all(map(is_readable, sent))
+        sent = sent_to_others(run, gap[MIN_UPDATE_TICKS:], member)
+        heartbeats = own_heartbeats(last, member)
+        can_read = len({message.tick for message in sent}) > MIN_UPDATE_TICKS and all(
+            map(is_readable, sent)
+        )
         if (can_read and has_counter(sent) and not own_entry) or not (heartbeats or can_read):
             return None
         finding = f"no number but the time rises in the messages of peer {member}"
         if heartbeats:
             finding = f"the heartbeat of peer {member} itself stays at {max(heartbeats)}"
-        finding = f"From tick {gap[AT_ONCE]} on {finding}, and no peer renews an entry."
+        finding = f"From tick {gap[MIN_UPDATE_TICKS]} on {finding}, and no peer renews an entry."
         reasons = []
         if own_entry and last.heartbeat == -1:
             # The student has removed `Member.heartbeat`, so the only counter is in the member's own
             # entry. The code that merges lists may be discarding the increment.
-            finding += storing(run)[1]
+            finding += locate_heartbeat_store(run)[1]
             reasons = ["nothing increases it", "the higher one is discarded where it is stored"]
         return self.cause(defects.NOT_RAISED, finding, reasons, place=location, tick=gap[-1])
 
-    def sent(self) -> LossCause | None:
+    def find_send_defect(self) -> LossCause | None:
         """Check that the member sends messages, and that they contain its new heartbeat."""
         run, member, gap = self.live, self.member, self.gap
-        if silent := silence(run, gap[1:], member):
+        if silent := find_silence(run, gap[1:], member):
             # A short pause between heartbeats is fine, unless the member never sends again.
-            is_too_long = len(gap) > _SHORT or not to_others(run, range(self.tick, run.end), member)
-            return self.preceded(silent) if is_too_long else None
-        if refused := refusal(run, gap, member):
-            return self.preceded(refused)
-        if self._renewals or self._is_carried:
+            is_too_long = len(gap) > _SHORT_TIMEOUT_TICKS or not sent_to_others(
+                run, range(self.tick, run.end), member
+            )
+            return self.with_moment(silent) if is_too_long else None
+        if refused := find_refusal(run, gap, member):
+            return self.with_moment(refused)
+        if self._refreshes or self._heartbeat_ever_arrives:
             return None
         sent = [
             message
-            for message in to_others(run, gap[len(gap) // 2 :], member)
-            if self._newer(message)
+            for message in sent_to_others(run, gap[len(gap) // 2 :], member)
+            if self._newer_heartbeats(message)
         ]
         if not sent or not all(
-            is_readable(message) and not self._carries(message) for message in sent
+            is_readable(message) and not self._may_contain(message) for message in sent
         ):
             return None
         message = sent[-1]
         finding = (
             f"By tick {message.tick} peer {member} has raised its heartbeat to "
-            f"{max(self._newer(message))}, but that number is not in the "
+            f"{max(self._newer_heartbeats(message))}, but that number is not in the "
             f"{described(message)} that it sends."
         )
         return self.cause(
             defects.NOT_CARRIED, finding, place=run.writer(message), tick=message.tick
         )
 
-    def stored(self) -> LossCause | None:
+    def find_store_defect(self) -> LossCause | None:
         """Check that a peer which receives a newer heartbeat of the member stores it."""
         run, member, gap = self.live, self.member, self.gap
         # If the peer has stored a heartbeat that is too high, all correct ones look old to it.
-        actual = counts(run.view(gap[-1], member), member)
+        actual = own_heartbeats(run.view(gap[-1], member), member)
         is_ahead = self.entry is not None and self.entry.heartbeat >= max(actual, default=0) > 0
-        if is_ahead and (wrong := too_high(run, member, self.tick)):
-            return unnoted(self) or self.preceded(wrong)
-        ignored = self._news
-        if any(new.heartbeat > old.heartbeat for old, new in self._renewals):
+        if is_ahead and (wrong := find_inflated_heartbeat(run, member, self.tick)):
+            return find_ignored_answer(self) or self.with_moment(wrong)
+        ignored = self._received_updates
+        if any(new.heartbeat > old.heartbeat for old, new in self._refreshes):
             # Storing works elsewhere, so we need stronger evidence: several messages with the
             # heartbeat, starting before TFAIL. Many correct solutions ignore later ones.
-            ignored = [message for message in ignored if self._surely_tells(message)]
+            ignored = [message for message in ignored if self._likely_contains(message)]
             if len(ignored) <= _MAX_IGNORED_MESSAGES or ignored[0].tick >= gap.start + TFAIL:
                 return None
-        elif not (ignored or self._renewals):
+        elif not (ignored or self._refreshes):
             # This peer got no update, but no peer refreshes any entry. Use another receiver of the
             # member's messages as the example.
-            others = to_others(run, gap[1:], member)
+            others = sent_to_others(run, gap[1:], member)
             turns = (
                 message.turn
                 for message in others
@@ -257,48 +284,50 @@ class _Heartbeat(GivenUp):
             ignored = [turn.handled for turn in unchanged if turn.handled]
         if not ignored:
             return None
-        message = next((message for message in ignored if self._carries(message)), ignored[0])
-        turn, (location, hint) = message.turn, storing(run)
+        message = next((message for message in ignored if self._may_contain(message)), ignored[0])
+        turn, (location, hint) = message.turn, locate_heartbeat_store(run)
         assert turn is not None
         whose = "its heartbeat" if message.source == member else f"its heartbeat of peer {member}"
         sent_when = "".join(
             f", sent when {whose} was {heartbeat}"
-            for heartbeat in sorted(self._newer(message))[-1:]
+            for heartbeat in sorted(self._newer_heartbeats(message))[-1:]
         )
         finding = f"{turn.doing}{sent_when}. "
         finding += f"The entry of peer {member} stays at {turn.after.entry(member)}."
-        finding += "" if self._renewals else " No peer renews an entry."
+        finding += "" if self._refreshes else " No peer renews an entry."
         reasons = [
             "the heartbeat is taken for an old one, or is stored in a copy or in another entry",
             "it is not read from the message, or not from where it was written",
         ]
-        if not self._carries(message):
+        if not self._may_contain(message):
             reasons.append("it is not in the message")
         return self.cause(
             defects.NOT_STORED, finding + hint, reasons, place=location, tick=turn.tick
         )
 
-    def spread(self) -> LossCause | None:
+    def find_gossip_defect(self) -> LossCause | None:
         """Blame gossip that is too slow, or that always goes to the same few peers.
 
         This check works by elimination, so call it only after steps 1 to 3 have passed.
         """
         run, member, gap = self.live, self.member, self.gap
-        earlier = to_others(run, range(min(_SHORT, gap.start + 1), self.tick), member)
-        targets, sent = {message.target for message in earlier}, to_others(run, gap, member)
+        earlier = sent_to_others(
+            run, range(min(_SHORT_TIMEOUT_TICKS, gap.start + 1), self.tick), member
+        )
+        targets, sent = {message.target for message in earlier}, sent_to_others(run, gap, member)
         has_fixed_targets = (
             len(earlier) > _FEW_MESSAGES
             and len(targets) <= _FEW_TARGETS
             and self.peer not in targets
         )
-        if not sent or (len(gap) <= _SHORT and not has_fixed_targets):
+        if not sent or (len(gap) <= _SHORT_TIMEOUT_TICKS and not has_fixed_targets):
             return None
         finding = (
             f"Its entry has had {self.entry} since tick {gap.start}. In that time peer {member} "
             f"sends {pluralize(len(sent), 'message')}, to "
             f"{peer_set((message.target for message in sent), 9)}."
         )
-        if late := next(filter(self._surely_tells, self._news), None):
+        if late := next(filter(self._likely_contains, self._received_updates), None):
             finding += (
                 f" A newer heartbeat arrives only at tick {late.tick + 1}, and is not stored."
             )
@@ -310,7 +339,7 @@ class _Heartbeat(GivenUp):
         location = run.sender(sent[-1])
         return self.cause(defects.FEW_TARGETS, finding, reasons, place=location, tick=gap[-1])
 
-    def timed_out(self) -> LossCause:
+    def blame_timeout(self) -> LossCause:
         """Report that the entry was removed too early. This is the fallback, and never None."""
         action = f"stored {self.entry} for it" if self.entry else "added it"
         when = (
@@ -321,7 +350,7 @@ class _Heartbeat(GivenUp):
             "the age of an entry is computed or compared wrongly",
             "the timeout is too short",
         ]
-        if len(self.gap) > AT_ONCE:
+        if len(self.gap) > MIN_UPDATE_TICKS:
             reasons = [*reasons[::-1], "heartbeats are sent too seldom for it"]
         defect = defects.TOO_SOON
         if self.turn and (message := self.turn.handled):
@@ -332,7 +361,7 @@ class _Heartbeat(GivenUp):
 
     # --- Defects in the entry itself --------------------------------------------------------------
 
-    def listed_twice(self) -> LossCause | None:
+    def find_duplicate_entry(self) -> LossCause | None:
         """Check that the member is listed only once, because a second entry would time out."""
         if self.turn is None or self.turn.before.ids.count(self.member) < 2:
             return None
@@ -344,14 +373,14 @@ class _Heartbeat(GivenUp):
         )
         return self.cause(defects.LISTED_TWICE, finding, place=location, tick=turn.tick)
 
-    def timestamp(self) -> LossCause | None:
+    def find_timestamp_defect(self) -> LossCause | None:
         """Check that the peer stores the current time together with each new heartbeat."""
         entry, renewal, member = self.entry, self.renewal, self.member
         if entry is None or renewal is None:
             return None
         later = [turn for turn in self.changes if turn.tick > renewal.tick]
         rising = [turn for turn in later if (new := turn.after.entry(member)) and new > entry]
-        if len(rising) > 1 and len(self.gap) > AT_ONCE:
+        if len(rising) > 1 and len(self.gap) > MIN_UPDATE_TICKS:
             turn = rising[-1]  # The heartbeat kept increasing, but the timestamp did not.
         elif abs(renewal.tick - entry.timestamp) > max(TFAIL, len(self.gap) - TFAIL):
             turn = renewal  # The stored timestamp was far from the current time.
@@ -360,17 +389,17 @@ class _Heartbeat(GivenUp):
         old = turn.before.entry(member)
         finding = f"{turn.doing}, and stores {turn.after.entry(member)} for peer {member}"
         finding += f", in place of {old}." if old else "."
-        location = storing(self.live, bool(turn.handled))[0]
+        location = locate_heartbeat_store(self.live, bool(turn.handled))[0]
         return self.cause(defects.OLD_TIMESTAMP, finding, place=location, tick=turn.tick)
 
-    def own_entry(self) -> LossCause | None:
+    def find_stale_own_entry(self) -> LossCause | None:
         """For a peer that removed itself, check that it had been refreshing its own entry."""
-        if len(self.changes) > 1 and len(self.gap) <= _SHORT:
+        if len(self.changes) > 1 and len(self.gap) <= _SHORT_TIMEOUT_TICKS:
             return None
         finding = f"Its own entry has had {self.entry} since tick {self.gap.start}."
         return self.cause(defects.OWN_ENTRY, finding, place=self.place, tick=self.tick)
 
-    def without_entries(self) -> LossCause | None:
+    def find_defect_from_log(self) -> LossCause | None:
         """Diagnose from the logged joins and removals when there are no usable timestamps.
 
         This applies to Python nodes, and to C++ that keeps its members outside `memberList`. If
@@ -379,17 +408,17 @@ class _Heartbeat(GivenUp):
         run, member, gap, group = self.live, self.member, self.gap, self.live.log.group
         if member == self.peer or member not in group.joins.get(self.peer, ()):
             return None
-        if len(gap) <= AT_ONCE:
-            return self.timed_out()
-        first = group.false_removals[:_COMPARED]
+        if len(gap) <= MIN_UPDATE_TICKS:
+            return self.blame_timeout()
+        first = group.false_removals[:_REMOVAL_SAMPLE_SIZE]
         joins = (
             (removal, group.joins.get(removal.peer, {}).get(removal.member)) for removal in first
         )
-        if not _are_alike([removal.tick - join.tick for removal, join in joins if join]):
+        if not _are_nearly_equal([removal.tick - join.tick for removal, join in joins if join]):
             return None
-        if cause := self.raised() or self.sent():
+        if cause := self.find_increment_defect() or self.find_send_defect():
             return cause
-        if not (sent := to_others(run, gap, member)):
+        if not (sent := sent_to_others(run, gap, member)):
             return None
         finding = (
             f"That is {len(gap)} ticks after it has added it, as with the other removals, although "
@@ -406,16 +435,16 @@ class _Heartbeat(GivenUp):
     # --- Evidence from messages -------------------------------------------------------------------
 
     @property
-    def _news(self) -> list[Sent]:
+    def _received_updates(self) -> list[Sent]:
         """Messages that the peer handled in the gap, from senders that knew a newer heartbeat."""
         handled = (turn.handled for turn in self.live.turns[self.peer] if turn.tick in self.gap)
         return [
             message
             for message in handled
-            if message and message.tick >= self.gap.start and self._newer(message)
+            if message and message.tick >= self.gap.start and self._newer_heartbeats(message)
         ]
 
-    def _newer(self, message: Sent) -> list[int]:
+    def _newer_heartbeats(self, message: Sent) -> list[int]:
         """Return the member's heartbeats that the sender knew and the peer had not stored.
 
         The values come from the sender's variables after its turn, not from the message. A value
@@ -424,26 +453,28 @@ class _Heartbeat(GivenUp):
         entry = message.view.entry(self.member)
         known = [entry.heartbeat] if entry else []
         if message.source == self.member:
-            known = counts(message.view, self.member)
+            known = own_heartbeats(message.view, self.member)
         return [value for value in known if value > (self.entry.heartbeat if self.entry else 0) + 1]
 
-    def _carries(self, message: Sent) -> bool:
+    def _may_contain(self, message: Sent) -> bool:
         """Return whether a newer heartbeat appears in the message's bytes, perhaps by chance."""
         # The member may have incremented its heartbeat after sending it.
         offsets = (0, 1) if message.source == self.member else (0,)
         return any(
             has_number(message, heartbeat - offset)
-            for heartbeat in self._newer(message)
+            for heartbeat in self._newer_heartbeats(message)
             for offset in offsets
         )
 
-    def _surely_tells(self, message: Sent) -> bool:
+    def _likely_contains(self, message: Sent) -> bool:
         """Return whether `message` has a newer heartbeat, and is from the member or has its id."""
-        is_list = len(message.payload) > _ONE_ENTRY and has_number(message, self.member)
-        return (message.source == self.member or is_list) and self._carries(message)
+        is_list = len(message.payload) > _MAX_SINGLE_ENTRY_BYTES and has_number(
+            message, self.member
+        )
+        return (message.source == self.member or is_list) and self._may_contain(message)
 
     @cached_property
-    def _is_carried(self) -> bool:
+    def _heartbeat_ever_arrives(self) -> bool:
         """Whether any other peer ever stores a clearly newer heartbeat of the member.
 
         This can happen when the member is added again. It proves that steps 1 and 2 work.
@@ -457,7 +488,12 @@ class _Heartbeat(GivenUp):
         )
 
 
-def _are_alike(ages: Sequence[int]) -> bool:
+def _are_nearly_equal(ages: Sequence[int]) -> bool:
     """Return whether nearly all `ages` are within one tick of their median (False if empty)."""
     median = median_low(ages or [0])
     return nearly_all([age for age in ages if abs(age - median) <= 1], ages)
+
+
+# Their names in release 0.11.
+false_removal = diagnose_false_removal
+before_silence = diagnose_group_silence

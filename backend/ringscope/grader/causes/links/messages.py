@@ -12,16 +12,16 @@ from ringscope.grader.causes.lost_check import LossCause
 from ringscope.nodes.cpp.wire import MAX_PAYLOAD
 
 #: The maximum size in bytes of a struct that holds a vector or a pointer instead of the list.
-_WITH_POINTER = 120
+_MAX_POINTER_STRUCT_BYTES = 120
 #: Matches the names that students give to the answer to a ping.
 _ANSWER = re.compile(r"(?i)(?<![a-z])ACK|PONG|PING_?(RE[PS]|ACK)")
 #: An upper bound for heartbeats in the course's 700 ticks.
-_COUNTED = 1 << 16
+_HEARTBEAT_LIMIT = 1 << 16
 #: The range of addresses in which programs have their heap and their stack.
 _ADDRESSES = range(1 << 22, 1 << 47)
 
 
-def refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
+def find_refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
     """Return the cause for the first message that the network rejected in `ticks`, or None.
 
     If `source` is given, only that peer's messages are considered.
@@ -31,15 +31,17 @@ def refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossCause 
         for refused in run.refused
         if refused.tick in ticks and source in (None, refused.source)
     )
-    return next((_refused(run, refused) for refused in found), None)
+    return next((_refusal_cause(run, refused) for refused in found), None)
 
 
-def refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
+def find_refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
     """Return the cause for the first message of `turn` that the network rejected, or None."""
-    return next((_refused(run, refused) for refused in run.refused if refused.origin is turn), None)
+    return next(
+        (_refusal_cause(run, refused) for refused in run.refused if refused.origin is turn), None
+    )
 
 
-def _refused(run: LiveRun, refused: Refused) -> LossCause:
+def _refusal_cause(run: LiveRun, refused: Refused) -> LossCause:
     problem = f"to the address {refused.target}, which no peer has"
     if refused.is_too_large:
         problem = f"of {refused.size:,} bytes, where up to {MAX_PAYLOAD:,} are allowed"
@@ -51,21 +53,21 @@ def _refused(run: LiveRun, refused: Refused) -> LossCause:
     )
 
 
-def to_others(run: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:
+def sent_to_others(run: LiveRun, ticks: range, source: int | None = None) -> Sequence[Sent]:
     """Return the membership messages sent in `ticks`, except those that peers send to themselves.
 
     If `source` is given, only that peer's messages are returned.
     """
     return [
         message
-        for message in run.of_membership
+        for message in run.membership_messages
         if message.tick in ticks
         and message.source != message.target
         and source in (None, message.source)
     ]
 
 
-def has_answers(run: LiveRun) -> bool:
+def has_ping_answers(run: LiveRun) -> bool:
     """Return whether the student's protocol has a message kind that answers a ping, such as ACK.
 
     A kind named "ping" proves nothing, since many students use that name for a plain heartbeat.
@@ -89,7 +91,10 @@ def is_readable(message: Sent) -> bool:
     Peers share one address space, so a student can send a pointer instead of the data.
     """
     payload = message.payload
-    if len(payload) > _WITH_POINTER or payload.rstrip(b"\0").decode("latin-1").isprintable():
+    if (
+        len(payload) > _MAX_POINTER_STRUCT_BYTES
+        or payload.rstrip(b"\0").decode("latin-1").isprintable()
+    ):
         return bool(payload)
     words = (
         int.from_bytes(payload[offset : offset + 8], "little") for offset in range(len(payload) - 7)
@@ -108,7 +113,7 @@ def has_counter(messages: Sequence[Sent]) -> bool:
     by_tick = [*{message.tick: message.payload for message in messages}.values()]
     chosen = by_tick[0], by_tick[len(by_tick) // 2], by_tick[-1]
     return any(
-        a < b < c < _COUNTED and c % 256 and c != messages[-1].tick
+        a < b < c < _HEARTBEAT_LIMIT and c % 256 and c != messages[-1].tick
         for read in (_words, _digits)
         for a, b, c in zip(*map(read, chosen), strict=False)
     )
@@ -127,3 +132,10 @@ def _digits(payload: bytes) -> list[int]:
 def described(message: Sent) -> str:
     """Describe a message by its kind and its size if known, such as "JOINREQ (19 bytes)"."""
     return f"{message.name} ({len(message.payload)} bytes)" if message.payload else message.name
+
+
+# Their names in release 0.11.
+refusal = find_refusal
+refusal_in = find_refusal_in
+to_others = sent_to_others
+has_answers = has_ping_answers

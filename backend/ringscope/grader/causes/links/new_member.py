@@ -4,22 +4,22 @@ from collections.abc import Sequence
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.joining import JOINING
+from ringscope.grader.causes.links.joining import JOIN_END_TICK
 from ringscope.grader.causes.links.messages import (
     described,
+    find_refusal,
     has_number,
     is_readable,
-    refusal,
-    to_others,
+    sent_to_others,
 )
-from ringscope.grader.causes.links.sending import silence
+from ringscope.grader.causes.links.sending import find_silence
 from ringscope.grader.causes.live_run import LiveRun, Sent
 from ringscope.grader.causes.lost_check import LossCause, nearly_all
 from ringscope.grader.causes.members import INTRODUCER
 from ringscope.phrasing import peer_set
 
 
-def missing_join(run: LiveRun) -> LossCause | None:
+def diagnose_missing_join(run: LiveRun) -> LossCause | None:
     """Return the cause of one missing join line, or None if none is missing or no cause is found.
 
     A member that was added to a list but not logged is examined first. Otherwise the search starts
@@ -34,16 +34,16 @@ def missing_join(run: LiveRun) -> LossCause | None:
     ]
     listed = (pair for pair in pairs if run.changes(*pair))
     first = next(listed, None) or next(iter(pairs), None)
-    return follow_join(run, *first) if first else None
+    return diagnose_unlogged_join(run, *first) if first else None
 
 
-def follow_join(run: LiveRun, peer: int, member: int) -> LossCause | None:
+def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | None:
     """Return why `peer` never logs the join of `member`, or None if that cannot be determined."""
     cause, receive = partial(LossCause, peers=[peer]), run.function("receive")
     if changes := run.changes(peer, member):
         turn = changes[0]
         if len(turn.after.ids) <= len(turn.before.ids):
-            old, new = _ids(turn.before.ids), _ids(turn.after.ids)
+            old, new = _describe_ids(turn.before.ids), _describe_ids(turn.after.ids)
             finding = f"{turn.doing}. Its memberList had {old}, and then has {new}."
             return cause(defects.OVERWRITTEN, finding, place=receive.place, tick=turn.tick)
         finding = f"{turn.doing}, and adds peer {member} to its memberList, but never logs that."
@@ -51,23 +51,23 @@ def follow_join(run: LiveRun, peer: int, member: int) -> LossCause | None:
         reasons = [] if can_log else ["logNodeAdd is called nowhere"]
         return cause(defects.JOIN_UNLOGGED, finding, reasons, place=receive.place, tick=turn.tick)
     ticks = range(min(run.log.conditions.crash_tick, run.end))
-    sent = to_others(run, ticks)
+    sent = sent_to_others(run, ticks)
     updates = [
         message for message in sent if message.target == peer and _knows(run, message, member)
     ]
-    if peer != INTRODUCER and (silent := silence(run, ticks[JOINING:])):
+    if peer != INTRODUCER and (silent := find_silence(run, ticks[JOIN_END_TICK:])):
         return silent
     if updates:
-        return _not_taken(run, updates, member)
+        return _diagnose_ignored_updates(run, updates, member)
     knowing = {message.source for message in sent if _knows(run, message, member)} | {member}
     if not (from_knowing := [message for message in sent if message.source in knowing]):
-        return silence(run, ticks, member)
+        return find_silence(run, ticks, member)
     finding = (
         f"Only {peer_set(knowing)} ever {'knows' if len(knowing) == 1 else 'know'} of peer "
         f"{member}. Up to tick {ticks.stop} all messages from there go to "
         f"{peer_set(message.target for message in from_knowing)}, and none to peer {peer}."
     )
-    return refusal(run, ticks) or cause(
+    return find_refusal(run, ticks) or cause(
         defects.FEW_TARGETS, finding, place=run.sender(from_knowing[-1]), tick=from_knowing[-1].tick
     )
 
@@ -79,7 +79,7 @@ def _knows(run: LiveRun, message: Sent, member: int) -> bool:
     return has_logged or member in (message.source, *message.view.ids)
 
 
-def _not_taken(run: LiveRun, updates: Sequence[Sent], member: int) -> LossCause:
+def _diagnose_ignored_updates(run: LiveRun, updates: Sequence[Sent], member: int) -> LossCause:
     """Return why a peer did not add `member`, although it got `updates` from peers that knew it."""
     carrying = [
         message for message in updates if has_number(message, member) or not is_readable(message)
@@ -108,7 +108,7 @@ def _not_taken(run: LiveRun, updates: Sequence[Sent], member: int) -> LossCause:
     if not run.shows_lists and run.log.group.has_formed:
         finding = f"{got}, but never logs that peer {member} has joined."
     else:
-        has = _ids(run.view(tick, peer).ids)
+        has = _describe_ids(run.view(tick, peer).ids)
         finding = f"{got}. Afterwards its memberList has {has}, and peer {member} is never added."
     if run.shows_lists and message.source == member and member not in message.view.ids:
         finding += f" Peer {member} is not in its own memberList."
@@ -119,5 +119,10 @@ def _not_taken(run: LiveRun, updates: Sequence[Sent], member: int) -> LossCause:
     return cause(defects.MEMBER_NOT_STORED, finding, reasons, place=handler.place)
 
 
-def _ids(ids: Sequence[int]) -> str:
+def _describe_ids(ids: Sequence[int]) -> str:
     return peer_set(ids) if ids else "no entry"
+
+
+# Their names in release 0.11.
+missing_join = diagnose_missing_join
+follow_join = diagnose_unlogged_join

@@ -5,24 +5,24 @@ from functools import partial
 
 from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.failed_member import follow_removal
-from ringscope.grader.causes.links.joining import not_joined
-from ringscope.grader.causes.links.journey import Journey
-from ringscope.grader.causes.links.live_member import false_removal
-from ringscope.grader.causes.links.messages import refusal
+from ringscope.grader.causes.links.failed_member import diagnose_unremoved
+from ringscope.grader.causes.links.joining import diagnose_joining
+from ringscope.grader.causes.links.journey import OperationTrace
+from ringscope.grader.causes.links.live_member import diagnose_false_removal
+from ringscope.grader.causes.links.messages import find_refusal
 from ringscope.grader.causes.live_run import UNSEEN, LiveRun
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import join_words, peer_set, pluralize
 
 #: The course's tests give the store this many ticks to notice a failure.
-_NOTICE = 49
+_DETECTION_TICKS = 49
 
 
-def sent(trace: Journey) -> LossCause | None:
+def find_send_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if the operation is not sent to its key's replicas, or is sent wrongly."""
     run, copies = trace.live, trace.live.log.copies
     if not trace.requests:
-        return _unsent(trace)
+        return _diagnose_unsent(trace)
     cause = partial(LossCause, peers=[trace.coordinator], tick=trace.tick)
     location = run.sender(trace.requests[0])
     sends = (
@@ -34,26 +34,29 @@ def sent(trace: Journey) -> LossCause | None:
         finding = f"{sends}, and a key has {copies} different replicas."
         ring = run.ring(trace.tick, trace.coordinator)
         if ring and len({*ring}) < len(ring):
-            finding += f" Its ring is {_order(ring)}."
+            finding += f" Its ring is {_format_ring(ring)}."
             location = run.function("ring").place
-        return refusal(run, range(trace.tick, trace.tick + 1), trace.coordinator) or cause(
+        return find_refusal(run, range(trace.tick, trace.tick + 1), trace.coordinator) or cause(
             defects.WRONG_TARGETS, finding, place=location
         )
     if wrong := _wrong_content(trace):
         return cause(defects.WRONG_REQUEST, f"{sends}, but {wrong}.", place=location)
     group = run.log.group
     for failed in (
-        peer for peer in trace.asked if not group.is_alive(peer, trace.tick - _NOTICE + 1)
+        peer for peer in trace.asked if not group.is_alive(peer, trace.tick - _DETECTION_TICKS + 1)
     ):
-        return stale_ring(run, trace.coordinator, failed, trace.tick, f"{sends}.")
-    return _elsewhere(trace, sends)
+        return diagnose_stale_ring(run, trace.coordinator, failed, trace.tick, f"{sends}.")
+    return _find_other_targets(trace, sends)
 
 
-def _unsent(trace: Journey) -> LossCause | None:
+def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
     run, peer, tick = trace.live, trace.coordinator, trace.tick
-    if refused := refusal(run, range(tick, tick + 1), peer):
+    if refused := find_refusal(run, range(tick, tick + 1), peer):
         return refused
-    if any(message.source == peer and message.tick in (tick, tick + 1) for message in run.of_store):
+    if any(
+        message.source == peer and message.tick in (tick, tick + 1)
+        for message in run.store_messages
+    ):
         return None  # The peer sends from a queue, so we cannot match messages to operations.
     view, ring, function = run.view(tick, peer), run.ring(tick, peer), run.function(trace.kind)
     cause = partial(LossCause, peers=[peer], tick=tick)
@@ -63,11 +66,11 @@ def _unsent(trace: Journey) -> LossCause | None:
             f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its memberList"
             f"{'' if view.in_group else ', and inGroup is false'}, so it has no ring."
         )
-        found = not_joined(run.with_mp1) or false_removal(run.with_mp1, tick)
-        return _of_mp1(
+        found = diagnose_joining(run.with_mp1) or diagnose_false_removal(run.with_mp1, tick)
+        return _with_mp1_hint(
             found or cause(defects.NO_MEMBERS, finding, place=run.function("receive").place)
         )
-    is_blank = trace.kind == "create" and not (run.of_store or run.copies)
+    is_blank = trace.kind == "create" and not (run.store_messages or run.copies)
     if ring is not None and len(ring) < run.log.copies:
         is_blank = is_blank and function.is_empty
         return cause(
@@ -85,7 +88,7 @@ def _unsent(trace: Journey) -> LossCause | None:
     )
 
 
-def _wrong_content(trace: Journey) -> str:
+def _wrong_content(trace: OperationTrace) -> str:
     """Describe how the first request's kind, key or value differs from the client's operation.
 
     Returns "" if no difference is found. Key and value are checked only in the course's format.
@@ -100,7 +103,7 @@ def _wrong_content(trace: Journey) -> str:
     return ""
 
 
-def _elsewhere(trace: Journey, sends: str) -> LossCause | None:
+def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
     """Return the cause if the operation goes to different peers than the create of its key did.
 
     `sends` is the start of the finding, which says where the operation went.
@@ -110,11 +113,11 @@ def _elsewhere(trace: Journey, sends: str) -> LossCause | None:
         return None
     # The create test may have missed this, because it only counts lines.
     if len({*creation.asked}) != run.log.copies:
-        return sent(creation) if {*trace.asked} - {*creation.asked} else None
+        return find_send_defect(creation) if {*trace.asked} - {*creation.asked} else None
     if {peer for peer in creation.asked if group.is_alive(peer, trace.tick)} <= {*trace.asked}:
         return None
-    if removed := group.false_removals and false_removal(run.with_mp1, trace.tick):
-        return _of_mp1(removed)
+    if removed := group.false_removals and diagnose_false_removal(run.with_mp1, trace.tick):
+        return _with_mp1_hint(removed)
     finding = (
         f"{sends}, but peer {creation.coordinator} has sent its create to "
         f"{peer_set(creation.asked)} at tick {creation.tick}."
@@ -129,7 +132,7 @@ def _elsewhere(trace: Journey, sends: str) -> LossCause | None:
         if alive == create_alive:
             finding += " Their rings have the same order."
         else:
-            finding += f" Their rings are {_order(ring)}, and {_order(create_ring)}."
+            finding += f" Their rings are {_format_ring(ring)}, and {_format_ring(create_ring)}."
             finding += f" Peer {trace.coordinator} is not in its own." * (
                 trace.coordinator not in ring
             )
@@ -139,7 +142,9 @@ def _elsewhere(trace: Journey, sends: str) -> LossCause | None:
     )
 
 
-def stale_ring(run: LiveRun, peer: int, failed: int, tick: int, symptom: str) -> LossCause | None:
+def diagnose_stale_ring(
+    run: LiveRun, peer: int, failed: int, tick: int, symptom: str
+) -> LossCause | None:
     """Return why `peer` still treats the crashed peer `failed` as a replica at `tick`.
 
     `symptom` is a sentence for the start of the finding. Returns None if member lists are not
@@ -150,10 +155,12 @@ def stale_ring(run: LiveRun, peer: int, failed: int, tick: int, symptom: str) ->
     if failed in run.view(tick - 1, peer).ids:
         finding = f"{since}, and is still in the memberList of peer {peer}."
         if failed in run.view(run.end, peer).ids and (
-            found := follow_removal(run.with_mp1, peer, failed)
+            found := diagnose_unremoved(run.with_mp1, peer, failed)
         ):
-            return _of_mp1(found)
-        return _of_mp1(cause(defects.REMOVED_LATE, finding, place=run.function("tick").place))
+            return _with_mp1_hint(found)
+        return _with_mp1_hint(
+            cause(defects.REMOVED_LATE, finding, place=run.function("tick").place)
+        )
     if not run.shows_lists:
         return None
     task, finding = "ring", f"{since}. The memberList of peer {peer} no longer has it"
@@ -163,7 +170,7 @@ def stale_ring(run: LiveRun, peer: int, failed: int, tick: int, symptom: str) ->
     return cause(defects.STALE_RING, f"{finding}.", place=run.function(task).place)
 
 
-def _of_mp1(cause: LossCause) -> LossCause:
+def _with_mp1_hint(cause: LossCause) -> LossCause:
     cause.finding += (
         " MP2 runs on this MP1, so mend that first; add `--membership gossip` to grade the "
         "store without it."
@@ -171,5 +178,10 @@ def _of_mp1(cause: LossCause) -> LossCause:
     return cause
 
 
-def _order(ring: Sequence[int]) -> str:
+def _format_ring(ring: Sequence[int]) -> str:
     return " ".join(map(str, ring[:14])) + " …" * (len(ring) > 14)
+
+
+# Their names in release 0.11.
+stale_ring = diagnose_stale_ring
+sent = find_send_defect

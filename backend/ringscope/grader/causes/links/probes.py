@@ -4,7 +4,7 @@ import re
 
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.links.given_up import GivenUp
-from ringscope.grader.causes.links.messages import has_answers, refusal_in, to_others
+from ringscope.grader.causes.links.messages import find_refusal_in, has_ping_answers, sent_to_others
 from ringscope.grader.causes.live_run import Sent
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import peer_set
@@ -13,45 +13,61 @@ from ringscope.phrasing import peer_set
 _PING = re.compile(r"(?i)P[IY]*NG|PROBE")
 
 
-def unanswered(trace: GivenUp) -> LossCause | None:
+def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
     """Return the cause if the removed member handled the peer's last ping but did not answer it."""
     if not (ping := next(reversed(_pings(trace)), None)) or not (turn := ping.turn):
         return None
     if any(sent.target == trace.peer for sent in turn.sent):
         return None
-    if refused := refusal_in(trace.live, turn):
-        return trace.preceded(refused)
+    if refused := find_refusal_in(trace.live, turn):
+        return trace.with_moment(refused)
     to, location = "nothing", trace.live.function("receive").place
     if turn.sent:
         to = f"{turn.sent[0].name} only to {peer_set(sent.target for sent in turn.sent)}"
         location = trace.live.sender(turn.sent[0])
     return trace.cause(
-        defects.NO_ACK, f"{_sends(ping)}, which then sends {to}.", place=location, tick=turn.tick
+        defects.NO_ACK,
+        f"{_describe_ping(ping)}, which then sends {to}.",
+        place=location,
+        tick=turn.tick,
     )
 
 
-def unnoted(trace: GivenUp) -> LossCause | None:
+def find_ignored_answer(trace: GivenUp) -> LossCause | None:
     """Return the cause if the peer removes a member that answered its ping, or had no time to."""
     pings = [ping for ping in _pings(trace) if ping.tick >= trace.gap.start]
     answers = ((ping, sent) for ping in reversed(pings) if ping.turn for sent in ping.turn.sent)
     for ping, answer in answers:
         if answer.target == trace.peer and answer.turn and answer.arrival <= trace.tick:
-            finding = f"{_sends(ping)}, and gets {answer.name} back at tick {answer.arrival}."
+            finding = (
+                f"{_describe_ping(ping)}, and gets {answer.name} back at tick {answer.arrival}."
+            )
             reasons = ["the answer is not recognised, or not noted", "the timeout ignores it"]
             location, tick = trace.live.function("receive").place, answer.arrival
             return trace.cause(defects.AS_IF_SILENT, finding, reasons, place=location, tick=tick)
     if not pings or trace.tick >= pings[0].tick + 2:
         return None
-    finding = f"{_sends(pings[0])}, and does not wait for the answer, which takes two ticks."
+    finding = (
+        f"{_describe_ping(pings[0])}, and does not wait for the answer, which takes two ticks."
+    )
     return trace.cause(defects.TOO_SOON, finding, place=trace.place, tick=trace.tick)
 
 
 def _pings(trace: GivenUp) -> list[Sent]:
     """Return the peer's earlier pings to the member, except those sent in response to a message."""
-    sent = to_others(trace.live, range(trace.tick), trace.peer) if has_answers(trace.live) else ()
+    sent = (
+        sent_to_others(trace.live, range(trace.tick), trace.peer)
+        if has_ping_answers(trace.live)
+        else ()
+    )
     pings = (ping for ping in sent if _PING.search(ping.kind) and ping.target == trace.member)
     return [ping for ping in pings if ping.origin and not ping.origin.handled]
 
 
-def _sends(ping: Sent) -> str:
+def _describe_ping(ping: Sent) -> str:
     return f"At tick {ping.tick} it sends {ping.name} to that peer"
+
+
+# Their names in release 0.11.
+unanswered = find_unanswered_ping
+unnoted = find_ignored_answer

@@ -3,9 +3,9 @@
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.journey import Journey
-from ringscope.grader.causes.links.messages import is_readable, refusal
-from ringscope.grader.causes.links.placement import stale_ring
+from ringscope.grader.causes.links.journey import OperationTrace
+from ringscope.grader.causes.links.messages import find_refusal, is_readable
+from ringscope.grader.causes.links.placement import diagnose_stale_ring
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import peer_set
 
@@ -13,7 +13,7 @@ from ringscope.phrasing import peer_set
 _RING_UPDATE_TICKS = 40
 
 
-def repaired(trace: Journey, peer: int, lacks: str) -> LossCause | None:
+def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCause | None:
     """Return why the replica `peer` does not have the operation's key, or None if unknown.
 
     `lacks` is a sentence about the missing key, with which the finding starts.
@@ -32,10 +32,10 @@ def repaired(trace: Journey, peer: int, lacks: str) -> LossCause | None:
     of_clients = {operation.transaction for operation in run.operations}
     sent = [
         message
-        for message in run.of_store
+        for message in run.store_messages
         if message.tick in ticks and message.transaction not in of_clients
     ]
-    if refused := refusal(run, ticks):
+    if refused := find_refusal(run, ticks):
         return refused
     copies = [message for message in sent if trace.key.encode() in message.payload]
     if given := next((message for message in copies if message.target == peer), None):
@@ -56,7 +56,9 @@ def repaired(trace: Journey, peer: int, lacks: str) -> LossCause | None:
         deadline = trace.tick - _RING_UPDATE_TICKS
         crashed = (member for member in ring if member in group.failed)
         if failed := [member for member in crashed if not group.is_alive(member, deadline)]:
-            return stale_ring(run, holder, failed[0], trace.tick, f"{lacks} Peer {holder} has it.")
+            return diagnose_stale_ring(
+                run, holder, failed[0], trace.tick, f"{lacks} Peer {holder} has it."
+            )
     if not all(map(is_readable, sent)):
         return cause(
             defects.KEY_MISSING, f"{lacks} It has stored no copy since the failure at tick {since}."
@@ -76,3 +78,6 @@ def repaired(trace: Journey, peer: int, lacks: str) -> LossCause | None:
     if function.is_empty:
         finding, reasons = f"{finding} {function.name} is empty.", []
     return cause(defects.NOT_REPLACED, finding, reasons, peers=holders or [peer])
+
+
+repaired = find_repair_defect  # its name in release 0.11

@@ -3,26 +3,28 @@
 from functools import partial
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.journey import Journey
-from ringscope.grader.causes.links.messages import refusal_in
-from ringscope.grader.causes.links.repair import repaired
+from ringscope.grader.causes.links.journey import OperationTrace
+from ringscope.grader.causes.links.messages import find_refusal_in
+from ringscope.grader.causes.links.repair import find_repair_defect
 from ringscope.grader.causes.live_run import Sent
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.grader.logs.records import ResultRecord, quote_line
 from ringscope.phrasing import peer_set
 
 
-def taken(trace: Journey) -> LossCause | None:
+def find_queue_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if a replica leaves the request in its queue but handles other messages."""
     run = trace.live
     for request in (request for request in trace.reached if request.turn is None):
-        if any(message.turn for message in run.of_store if message.target == request.target):
+        if any(message.turn for message in run.store_messages if message.target == request.target):
             finding = f"{_gets(trace, request)}, and leaves it in its queue for a later tick."
-            return _at(request, defects.LATE_REPLIES, finding, place=run.function("serve").place)
+            return _cause_at(
+                request, defects.LATE_REPLIES, finding, place=run.function("serve").place
+            )
     return None
 
 
-def stored(trace: Journey) -> LossCause | None:
+def find_store_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if a replica ignores the request, lacks the key or stores a wrong value."""
     run = trace.live
     for request in trace.reached:
@@ -33,24 +35,26 @@ def stored(trace: Journey) -> LossCause | None:
                 return None  # A Python node's log has no line for a replica that has not answered.
             finding = f"{_gets(trace, request)}, and neither logs nor sends anything."
             location = run.handler("serve", request).place
-            return _at(request, defects.not_handled(trace.kind), finding, place=location)
-        if spoilt := _spoilt(trace, request):
+            return _cause_at(request, defects.not_handled(trace.kind), finding, place=location)
+        if spoilt := _find_wrong_copy(trace, request):
             return spoilt
         if any(line.ok for line in lines) or not trace.should_succeed:
             continue
         if trace.kind == "create" and not (is_kept or run.has_introducer):
             finding = f"{_gets(trace, request)}, and does not have the key afterwards."
-            return _at(request, defects.NOT_KEPT, finding, place=run.handler("keep", request).place)
+            return _cause_at(
+                request, defects.NOT_KEPT, finding, place=run.handler("keep", request).place
+            )
         if (
             trace.kind != "create"
             and trace.value_at(peer, trace.tick) is None
             and (lines or run.copies)
         ):
-            return _lacking(trace, request)
+            return _diagnose_missing_key(trace, request)
     return None
 
 
-def _spoilt(trace: Journey, request: Sent) -> LossCause | None:
+def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
     """Return the cause if the request's target stores a different value than was created."""
     peer, value = request.target, trace.creation and trace.creation.operation.value
     held = trace.value_at(peer, trace.tick)
@@ -68,7 +72,7 @@ def _spoilt(trace: Journey, request: Sent) -> LossCause | None:
     defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
     got = (
         message
-        for message in trace.live.of_store
+        for message in trace.live.store_messages
         if (message.target, message.arrival) == (peer, tick)
     )
     if given := next((message for message in got if trace.key.encode() in message.payload), None):
@@ -81,7 +85,7 @@ def _spoilt(trace: Journey, request: Sent) -> LossCause | None:
     )
 
 
-def _lacking(trace: Journey, request: Sent) -> LossCause | None:
+def _diagnose_missing_key(trace: OperationTrace, request: Sent) -> LossCause | None:
     run, peer, creation = trace.live, request.target, trace.creation
     lacks = f"{_gets(trace, request)}, and its {run.names.store} does not have that key."
     if not run.copies:  # The student may keep the keys outside the hash table.
@@ -100,11 +104,11 @@ def _lacking(trace: Journey, request: Sent) -> LossCause | None:
         instead = (copy for copy in run.copies if (copy.peer, copy.tick) == (peer, given.arrival))
         if strange := next((copy for copy in instead if copy.key not in known), None):
             finding += f" In that tick it stores the key {strange.key!r}."
-        return _at(given, defects.NOT_KEPT, finding, place=run.handler("keep", given).place)
-    return repaired(trace, peer, lacks)
+        return _cause_at(given, defects.NOT_KEPT, finding, place=run.handler("keep", given).place)
+    return find_repair_defect(trace, peer, lacks)
 
 
-def logged(trace: Journey) -> LossCause | None:
+def find_log_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if a C++ replica does not log exactly one correct line for the request."""
     run = trace.live
     for request in trace.reached if run.has_introducer else ():
@@ -116,9 +120,9 @@ def logged(trace: Journey) -> LossCause | None:
                 [] if run.lines_with(rf"[.>]\s*{should}\b") else [f"{should} is called nowhere"]
             )
             finding = f"{gets}, and logs nothing, where {should} is due."
-            return _at(request, defect, finding, reasons, place=run.function("serve").place)
+            return _cause_at(request, defect, finding, reasons, place=run.function("serve").place)
         line = lines[0]
-        if wrong := wrong_result(trace, line):
+        if wrong := find_wrong_field(trace, line):
             defect, instead = wrong
         elif line.ok != trace.should_succeed:
             held = trace.value_at(request.target, trace.tick + (trace.kind == "create"))
@@ -142,7 +146,9 @@ def logged(trace: Journey) -> LossCause | None:
     return None
 
 
-def wrong_result(trace: Journey, line: ResultRecord) -> tuple[defects.Defect, str] | None:
+def find_wrong_field(
+    trace: OperationTrace, line: ResultRecord
+) -> tuple[defects.Defect, str] | None:
     """Check that the logged `line` has the operation's kind, key and value.
 
     Returns None if it does. Otherwise returns the defect and a phrase that says what was expected.
@@ -157,7 +163,7 @@ def wrong_result(trace: Journey, line: ResultRecord) -> tuple[defects.Defect, st
     return None
 
 
-def answered(trace: Journey) -> LossCause | None:
+def find_reply_defect(trace: OperationTrace) -> LossCause | None:
     """Return the cause if a replica's reply is missing, wrong, or not sent to the coordinator."""
     run = trace.live
     for request in (request for request in trace.reached if request.target != trace.coordinator):
@@ -167,17 +173,17 @@ def answered(trace: Journey) -> LossCause | None:
             ticks = range(trace.tick + 1, trace.tick + 2)
             later = (
                 message
-                for message in run.of_store
+                for message in run.store_messages
                 if message.tick in ticks and not message.transaction
             )
             if any(message.source == request.target for message in later):
                 continue  # The replica may answer only after emptying its inbox.
             location = run.handler("serve", request).place
-            return (request.turn and refusal_in(run, request.turn)) or _at(
+            return (request.turn and find_refusal_in(run, request.turn)) or _cause_at(
                 request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=location
             )
         reply = next((reply for reply in replies if reply.target == trace.coordinator), None)
-        cause = partial(_at, request, place=run.sender(reply or replies[0]))
+        cause = partial(_cause_at, request, place=run.sender(reply or replies[0]))
         if reply is None:
             finding = (
                 f"{gets} from peer {trace.coordinator}, and sends {replies[0].name} to "
@@ -189,7 +195,7 @@ def answered(trace: Journey) -> LossCause | None:
     return None
 
 
-def _wrong_reply(trace: Journey, request: Sent, reply: Sent) -> str:
+def _wrong_reply(trace: OperationTrace, request: Sent, reply: Sent) -> str:
     """Describe what is wrong with `reply`, or return "" if it is correct or cannot be parsed."""
     asked, answer = trace.live.fields_of(request), trace.live.fields_of(reply)
     value = trace.operation.value or ""
@@ -205,11 +211,11 @@ def _wrong_reply(trace: Journey, request: Sent, reply: Sent) -> str:
     return ""
 
 
-def _gets(trace: Journey, request: Sent) -> str:
+def _gets(trace: OperationTrace, request: Sent) -> str:
     return f"At tick {request.tick + 1} peer {request.target} gets {trace.name}"
 
 
-def _at(
+def _cause_at(
     request: Sent,
     defect: defects.Defect,
     finding: str,
@@ -219,3 +225,11 @@ def _at(
 ) -> LossCause:
     peers, tick = [request.target], request.tick + 1
     return LossCause(defect, finding, reasons or (), peers=peers, place=place, tick=tick)
+
+
+# Their names in release 0.11.
+taken = find_queue_defect
+stored = find_store_defect
+wrong_result = find_wrong_field
+logged = find_log_defect
+answered = find_reply_defect

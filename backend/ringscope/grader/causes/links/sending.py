@@ -1,26 +1,26 @@
 """Check that membership messages are sent, and that their receivers take them from the queue."""
 
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.links.joining import JOINING
-from ringscope.grader.causes.links.messages import refusal, to_others
+from ringscope.grader.causes.links.joining import JOIN_END_TICK
+from ringscope.grader.causes.links.messages import find_refusal, sent_to_others
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.lost_check import LossCause
 from ringscope.phrasing import pluralize
 
 
-def backlog(run: LiveRun) -> LossCause | None:
+def find_backlog(run: LiveRun) -> LossCause | None:
     """Return the cause if a peer handles some membership messages but leaves most in its queue."""
     ticks = range(run.log.conditions.crash_tick - 1)
-    for peer in run.log.group.members if run.is_calm else ():
+    for peer in run.log.group.members if run.is_lossless else ():
         received = [
             message
             for message in run.gossip
-            if message.target == peer and message.tick in ticks[JOINING:]
+            if message.target == peer and message.tick in ticks[JOIN_END_TICK:]
         ]
         left = [message for message in received if message.turn is None]
         if 2 * len(left) > len(received) and any(turn.handled for turn in run.turns[peer]):
             finding = (
-                f"From tick {JOINING} to {ticks.stop} peer {peer} gets {len(received)} "
+                f"From tick {JOIN_END_TICK} to {ticks.stop} peer {peer} gets {len(received)} "
                 f"messages, and leaves {len(left)} of them in its queue for a later tick."
             )
             location, tick = run.function("take").place, left[0].tick + 1
@@ -28,18 +28,18 @@ def backlog(run: LiveRun) -> LossCause | None:
     return None
 
 
-def silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCause | None:
+def find_silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCause | None:
     """Return the cause if `peer` sends no membership message to any other peer in `ticks`.
 
     If `peer` is None, this checks whether the whole group is silent.
     """
-    if not ticks or to_others(run, ticks, peer):
+    if not ticks or sent_to_others(run, ticks, peer):
         return None
-    if refused := refusal(run, ticks, peer):
+    if refused := find_refusal(run, ticks, peer):
         return refused
-    function, before = run.function("tick"), to_others(run, range(ticks.start), peer)
+    function, before = run.function("tick"), sent_to_others(run, range(ticks.start), peer)
     since = before[-1].tick + 1 if before else 0
-    later = (message for message in run.of_membership if since <= message.tick < ticks.stop)
+    later = (message for message in run.membership_messages if since <= message.tick < ticks.stop)
     to_self = [message for message in later if peer in (None, message.source)]
     sender = peer or (to_self[0].source if to_self else run.log.group.survivors[0])
     who = f"peer {peer} sends no message" if peer else "no peer sends a message"
@@ -61,3 +61,8 @@ def silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCause | 
         finding += f" The last message is {last.name} to peer {last.target}, which then is silent."
     location = (to_self and run.sender(to_self[0])) or function.place
     return LossCause(defects.NO_HEARTBEATS, finding, peers=[sender], place=location, tick=since)
+
+
+# Their names in release 0.11.
+backlog = find_backlog
+silence = find_silence

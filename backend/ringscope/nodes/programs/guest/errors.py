@@ -46,7 +46,7 @@ def describe(error: BaseException) -> str:
     return f"{type(error).__name__}: {re.sub(' at 0x[0-9a-f]+', '', text)}"[:300].removesuffix(": ")
 
 
-def excused(error: OSError, sentence: str) -> OSError:
+def mark_exempt(error: OSError, sentence: str) -> OSError:
     """Mark `error` as not the program's fault, and return it.
 
     If the program does not handle the exception, the run ends with the message `sentence`.
@@ -55,14 +55,14 @@ def excused(error: OSError, sentence: str) -> OSError:
     return error
 
 
-def excused_since_rules_10(error: OSError, sentence: str) -> OSError:
+def mark_exempt_since_rules_10(error: OSError, sentence: str) -> OSError:
     """Return `error`. From rules version 10 on, first mark it as not the program's fault."""
-    return excused(error, sentence) if RULES.is_faithful else error
+    return mark_exempt(error, sentence) if RULES.is_faithful else error
 
 
-def give_up_on(error: BaseException) -> None:
+def give_up_if_unsupported(error: BaseException) -> None:
     """End the run if `error` comes from a limit of Ringscope or an incomplete setup, not a bug."""
-    if sentence := _lack(error):
+    if sentence := _describe_missing(error):
         give_up(sentence, place_of(error))
 
 
@@ -101,14 +101,14 @@ def _limit(error: BaseException) -> str:
     )
 
 
-def _lack(error: BaseException) -> str:
+def _describe_missing(error: BaseException) -> str:
     """Describe the limit or setup problem that caused `error`, or return "" if there is none."""
     if RULES.is_faithful and (sentence := _limit(error)):
         return sentence
     functions = [frame.f_code.co_qualname for frame, _ in traceback.walk_tb(error.__traceback__)]
     match error:
         case BaseExceptionGroup(exceptions=errors) if RULES.is_faithful:
-            return next(filter(None, map(_lack, errors)), "")
+            return next(filter(None, map(_describe_missing, errors)), "")
         case UnsupportedError() | RefusedLibraryError():
             return str(error.args[-1])
         case ModuleNotFoundError(name=name):
@@ -138,7 +138,12 @@ def watch_futures(cls: Any) -> None:
 
     def set_exception(self: Any, error: Any) -> None:
         if isinstance(error, Exception) and (where := place_of(error)):
-            _UNREAD[hash(self)] = SCHEDULER.now + LONG, where, describe(error), _lack(error)
+            _UNREAD[hash(self)] = (
+                SCHEDULER.now + LONG,
+                where,
+                describe(error),
+                _describe_missing(error),
+            )
             if isinstance(error, OSError):
                 on_caught(error=error)
         store(self, error)
@@ -178,3 +183,8 @@ def check_unread() -> float:
         observe("dead-thread", sentence, where)
         del _UNREAD[number]
     return inf
+
+
+# Their names in release 0.11.
+give_up_on = give_up_if_unsupported
+excused = mark_exempt

@@ -20,7 +20,7 @@ Listed = tuple[list[int], list[int]]
 _LIST_NAME = re.compile("(?i)member|peers|nodes|neighbo|alive|live|active|table|group|ring|^ml$")
 _GONE = re.compile("(?i)fail|dead|left|leav|down$|crash|remov|offline|inactive|not (alive|active)")
 _SUSPECTED = re.compile("(?i)sus$|suspect|suspici")
-_BOXES = (dict, list, tuple, set, frozenset, deque)
+_CONTAINERS = (dict, list, tuple, set, frozenset, deque)
 
 
 def variables() -> Iterator[tuple[object, dict[str, Any]]]:
@@ -100,7 +100,7 @@ def _words(value: Any, depth: int = 3) -> list[Any]:
         return [value.name]
     if not depth or kind is float:
         return []
-    value = value if isinstance(value, _BOXES) else vars(value) if is_own(value) else ()
+    value = value if isinstance(value, _CONTAINERS) else vars(value) if is_own(value) else ()
     if not isinstance(value, dict):
         return [word for item in value for word in _words(item, depth - 1)]
     found = []
@@ -145,7 +145,7 @@ class MemberLists:
 
     def _read(self, value: Any) -> Listed | None:
         """Return the members and suspects listed in `value`, or None if it mentions no peer."""
-        if not isinstance(value, _BOXES):
+        if not isinstance(value, _CONTAINERS):
             return None
         members, suspects, names_peers = set(), set(), False
         for entry in value.items() if isinstance(value, dict) else value:
@@ -168,9 +168,9 @@ class MemberLists:
         if SCHEDULER.now - self._searched >= (1 if self._holders else 0.1):
             self._searched, self._holders = SCHEDULER.now, dict(self._search())
         found = {label: names.get(name) for label, (names, name) in self._holders.items()}
-        return {label: self._read_again(label, value) for label, value in found.items()}
+        return {label: self._read_cached(label, value) for label, value in found.items()}
 
-    def _read_again(self, label: str, value: Any) -> Listed:
+    def _read_cached(self, label: str, value: Any) -> Listed:
         """Parse a member list, or reuse the last result if its marshalled bytes are unchanged."""
         try:
             content = marshal.dumps(value, FORMAT)

@@ -33,7 +33,7 @@ _WRAPPERS = (
     "subprocess", "os", "socket", "ssl", "multiprocessing", "asyncio", "concurrent", "logging",
     "pathlib", "shutil", __package__,
 )  # fmt: skip
-_CURE = "replace that call in prepare"
+_DEFAULT_FIX = "replace that call in prepare"
 
 real_exit, _read, _write = os._exit, os.read, os.write
 _noted: set[tuple[str, str]] = set()
@@ -139,7 +139,7 @@ def failure(number: int) -> OSError:
     return OSError(number, os.strerror(number))
 
 
-def describe_limit(action: str, fix: str = _CURE) -> str:
+def describe_limit(action: str, fix: str = _DEFAULT_FIX) -> str:
     """Return the message that a peer cannot do `action`, followed by the suggested `fix`."""
     return (
         f"a peer cannot {action}, which is a limit of Ringscope and no fault of the program; {fix}"
@@ -166,7 +166,7 @@ def is_called_by_user() -> bool:
     return False
 
 
-def refuse(action: str, fix: str = _CURE) -> NoReturn:
+def refuse(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
     """End the run because `action` is not supported, even if only a library attempted it.
 
     Use this only if continuing would give a wrong result, and only if `RULES.is_faithful`.
@@ -177,7 +177,7 @@ def refuse(action: str, fix: str = _CURE) -> NoReturn:
     give_up(describe_limit(action, fix), place())
 
 
-def unsupported(action: str, fix: str = _CURE) -> NoReturn:
+def unsupported(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
     """Reject the unsupported `action`, and end the run if the user's own code attempted it.
 
     A library gets an `UnsupportedError` instead, because it may have a fallback.
@@ -187,7 +187,7 @@ def unsupported(action: str, fix: str = _CURE) -> NoReturn:
     raise UnsupportedError(describe_limit(action, fix))
 
 
-def unsupported_with_note(action: str, fix: str = _CURE) -> NoReturn:
+def unsupported_with_note(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
     """Call `unsupported`, but first report a note in case a library hides the exception."""
     note_limit(describe_limit(action, fix))
     unsupported(action, fix)

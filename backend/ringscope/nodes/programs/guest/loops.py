@@ -28,9 +28,9 @@ from .journal import OWN_FILES, observe
 from .threads import SCHEDULER
 
 #: The iterations after which a loop is checked for polling: at first, and once it is known to poll.
-_SUSPICIOUS, _KNOWN = 1_000, 3
+_CHECK_INTERVAL, _POLLING_CHECK_INTERVAL = 1_000, 3
 #: The iterations that a loop which is not polling may run in one tick.
-_ROUNDS = 100_000
+_MAX_ITERATIONS_PER_TICK = 100_000
 _SIZED = (list, dict, set, deque, bytearray)
 
 _polling: set[str] = set()
@@ -63,7 +63,7 @@ def _is_own_class(kind: Any) -> bool:
 
 
 @cache
-def _telling_part(kind: Any) -> str:
+def _change_indicator(kind: Any) -> str:
     """Return what to compare for instances of `kind`, such as "length", or "" for nothing."""
     if kind in (int, str, bytes, bool, float, ModuleType):
         return {float: "rounded", ModuleType: "module"}.get(kind, "value")
@@ -77,7 +77,7 @@ def _state(values: Any, depth: int) -> list[object]:
     found: list[object] = []
     for value in values:
         kind: Any = type(value)
-        if not (part := _telling_part(kind)):
+        if not (part := _change_indicator(kind)):
             continue
         if part == "value":
             found.append(value)
@@ -101,7 +101,11 @@ def _on_round(where: str) -> None:
     if (loop := loops.get(where)) is None:
         loop = loops[where] = [0, None]
     rounds = loop[0] = loop[0] + 1
-    every = _KNOWN if where in _polling and rounds < _SUSPICIOUS else _SUSPICIOUS
+    every = (
+        _POLLING_CHECK_INTERVAL
+        if where in _polling and rounds < _CHECK_INTERVAL
+        else _CHECK_INTERVAL
+    )
     if rounds < every or rounds % every > 1:
         return
     frame = sys._getframe(1)
@@ -114,7 +118,7 @@ def _on_round(where: str) -> None:
         observe("polling", "This loop polls without ever waiting, and so burns a core.", where)
         loop[0] = 1
         SCHEDULER.doze()
-    elif rounds > _ROUNDS:
+    elif rounds > _MAX_ITERATIONS_PER_TICK:
         SCHEDULER.wait(None, SCHEDULER.until - SCHEDULER.now + 1e-3)
 
 

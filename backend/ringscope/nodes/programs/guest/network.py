@@ -14,7 +14,7 @@ from itertools import count
 from math import inf
 from typing import Any, cast
 
-from .errors import excused, excused_since_rules_10
+from .errors import mark_exempt, mark_exempt_since_rules_10
 from .journal import (
     FIRST_FD,
     RECORDS,
@@ -37,12 +37,12 @@ UDP, TCP = _socket.SOCK_DGRAM, _socket.SOCK_STREAM
 READ, WRITE, ERROR, HANG_UP = 1, 4, 8, 16
 ANY, LOOPBACK = "0.0.0.0", "127.0.0.1"
 #: The headers of a datagram from a connected socket, and of a broadcast.
-CONNECTED, FOR_ALL = (1,), (2,)
+CONNECTED, BROADCAST = (1,), (2,)
 _KNOWN = {"": ANY, "localhost": LOOPBACK, "<broadcast>": "255.255.255.255"}
 #: The extra bytes that each datagram uses in a receive buffer, as on Linux.
-_OVERHEAD = 768
+_DATAGRAM_OVERHEAD_BYTES = 768
 #: If all peers share a host, an automatically chosen port modulo this number is the peer's number.
-_SHARES = 64
+_PORT_MODULUS = 64
 
 
 class End:
@@ -96,7 +96,8 @@ class End:
     def is_full(self) -> bool:
         """Return whether the receive buffer is full."""
         return bool(
-            sum(len(data) + _OVERHEAD for data, _ in self.queue) >= self.option("SO_RCVBUF")
+            sum(len(data) + _DATAGRAM_OVERHEAD_BYTES for data, _ in self.queue)
+            >= self.option("SO_RCVBUF")
         )
 
     def is_listening(self) -> bool:
@@ -197,11 +198,11 @@ class Network:
         error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
         if re.fullmatch(r"[\da-f]*(:[\da-f]*){2,}", name):
             limit = describe_limit("use IPv6", "give it addresses of IPv4")
-            raise excused_since_rules_10(error, limit)
+            raise mark_exempt_since_rules_10(error, limit)
         if (
             re.fullmatch(r"[\w.-]+", name) and not is_number
         ):  # Any other name would also fail on a real network.
-            raise excused(error, f"the program needs the host {name}; name it in hosts")
+            raise mark_exempt(error, f"the program needs the host {name}; name it in hosts")
         raise error
 
     def peer_at(self, ip: str) -> int:
@@ -223,7 +224,7 @@ class Network:
         my_port = next(declared for declared, peer in self.owners.items() if peer == self.me)
         fixed = (end.port for end in self.bound.values() if end.chosen_at is None)
         others = (self.owners.get(port - fixed_port + my_port) for fixed_port in fixed)
-        return next(filter(None, others), port % _SHARES if port >= 32768 else self.me)
+        return next(filter(None, others), port % _PORT_MODULUS if port >= 32768 else self.me)
 
     def misses(self, type: int, ip: str, port: int) -> bool:
         """Return whether `ip` is this peer, but `port` is bound to another of its addresses.
@@ -241,7 +242,7 @@ class Network:
         """Return a random unused port for a socket of the given `type`."""
         for _ in range(1000):
             port = SCHEDULER.random.randrange(32768, 60928)
-            port += self.me - port % _SHARES if self.owners else 0
+            port += self.me - port % _PORT_MODULUS if self.owners else 0
             if (type, port) not in self.bound and port not in self.owners:
                 return port
         raise failure(errno.EADDRINUSE)
@@ -287,11 +288,11 @@ class Network:
             return
         ends = last.sharers() if (last := self.listener(UDP, peer, port)) else []
         takers = (end for wanted in ((ip, source), None) for end in ends if end.remote == wanted)
-        ends = [*takers][: None if header == FOR_ALL else 1]
+        ends = [*takers][: None if header == BROADCAST else 1]
         if not ends and header == CONNECTED:
             self.transmit(peer, ("refused", port, source, b"", ()), ip, "")
         for end in ends:
-            if header == FOR_ALL and end.host != ANY:
+            if header == BROADCAST and end.host != ANY:
                 observe(
                     "localhost",
                     f"Port {port} is bound to one address, so it gets no broadcast.",
@@ -306,7 +307,7 @@ class Network:
         """Record that a packet has arrived from another peer."""
         self._has_heard, self._unanswered = True, None
 
-    def check_lack(self) -> None:
+    def check_missing_ipv6(self) -> None:
         """Report a note if opening an IPv6 socket failed, and no other socket is open."""
         lack, self.lacks = self.lacks, None
         if lack and all(end.partner or not fd for fd, end in self.open.items()):
@@ -329,3 +330,6 @@ class Network:
 
 
 NETWORK = Network()
+
+
+FOR_ALL = BROADCAST  # its name in release 0.11

@@ -9,7 +9,7 @@ from typing import Any
 from .journal import RULES, failure, observe, refuse, unsupported_with_note
 
 #: The options that the virtual system implements, each with its default on Linux.
-_OBEYED: dict[str, Any] = {
+_IMPLEMENTED_OPTIONS: dict[str, Any] = {
     "SO_REUSEADDR": False, "SO_REUSEPORT": False, "SO_BROADCAST": False, "SO_RCVBUF": 212_992,
     "SO_RCVTIMEO": (0, 0), "SO_SNDTIMEO": (0, 0), "SO_LINGER": (0, 0), "SO_KEEPALIVE": False,
     "TCP_KEEPIDLE": 7200, "TCP_KEEPINTVL": 75, "TCP_KEEPCNT": 9, "TCP_USER_TIMEOUT": 0,
@@ -25,7 +25,7 @@ _KEPT: dict[str, Any] = {
 }  # fmt: skip
 #: The options that are ignored, with a note unless they are set to their default.
 _FIXED: dict[str, Any] = {"SO_RCVLOWAT": 1, "SO_DEBUG": False, "TCP_DEFER_ACCEPT": 0}
-DEFAULTS = _OBEYED | _KEPT | _FIXED
+DEFAULTS = _IMPLEMENTED_OPTIONS | _KEPT | _FIXED
 #: The read-only options.
 _FACTS = ("SO_TYPE", "SO_ERROR", "SO_ACCEPTCONN", "SO_DOMAIN", "SO_PROTOCOL")
 _RANGES = {

@@ -20,7 +20,7 @@ from greenlet import getcurrent
 
 from . import tcp
 from .adapter import Program, RefusedError, hide_ringscope
-from .errors import check_unread, describe, give_up_on, place_of
+from .errors import check_unread, describe, give_up_if_unsupported, place_of
 from .guard import GUARD
 from .inspection import MemberLists, event_loop, plain
 from .journal import OWN_FILES, PIPE, RECORDS, give_up, observe, place
@@ -30,12 +30,12 @@ from .system import CHANCE, EPOCH, HELPER
 from .threads import SCHEDULER, wait
 
 #: The maximum simulated time between two packets of the same tick, in seconds.
-_GAP = 1e-4
+_MAX_PACKET_GAP_SECONDS = 1e-4
 #: The seconds to wait after starting a program or typing a line, before the next one follows.
-_STARTUP = 0.5
+_STARTUP_SECONDS = 0.5
 #: How many thread switches per tick are reported as separate steps. Inspecting the program after
 #: every switch would be slow.
-_APART = 3
+_SEPARATE_STEPS = 3
 #: The turns between two garbage collections. Automatic collection is off, because its timing would
 #: depend on what is cached.
 _COLLECT_EVERY = 50
@@ -120,12 +120,12 @@ class Peer:
                 self._enter(words)
             adapter.prepare()
         except Exception as error:
-            give_up_on(error)
+            give_up_if_unsupported(error)
             where = place_of(error) or setup["file"]
             give_up(f"{describe(error)}; that is in the class, not in the program", where)
         for words in helpers:
             _spawn(partial(self._run, words, ModuleType("__main__")), "main")
-            wait(None, _STARTUP)
+            wait(None, _STARTUP_SECONDS)
         self._has_begun, self._has_joined = True, not typed
         _spawn(partial(self._type, typed), "")
         try:
@@ -137,11 +137,11 @@ class Peer:
             _spawn(_shut_down, "", daemon=False)
 
     def _type(self, text: str) -> None:
-        wait(None, _STARTUP)
+        wait(None, _STARTUP_SECONDS)
         NETWORK.is_up = True
         for line in text.splitlines():
             self._adapter.type(line or "\n")
-            wait(None, _STARTUP)
+            wait(None, _STARTUP_SECONDS)
         self._has_joined = True
 
     def _enter(self, words: list[str]) -> list[str]:
@@ -182,7 +182,7 @@ class Peer:
 
     def _on_error(self, error: BaseException, thread: str) -> None:
         """Report an uncaught exception in `thread`. The other threads keep running."""
-        give_up_on(error)
+        give_up_if_unsupported(error)
         where, text = place_of(error), describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
             give_up(f"{text}; that is in the class, not in the program", where)
@@ -215,7 +215,7 @@ class Peer:
         except RefusedError:
             RECORDS.append(("answer", client, False, None))
         except Exception as error:  # The outcome of the operation is unknown.
-            give_up_on(error)
+            give_up_if_unsupported(error)
             RECORDS.append(("unknown", client, place_of(error), describe(error)))
 
     def _leave(self) -> None:
@@ -237,7 +237,7 @@ class Peer:
         length, scheduler = self._length, SCHEDULER
         scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
         until = scheduler.until = (tick + 1) * length
-        gap, self._steps = min(_GAP, length / (2 * len(packets) + 2)), []
+        gap, self._steps = min(_MAX_PACKET_GAP_SECONDS, length / (2 * len(packets) + 2)), []
         if self._has_ended or (0, "kill", []) in requests:
             return self._tick_of(self._answer(packets), tick), self._steps
         # Let the program run after each packet, as if it were fast enough to keep up.
@@ -252,10 +252,10 @@ class Peer:
         if self._turns % _COLLECT_EVERY == 0:
             gc.collect()
         wake = -inf
-        for number in range(_APART + 1):
+        for number in range(_SEPARATE_STEPS + 1):
             if wake < until:
-                wake = self._step("time", 0, until, once=number < _APART)
-        NETWORK.check_lack()
+                wake = self._step("time", 0, until, once=number < _SEPARATE_STEPS)
+        NETWORK.check_missing_ipv6()
         wake = min(wake, tcp.flush(), NETWORK.check_silence(), check_unread())
         if all(task.thread.daemon for task in scheduler.tasks):
             self._end()

@@ -18,7 +18,7 @@ from typing import Any
 from greenlet import getcurrent
 
 from . import options, rules9
-from .errors import excused
+from .errors import mark_exempt
 from .journal import (
     FIRST_FD,
     RECORDS,
@@ -32,9 +32,9 @@ from .journal import (
 )
 from .network import (
     ANY,
+    BROADCAST,
     CONNECTED,
     ERROR,
-    FOR_ALL,
     HANG_UP,
     LOOPBACK,
     NETWORK,
@@ -53,10 +53,10 @@ _MAX_DATAGRAM = 65_507
 #: The bytes that one `send` accepts even if `SO_SNDBUF` is smaller.
 _SEGMENT = 65_536
 #: The simulated time that one send takes, in seconds.
-_SENDING = 5e-5
+_SEND_SECONDS = 5e-5
 #: A peer causes a storm if it exceeds either limit within one second: the first for repeated
 #: datagrams, or the second for all datagrams.
-_STORM_REPEATS, _STORM = 2_000, 15_000
+_STORM_REPEATS, _STORM_DATAGRAMS = 2_000, 15_000
 _INVALID = 32  # The value of `POLLNVAL`.
 _PROTOCOLS = {TCP: _socket.IPPROTO_TCP, UDP: _socket.IPPROTO_UDP}
 _MULTIPATH_TCP = 262  # A program cannot distinguish this protocol from TCP.
@@ -75,7 +75,7 @@ class _StormWatch:
             self._second, self._count, self._different = second, 0, set()
         self._count += 1
         self._different.add((peer, data))
-        if self._count > min(_STORM, len(self._different) + _STORM_REPEATS):
+        if self._count > min(_STORM_DATAGRAMS, len(self._different) + _STORM_REPEATS):
             said = f"a storm: more than {self._count // 1000 * 1000:,} datagrams in one second"
             RECORDS.append(("error", place(), getattr(getcurrent(), "title", ""), said, False))
             os._exit(1)
@@ -107,7 +107,7 @@ def _new_end(family: int, type: int, proto: int) -> End:
             raise UnsupportedError(errno.EAFNOSUPPORT, reason)
         # Many programs fall back to IPv4, as they would on a machine without IPv6.
         NETWORK.lacks = reason, place()
-        raise excused(failure(errno.EAFNOSUPPORT), reason)
+        raise mark_exempt(failure(errno.EAFNOSUPPORT), reason)
     if proto not in (0, _PROTOCOLS[type]):
         raise failure(errno.EPROTONOSUPPORT)
     end = End() if type == UDP else Stream()
@@ -123,7 +123,8 @@ class Socket:
     """
 
     __slots__ = ("_end", "_kind", "timeout")
-    family, type, proto = (property(lambda self, at=at: self._kind[at]) for at in range(3))  # type: ignore[misc]
+    # type: ignore[misc]
+    family, type, proto = (property(lambda self, at=at: self._kind[at]) for at in range(3))
 
     def __init__(self, family: int = 2, type: int = TCP, proto: int = 0, fileno: Any = None):
         self._end: Any = None
@@ -142,7 +143,7 @@ class Socket:
             raise failure(errno.EBADF)
         return self._end
 
-    def _patience(self, event: int, flags: int = 0) -> float | None:
+    def _timeout_for(self, event: int, flags: int = 0) -> float | None:
         """Return the seconds that a read or write may block, or None for no limit.
 
         A timeout from `settimeout` takes precedence over `flags` and the socket options.
@@ -154,7 +155,7 @@ class Socket:
 
     def _await(self, event: int, flags: int = 0, late: int = errno.EAGAIN) -> Any:
         end = self._open
-        is_ready = wait(lambda: end.events() & (event | ERROR), self._patience(event, flags))
+        is_ready = wait(lambda: end.events() & (event | ERROR), self._timeout_for(event, flags))
         # Another thread has closed the socket.
         if self._end is None and self.timeout and NETWORK.is_faithful:
             raise failure(errno.EBADF)
@@ -169,7 +170,9 @@ class Socket:
         if NETWORK.peer_at(ip) != NETWORK.me:
             observe("unknown-host", f"{ip} is not this peer's address; name the peers in ips.")
             sentence = f"peer {NETWORK.me} binds to {ip}, which is not its address"
-            raise excused(failure(errno.EADDRNOTAVAIL), f"{sentence}; check ips, hosts and command")
+            raise mark_exempt(
+                failure(errno.EADDRNOTAVAIL), f"{sentence}; check ips, hosts and command"
+            )
         if self._open.port:
             raise failure(errno.EINVAL)
         self._open.bind(ip, port)
@@ -258,7 +261,7 @@ class Socket:
             raise failure(errno.EACCES)
         if end.error:
             self._await(WRITE)
-        header = FOR_ALL if is_broadcast else CONNECTED if end.remote == (ip, port) else ()
+        header = BROADCAST if is_broadcast else CONNECTED if end.remote == (ip, port) else ()
         header = header if NETWORK.is_faithful else ()
         if NETWORK.misses(UDP, ip, port):
             end.error = errno.ECONNREFUSED if header else 0
@@ -269,7 +272,7 @@ class Socket:
         for peer in range(1, NETWORK.size + 1) if is_broadcast else [NETWORK.route(UDP, ip, port)]:
             _STORMS.count(peer, data)
             NETWORK.transmit(peer, ("udp", end.port, port, data, header), source_ip, place())
-        SCHEDULER.now += _SENDING
+        SCHEDULER.now += _SEND_SECONDS
         note_progress()
         if SCHEDULER.now >= SCHEDULER.until:
             wait(None, 0)
@@ -320,7 +323,7 @@ class Socket:
             room = min(room, max(_SEGMENT, end.option("SO_SNDBUF")))
         if part := bytes(data[:room]):
             end.write(part)
-            SCHEDULER.now += _SENDING
+            SCHEDULER.now += _SEND_SECONDS
         return len(part)
 
     def sendall(self, data: Any, flags: int = 0) -> None:
@@ -344,7 +347,7 @@ class Socket:
             and (self.timeout is None or not NETWORK.is_faithful)
         ):
             end.wanted = size
-            wait(lambda: len(end.buffer) >= size or end.at_end, self._patience(READ, flags))
+            wait(lambda: len(end.buffer) >= size or end.at_end, self._timeout_for(READ, flags))
             end.wanted, flags = 0, flags | _socket.MSG_DONTWAIT
         self._await(READ, flags)
         peeks, data, sender = flags & _socket.MSG_PEEK, b"", None
@@ -501,7 +504,7 @@ def getaddrinfo(
     unknown = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
     if family not in (_socket.AF_UNSPEC, _socket.AF_INET):
         error = _socket.gaierror(_socket.EAI_FAMILY, "ai_family not supported")
-        raise excused(error, describe_limit("use IPv6", "give it addresses of IPv4"))
+        raise mark_exempt(error, describe_limit("use IPv6", "give it addresses of IPv4"))
     other_protocols = "look up addresses for other protocols than UDP and TCP"
     if type not in (0, *_PROTOCOLS):
         refuse(other_protocols)
@@ -531,7 +534,9 @@ def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
     if not NETWORK.is_faithful:
         return rules9.find_host(name)
     if not (peer := NETWORK.peer_at(ip := NETWORK.resolve(name))):
-        raise excused(_socket.herror(1, "Unknown host"), f"no peer has the address {ip}; check ips")
+        raise mark_exempt(
+            _socket.herror(1, "Unknown host"), f"no peer has the address {ip}; check ips"
+        )
     return "localhost" if ip == LOOPBACK else NETWORK.hosts[peer], [], [ip]
 
 

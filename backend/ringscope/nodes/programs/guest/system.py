@@ -20,7 +20,7 @@ from typing import Any, NoReturn
 from greenlet import getcurrent
 
 from . import signals, sockets
-from .errors import describe, give_up_on, note_read, on_caught, place_of, watch_futures
+from .errors import describe, give_up_if_unsupported, note_read, on_caught, place_of, watch_futures
 from .journal import (
     FIRST_FD,
     RECORDS,
@@ -49,7 +49,7 @@ CHANCE = random.Random(0)
 #: The maximum number of printed characters to keep in one record.
 _MAX_PRINTED = 10_000
 #: The functions of `os` that would pass the descriptor of a virtual socket to the real system.
-_BY_NUMBER = (
+_FD_FUNCTIONS = (
     "read", "readv", "write", "writev", "sendfile", "close", "dup", "dup2", "fstat", "get_blocking",
     "set_blocking", "get_inheritable",
 )  # fmt: skip
@@ -313,7 +313,7 @@ def _install_process() -> None:
         set_inheritable=lambda *_: None,
         fsync=lambda fd: None,  # A simulated crash never loses written data.
     )
-    for name in _BY_NUMBER:
+    for name in _FD_FUNCTIONS:
         setattr(os, name, staticmethod(partial(without_sockets, name, getattr(os, name))))
     _set(sys, stdin=TERMINAL, stdout=Terminal(1), stderr=Terminal(2))
     _set(sys, __stdin__=sys.stdin, __stdout__=sys.stdout, __stderr__=sys.stderr)
@@ -329,7 +329,7 @@ def _report_lost_error(loop: Any, context: dict[str, Any]) -> None:
 def _report_failed_request(*_: object) -> None:
     """Report an exception from a `socketserver` request handler, which would only be printed."""
     if error := sys.exception():
-        give_up_on(error)
+        give_up_if_unsupported(error)
         observe("dead-thread", f"A request has ended with {describe(error)}.", place_of(error))
 
 

@@ -15,13 +15,13 @@ from .network import ANY, ERROR, HANG_UP, LOOPBACK, NETWORK, READ, TCP, WRITE, E
 from .threads import SCHEDULER
 
 #: The seconds without an acknowledgement after which a connection times out, as on Linux.
-_SEND_PATIENCE = 924
+_SEND_TIMEOUT_SECONDS = 924
 #: The maximum sizes of the send buffer and the receive buffer in bytes, as on Linux.
-_UNCONFIRMED, _UNREAD = 4 * 2**20, 6 * 2**20
+_SEND_BUFFER_BYTES, _UNREAD = 4 * 2**20, 6 * 2**20
 #: The seconds for which a port stays reserved on the side that closed the connection first.
 _TIME_WAIT = 60
 #: The maximum seconds between retransmissions. Linux waits up to 120, so it would recover later.
-_LONGEST_PAUSE = 3.2
+_MAX_RETRY_SECONDS = 3.2
 
 #: All connections by their local token, and the incoming connections by their remote token.
 _STREAMS: dict[int, "Stream"] = {}
@@ -71,7 +71,9 @@ class Stream(End):
         """Return the free space in the send buffer, in bytes."""
         if not NETWORK.is_faithful:
             return sys.maxsize
-        return _UNCONFIRMED - (self._written - self._unconfirmed[0][0] if self._unconfirmed else 0)
+        return _SEND_BUFFER_BYTES - (
+            self._written - self._unconfirmed[0][0] if self._unconfirmed else 0
+        )
 
     def is_listening(self) -> bool:
         """Return whether the socket accepts connections."""
@@ -112,7 +114,7 @@ class Stream(End):
         self.state, self._peer, self.remote, self._place = state, peer, (ip, port), place()
         self._token = SCHEDULER.random.getrandbits(60) + 1
         _STREAMS[self._token] = self
-        self._expect(max(1.0, self.timeout))
+        self._start_retry_timer(max(1.0, self.timeout))
         self._repeat()
 
     def write(self, data: bytes) -> None:
@@ -120,7 +122,7 @@ class Stream(End):
         number, self.is_shut, self._place = self._written, not data, place() or self._place
         self._written += len(data) or 1
         if not self._unconfirmed:
-            self._expect(self.timeout)
+            self._start_retry_timer(self.timeout)
         self._unconfirmed.append((number, data))
         self._send("data" if data else "fin", number, data)
 
@@ -152,7 +154,7 @@ class Stream(End):
             if tell:
                 self._send("reset")
 
-    def _expect(self, pause: float) -> None:
+    def _start_retry_timer(self, pause: float) -> None:
         self._since, self._pause, self._retry_at = SCHEDULER.now, pause, SCHEDULER.now + pause
         _BUSY[self._token] = self
 
@@ -177,12 +179,14 @@ class Stream(End):
         now = SCHEDULER.until
         if now > self._retry_at:
             default_timeout = (
-                _SEND_PATIENCE if self.state == "open" else 2 * 2 ** self.option("TCP_SYNCNT") - 1
+                _SEND_TIMEOUT_SECONDS
+                if self.state == "open"
+                else 2 * 2 ** self.option("TCP_SYNCNT") - 1
             )
             if now - self._since > (self.option("TCP_USER_TIMEOUT") / 1000 or default_timeout):
                 self.abort(errno.ETIMEDOUT, tell=False)
                 return now
-            self._pause = max(self._pause, min(2 * self._pause, _LONGEST_PAUSE))
+            self._pause = max(self._pause, min(2 * self._pause, _MAX_RETRY_SECONDS))
             self._retry_at = now + self._pause
             self._repeat()
         if self._owes_ack:
@@ -241,7 +245,7 @@ class Stream(End):
         waiting = self._unconfirmed
         while waiting and waiting[0][0] + (len(waiting[0][1]) or 1) <= confirmed:
             waiting.popleft()
-            self._expect(self.timeout if waiting else inf)
+            self._start_retry_timer(self.timeout if waiting else inf)
 
     def _take(self, number: int, data: bytes) -> None:
         self._early[number] = max(data, self._early.get(number, b""), key=len)

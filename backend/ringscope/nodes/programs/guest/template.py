@@ -21,7 +21,7 @@ from .loops import COMPILER
 
 #: Modules that must not be preloaded, because importing them has side effects or a peer replaces
 #: them.
-_NOT_AHEAD = ("antigravity", "this", "ringscope", "__main__", "tkinter", "turtle", "readline")
+_NEVER_PRELOADED = ("antigravity", "this", "ringscope", "__main__", "tkinter", "turtle", "readline")
 
 
 def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: list[str]) -> None:
@@ -44,7 +44,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
     GUARD.install()
     user_files: dict[str, None] = {}
     for script in scripts:
-        _import_ahead(script, [os.path.dirname(script), *roots], user_files)
+        _preload_imports(script, [os.path.dirname(script), *roots], user_files)
     COMPILER.roots, COMPILER.cache, GUARD.is_on = roots, os.path.join(root, "compiled"), False
     for file in user_files:
         with suppress(Exception):  # The peer will hit the same error, and report it.
@@ -96,7 +96,7 @@ def _on_hang(patience: int, frame: Any) -> None:
     give_up(sentence, place(frame))
 
 
-def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
+def _preload_imports(file: str, roots: list[str], seen: dict[str, None]) -> None:
     """Import the libraries that `file` imports at top level, directly or via user modules.
 
     The user's own modules are only parsed and added to `seen`. They are not executed.
@@ -120,8 +120,8 @@ def _import_ahead(file: str, roots: list[str], seen: dict[str, None]) -> None:
             paths = [os.path.normpath(s + end) for s in stems for end in (".py", "/__init__.py")]
             for path in filter(os.path.isfile, paths):
                 if path not in seen:
-                    _import_ahead(path, roots, seen)
+                    _preload_imports(path, roots, seen)
             is_own = level or any(map(os.path.exists, (*stems, *paths)))
-            if not is_own and parts[0] not in _NOT_AHEAD:
+            if not is_own and parts[0] not in _NEVER_PRELOADED:
                 with suppress(Exception):  # The peer will hit the same error, and report it.
                     __import__(name)

@@ -15,7 +15,7 @@ from greenlet import getcurrent, greenlet
 from .journal import RULES, observe, place
 
 #: The simulated seconds that a thread switch takes, and that reading the clock takes.
-SWITCH, GLANCE = 1e-5, 1e-6
+SWITCH, CLOCK_READ_SECONDS = 1e-5, 1e-6
 #: The seconds after which a note reports a long wait, such as for a lock or for a first packet.
 LONG = 10
 
@@ -63,13 +63,13 @@ class Scheduler:
 
     def clock(self) -> float:
         """Advance the simulated time slightly and return it, so that no two readings are equal."""
-        self.now += GLANCE
+        self.now += CLOCK_READ_SECONDS
         return self.now
 
     def busy_clock(self) -> float:
         """Return the simulated processor time, which grows only by polling and by reading it."""
-        self._busy += GLANCE
-        self.now += GLANCE
+        self._busy += CLOCK_READ_SECONDS
+        self.now += CLOCK_READ_SECONDS
         return self._busy
 
     def spawn(self, function: Callable[[], object], thread: object, title: str) -> Task:
@@ -114,7 +114,9 @@ class Scheduler:
     def doze(self) -> None:
         """Suspend a polling thread until a packet arrives, a thread has run, or the tick ends."""
         news, since = self.news, self.now
-        self._suspend(getcurrent(), lambda: self.news > news, max(self.now, self.until + GLANCE))
+        self._suspend(
+            getcurrent(), lambda: self.news > news, max(self.now, self.until + CLOCK_READ_SECONDS)
+        )
         self._busy += self.now - since
 
     def _suspend(self, task: Any, ready: Callable[[], object] | None, deadline: float) -> None:
@@ -167,7 +169,7 @@ class Lock:
             # Report a long wait, except in `Condition.wait`, where waiting for a long time is
             # normal.
             if limit is None and sys._getframe(1).f_code.co_qualname != "Condition.wait":
-                wait(self._is_free, LONG) or self._remark()
+                wait(self._is_free, LONG) or self._report_long_wait()
             if not wait(self._is_free, limit):
                 return False
         self._holder, self._taken_at = getcurrent(), place()
@@ -186,7 +188,7 @@ class Lock:
     def _is_free(self) -> bool:
         return self._holder is None
 
-    def _remark(self) -> bool:
+    def _report_long_wait(self) -> bool:
         holder, took = self._holder, f" at {self._taken_at}" if self._taken_at else ""
         if holder is getcurrent():
             who = f"it has taken itself{took}"
@@ -202,3 +204,6 @@ class Lock:
         self._holder = None
 
     __enter__, __exit__ = acquire, release
+
+
+GLANCE = CLOCK_READ_SECONDS  # its name in release 0.11

@@ -39,16 +39,16 @@ from ringscope.workloads.model_states import identity_of
 
 #: The steps from a node to one of its values. Each is applied as `getter(value, key, default)`. For
 #: example, `node.disk["term"]` is `((getattr, "disk"), (dict.get, "term"))`.
-_Place: TypeAlias = tuple[tuple[Callable[[Any, Any, Any], Any], Any], ...]
+_Path: TypeAlias = tuple[tuple[Callable[[Any, Any, Any], Any], Any], ...]
 
 _MISSING = object()
-_CONSTANTS = frozenset({int, bool, float, str, bytes, type(None)})
-_DICTS = frozenset({dict, defaultdict, Counter, OrderedDict})
+_IMMUTABLE_TYPES = frozenset({int, bool, float, str, bytes, type(None)})
+_DICT_TYPES = frozenset({dict, defaultdict, Counter, OrderedDict})
 #: The simulator sets these attributes, so a change in them says nothing about the user's code.
-_GIVEN = "id", "now", "peers"
+_SIMULATOR_ATTRIBUTES = "id", "now", "peers"
 
 
-class Stakes:
+class VacuityTracker:
     """Tracks each invariant of one run until a value that it reads changes.
 
     Invariants are identified by their index in `code.invariants`.
@@ -63,14 +63,16 @@ class Stakes:
     """
 
     def __init__(self, code: NodeCode, exercised: set[int]) -> None:
-        self._code, self._at_stake = code, exercised
+        self._code, self._exercised = code, exercised
         indexes = [index for index in range(len(code.invariants)) if index not in exercised]
         self._external = {n: _external_state(code.invariants[n].function) for n in indexes}
         exercised.update(index for index in indexes if self._external[index] is None)
-        self.unchanged: dict[int, _Reads | None] = {n: None for n in indexes if n not in exercised}
-        self._firsts: dict[int, Node] = {}  # Keyed by peer number.
+        self.unchanged: dict[int, _ReadSet | None] = {
+            n: None for n in indexes if n not in exercised
+        }
+        self._baselines: dict[int, Node] = {}  # Keyed by peer number.
         self._running: list[NodeRunner] = []
-        self._crashes = 0
+        self._crash_count = 0
 
     def check(
         self, running: list[NodeRunner], paused: Collection[int], crashed: Sequence[Node]
@@ -82,15 +84,15 @@ class Stakes:
         """
         if not self.unchanged:
             return False
-        is_first_call = not self._firsts
-        if running != self._running or len(crashed) != self._crashes:
+        is_first_call = not self._baselines
+        if running != self._running or len(crashed) != self._crash_count:
             # A peer has started or stopped. The invariants get different arguments, so their read
             # sets are out of date. A restarted peer keeps its original baseline.
-            self._running, self._crashes = running, len(crashed)
+            self._running, self._crash_count = running, len(crashed)
             self.unchanged = dict.fromkeys(self.unchanged)
             for node in (*(runner.node for runner in running), *crashed):
-                if node.id not in self._firsts:
-                    self._firsts[node.id] = _copy_of(node, self._code.class_state)
+                if node.id not in self._baselines:
+                    self._baselines[node.id] = _copy_node(node, self._code.class_state)
         newly_exercised = []
         for index, reads in self.unchanged.items():
             # This comes first, since an invariant that keeps a history must not be called again.
@@ -100,28 +102,28 @@ class Stakes:
                 continue
             if (
                 reads is None
-                or not reads.lasts
+                or not reads.is_reusable
                 or (reads.paused is not None and reads.paused != {*paused})
             ):
-                reads = self.unchanged[index] = _Reads(self._firsts)
+                reads = self.unchanged[index] = _ReadSet(self._baselines)
                 nodes = [runner.node for runner in running]
-                reads.learn(self._code.invariants[index], nodes, paused, crashed)
-            if reads.have_changed():
+                reads.record(self._code.invariants[index], nodes, paused, crashed)
+            if reads.has_changed():
                 newly_exercised.append(index)
         for index in newly_exercised:
             del self.unchanged[index]
-            self._at_stake.add(index)
+            self._exercised.add(index)
         return is_first_call or bool(newly_exercised)
 
 
-class _Changed(BaseException):
+class _ValueChanged(BaseException):
     """Aborts an invariant that is about to use a baseline value which is out of date.
 
     This is a `BaseException` so that `except Exception` in the user's code does not catch it.
     """
 
 
-class _Reads:
+class _ReadSet:
     """The paths that one invariant reads, with their baseline values.
 
     Attributes:
@@ -131,12 +133,12 @@ class _Reads:
     """
 
     def __init__(self, baselines: dict[int, Node]) -> None:
-        self.lasts, self._firsts, self._is_changed = True, baselines, False
+        self.is_reusable, self._baselines, self._is_changed = True, baselines, False
         self.paused: set[int] | None = None
         #: Maps (id(node), path) to (live node, path, baseline value).
-        self._places: dict[tuple[int, _Place], tuple[Node, _Place, object]] = {}
+        self._paths: dict[tuple[int, _Path], tuple[Node, _Path, object]] = {}
 
-    def learn(
+    def record(
         self, invariant: Claim, nodes: list[Node], paused: Collection[int], crashed: Sequence[Node]
     ) -> None:
         """Call `invariant` with proxies for the nodes, and record what it reads.
@@ -145,47 +147,47 @@ class _Reads:
         """
         if not (nodes or invariant.sees_crashes):
             return
-        extras = invariant.extras(paused, self._stand_ins(crashed))
+        extras = invariant.extras(paused, self._make_proxies(crashed))
         self.paused = {*paused} if invariant.sees_pauses else None
         try:
             # Discard the output, which the real call has already printed. If stdout is None,
             # another thread is in this block; redirecting again could leave it None for good.
             with redirect_stdout(None) if sys.stdout else nullcontext():
-                result = invariant.function(self._stand_ins(nodes), **extras)
+                result = invariant.function(self._make_proxies(nodes), **extras)
             # An invariant that only uses `assert` returns None when it holds.
             self._is_changed |= not (result is None or result)
-        except (Exception, SystemExit, _Changed):
+        except (Exception, SystemExit, _ValueChanged):
             self._is_changed = True
 
-    def _stand_ins(self, nodes: Iterable[Node]) -> list[Any]:
-        return [_StandIn(self, node, (), self._firsts[node.id]) for node in nodes]
+    def _make_proxies(self, nodes: Iterable[Node]) -> list[Any]:
+        return [_Proxy(self, node, (), self._baselines[node.id]) for node in nodes]
 
-    def note(self, node: Node, path: _Place, baseline: object) -> None:
-        """Add `path` to the set. Raise `_Changed` if it is new and differs from `baseline`."""
-        if (key := (id(node), path)) not in self._places:
-            self._places[key] = node, path, baseline
-            if _any_changed([self._places[key]]):
-                raise _Changed
+    def add(self, node: Node, path: _Path, baseline: object) -> None:
+        """Add `path` to the set. Raise `_ValueChanged` if it is new and differs from `baseline`."""
+        if (key := (id(node), path)) not in self._paths:
+            self._paths[key] = node, path, baseline
+            if _any_changed([self._paths[key]]):
+                raise _ValueChanged
 
-    def show(self, node: Node, path: _Place, baseline: object) -> object:
+    def read(self, node: Node, path: _Path, baseline: object) -> object:
         """Record a read of `path`, and return the value that the invariant should see.
 
         Dicts and instances of the user's classes are wrapped in another proxy, and only their type
         is recorded here. That way, a change to a key or field that is never read does not count.
         """
-        proxy_class = _stand_in_for(cast(type, type(baseline)))
+        proxy_class = _find_proxy_class(cast(type, type(baseline)))
         if proxy_class is None:
-            self.note(node, path, baseline)
+            self.add(node, path, baseline)
             return baseline
-        self.note(node, (*path, (_type_of, None)), type(baseline))
+        self.add(node, (*path, (_get_type, None)), type(baseline))
         return proxy_class(self, node, path, baseline)
 
-    def have_changed(self) -> bool:
+    def has_changed(self) -> bool:
         """Return whether a recorded value differs from its baseline, or recording has failed."""
-        return self._is_changed or _any_changed(self._places.values())
+        return self._is_changed or _any_changed(self._paths.values())
 
 
-def _any_changed(reads: Iterable[tuple[Any, _Place, object]]) -> bool:
+def _any_changed(reads: Iterable[tuple[Any, _Path, object]]) -> bool:
     try:
         for value, path, baseline in reads:
             for getter, key in path:
@@ -200,17 +202,17 @@ def _any_changed(reads: Iterable[tuple[Any, _Place, object]]) -> bool:
     return False
 
 
-def _type_of(value: object, *_: object) -> type:
+def _get_type(value: object, *_: object) -> type:
     return type(value)
 
 
-class _StandIn:
+class _Proxy:
     """Returns the baseline attributes of a node, or of an object inside it, and records reads."""
 
     # One slot with an unusual name, so that it does not hide an attribute of the user's class.
     __slots__ = ("_of_",)
 
-    def __init__(self, reads: _Reads, node: Node, path: _Place, baseline: Any) -> None:
+    def __init__(self, reads: _ReadSet, node: Node, path: _Path, baseline: Any) -> None:
         self._of_ = reads, node, path, baseline
 
     @property  # type: ignore[misc]
@@ -219,56 +221,56 @@ class _StandIn:
 
     def __getattr__(self, name: str) -> Any:
         reads, node, path, baseline = self._of_
-        if not path and name in _GIVEN:
-            reads.lasts &= name != "now"
+        if not path and name in _SIMULATOR_ATTRIBUTES:
+            reads.is_reusable &= name != "now"
             return getattr(node, name)
         member = getattr(type(baseline), name, None)
-        if isinstance(member, FunctionType | property) and _is_bound(baseline, name):
+        if isinstance(member, FunctionType | property) and _binds_to_instance(baseline, name):
             # Bind methods and properties to the proxy, so that their reads are recorded too.
             return member.__get__(self, type(baseline))
-        value = reads.show(node, (*path, (getattr, name)), getattr(baseline, name, _MISSING))
+        value = reads.read(node, (*path, (getattr, name)), getattr(baseline, name, _MISSING))
         if value is _MISSING:
             raise AttributeError(name)
         return value
 
 
-def _is_bound(value: object, name: str) -> bool:
+def _binds_to_instance(value: object, name: str) -> bool:
     """Return False if `name` is a static method, or is shadowed by an instance attribute."""
     return getattr_static(value, name) is getattr(type(value), name)
 
 
-class _Value(_StandIn):
+class _ObjectProxy(_Proxy):
     """A proxy for an object inside a node. `==`, `len` and similar operations read all of it."""
 
     __slots__ = ()
 
-    def _whole_(self) -> Any:
+    def _read_all_(self) -> Any:
         reads, node, path, baseline = self._of_
-        reads.note(node, path, baseline)
+        reads.add(node, path, baseline)
         return baseline
 
 
-def _of_whole(function: Callable[..., Any]) -> Callable[..., Any]:
+def _unwrap_arguments(function: Callable[..., Any]) -> Callable[..., Any]:
     return lambda *args: function(
-        *(arg._whole_() if isinstance(arg, _Value) else arg for arg in args)
+        *(arg._read_all_() if isinstance(arg, _ObjectProxy) else arg for arg in args)
     )
 
 
 # Python looks up special methods on the class, so `__getattr__` cannot forward them.
 for _builtin in (bool, len, iter, hash, repr, str, format, reversed):
-    setattr(_Value, f"__{_builtin.__name__}__", _of_whole(_builtin))
+    setattr(_ObjectProxy, f"__{_builtin.__name__}__", _unwrap_arguments(_builtin))
 for _name in ("eq", "ne", "lt", "le", "gt", "ge", "or"):
-    setattr(_Value, f"__{_name}__", _of_whole(getattr(operator, f"__{_name}__")))
+    setattr(_ObjectProxy, f"__{_name}__", _unwrap_arguments(getattr(operator, f"__{_name}__")))
 
 
-class _Dict(_Value):
+class _DictProxy(_ObjectProxy):
     """A proxy for a dict. `get`, `[]` and `in` read one key, and other methods read all keys."""
 
     __slots__ = ()
 
     def get(self, key: object, default: object = None) -> object:
         reads, node, path, baseline = self._of_
-        value = reads.show(node, (*path, (dict.get, key)), baseline.get(key, _MISSING))
+        value = reads.read(node, (*path, (dict.get, key)), baseline.get(key, _MISSING))
         return default if value is _MISSING else value
 
     def __getitem__(self, key: object) -> object:
@@ -279,29 +281,29 @@ class _Dict(_Value):
         return self.get(key, _MISSING) is not _MISSING
 
     def __getattr__(self, name: str) -> Any:
-        return getattr(self._whole_(), name)
+        return getattr(self._read_all_(), name)
 
 
 @lru_cache(maxsize=256)
-def _stand_in_for(cls: type) -> type[_Value] | None:
+def _find_proxy_class(cls: type) -> type[_ObjectProxy] | None:
     """Return the proxy class for values of type `cls`, or None if they are compared as a whole."""
     if issubclass(cls, Node):
-        # `_Reads.learn` catches this and counts the invariant as exercised.
+        # `_ReadSet.record` catches this and counts the invariant as exercised.
         raise TypeError("cannot record reads through a reference to a live node")
-    if cls in _DICTS:
-        return _Dict
+    if cls in _DICT_TYPES:
+        return _DictProxy
     is_record = is_own(cls.__module__) and not issubclass(cls, Enum | Sized | Number | type)
-    return _Value if is_record or cls is SimpleNamespace else None
+    return _ObjectProxy if is_record or cls is SimpleNamespace else None
 
 
-def _copy_of(node: Node, class_state: Iterable[str]) -> Node:
+def _copy_node(node: Node, class_state: Iterable[str]) -> Node:
     """Return a deep copy of the state of `node`, without calling its `__init__`.
 
     A value that cannot be copied is replaced by a unique object, so it always counts as changed.
     """
     clone = object.__new__(type(node))
     for name in (*class_state, *vars(node), "disk", "members", "store"):
-        if type(value := getattr(node, name, _MISSING)) not in _CONSTANTS:
+        if type(value := getattr(node, name, _MISSING)) not in _IMMUTABLE_TYPES:
             try:
                 value = deepcopy(value, {id(node): node}) if value is not _MISSING else value
             except Exception:  # For example, a generator cannot be copied.
@@ -341,3 +343,6 @@ def _names_in(function: CodeType) -> tuple[list[str], list[str]]:
     instructions = (instruction for code in codes for instruction in get_instructions(code))
     global_names = {step.argval for step in instructions if step.opname == "LOAD_GLOBAL"}
     return sorted(global_names), sorted({name for code in codes for name in code.co_names})
+
+
+Stakes = VacuityTracker  # its name in release 0.11
