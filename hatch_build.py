@@ -31,7 +31,7 @@ class PackageHook(BuildHookInterface[Any]):
             needed += re.findall(r"^\S+==\S+", pins, re.MULTILINE)
         if self._compiles:
             needed += [
-                one for one in self.metadata.core.dependencies if one.startswith(_FOR_KERNELS)
+                name for name in self.metadata.core.dependencies if name.startswith(_FOR_KERNELS)
             ]
         return needed
 
@@ -50,7 +50,9 @@ class PackageHook(BuildHookInterface[Any]):
     @property
     def _compiles(self) -> bool:
         """Whether machine code is wanted, and worth a try."""
-        commands = [os.environ.get(one) or sysconfig.get_config_var(one) for one in ("CC", "CXX")]
+        commands = [
+            os.environ.get(name) or sysconfig.get_config_var(name) for name in ("CC", "CXX")
+        ]
         has_compilers = all(command and shutil.which(command.split()[0]) for command in commands)
         return self.target_name == "wheel" and has_compilers and not os.getenv("RINGSCOPE_PURE")
 

@@ -139,7 +139,7 @@ def _measure(page: Any, address: str, megabits: float) -> None:
     network.send("Network.enable")
     conditions = {"latency": 30, "downloadThroughput": megabits * 125_000, "uploadThroughput": -1}
     network.send("Network.emulateNetworkConditions", {"offline": False, **conditions})
-    loaded = "performance.getEntries().reduce((sum, one) => sum + (one.transferSize ?? 0), 0) / 1e6"
+    loaded = "performance.getEntries().reduce((sum, e) => sum + (e.transferSize ?? 0), 0) / 1e6"
     for visit in (f"first visit, {megabits:g} Mbit/s", "second visit"):
         began = time.monotonic()
         page.goto(f"{address}?at=runs/demo-two-crashes&story=1", wait_until="commit")

@@ -164,7 +164,7 @@ void tell() {
 void record(Record kind, int fields) { tell(), records++, *end++ = 0x91 + fields, put_number(kind); }
 void record(Record kind, const std::vector<long> &numbers) {
   record(kind, 1), put_array(numbers.size());
-  for (long one : numbers) put_number(one);
+  for (long number : numbers) put_number(number);
 }
 // Messages and log lines beyond a limit are dropped until the call ends, and then the run stops.
 bool is_full() { return (size_t)(end - out) > ROOM / 2; }
@@ -175,10 +175,10 @@ bool may_log(size_t bytes = 0) { return !is_log_full() && (logged += 1 + bytes /
 Stack callers(void *frame) {
   Stack stack;
   stack.depth = 0;
-  for (char **one = (char **)frame; (char *)one < call.frame && stack.depth < FRAMES;) {
-    if (uint32_t offset = offset_in_program(one[1])) stack.frames[stack.depth++] = offset;
-    if ((char **)one[0] <= one) break;
-    one = (char **)one[0];
+  for (char **link = (char **)frame; (char *)link < call.frame && stack.depth < FRAMES;) {
+    if (uint32_t offset = offset_in_program(link[1])) stack.frames[stack.depth++] = offset;
+    if ((char **)link[0] <= link) break;
+    link = (char **)link[0];
   }
   return stack;
 }
@@ -186,15 +186,15 @@ void put_callers() { put_stack(callers(__builtin_frame_address(0))); }
 
 void tell_table(const Table &held, Table &told) {
   if (held == told) return;
-  for (auto one = told.begin(); one != told.end();) {
-    if (held.count(one->first)) ++one;
-    else record(STORED, 1), put_text(one->first), one = told.erase(one);
+  for (auto entry = told.begin(); entry != told.end();) {
+    if (held.count(entry->first)) ++entry;
+    else record(STORED, 1), put_text(entry->first), entry = told.erase(entry);
   }
-  for (auto &one : held) {
-    auto old = told.find(one.first);
-    if (old != told.end() && old->second == one.second) continue;
-    told[one.first] = one.second;
-    record(STORED, 2), put_text(one.first), put_text(one.second);
+  for (auto &entry : held) {
+    auto old = told.find(entry.first);
+    if (old != told.end() && old->second == entry.second) continue;
+    told[entry.first] = entry.second;
+    record(STORED, 2), put_text(entry.first), put_text(entry.second);
   }
 }
 
@@ -483,15 +483,15 @@ int ringscope::send(int channel, const char *to, const char *data, int size) {
 
 void ringscope::receive(int channel, int (*enqueue)(void *, char *, int), void *queue) {
   for (Inbox &inbox = slots[call.peer].inboxes[channel]; inbox.taken < inbox.count;) {
-    Arrival &one = inbox.first[inbox.taken++];
+    Arrival &arrival = inbox.first[inbox.taken++];
     if (int number = is_under_tool) {
-      memcpy(&number, one.payload.data + (one.payload.size -= 4), 4);
-      one.payload.data = originals[number].data();
+      memcpy(&number, arrival.payload.data + (arrival.payload.size -= 4), 4);
+      arrival.payload.data = originals[number].data();
     }
     // The bytes after a message are zero here, but arbitrary in the course. A scrambled run reveals
     // code that depends on them.
-    one.buffer = memcpy(allocate(one.payload.size + 8), one.payload.data, one.payload.size);
-    enqueue(queue, (char *)one.buffer, one.payload.size);
+    arrival.buffer = memcpy(allocate(arrival.payload.size + 8), arrival.payload.data, arrival.payload.size);
+    enqueue(queue, (char *)arrival.buffer, arrival.payload.size);
   }
 }
 
@@ -593,7 +593,7 @@ int main(int, char **arguments) {
   struct sigaction action = {};
   action.sa_sigaction = on_signal, action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART;
   signal(SIGPIPE, SIG_IGN);
-  for (int one : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGPROF}) sigaction(one, &action, 0);
+  for (int number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGTRAP, SIGABRT, SIGPROF}) sigaction(number, &action, 0);
   std::set_terminate(on_terminate);
   parent = getppid(), megabytes_taken();
   sample(0, samples[0]); // Load the unwinder while the heap is still intact.

@@ -52,11 +52,11 @@ static Address *address_of(int id) {
 // Defines a getter and a setter for a field of the course's template. If the student has removed
 // the field, the getter returns -1 and the setter does nothing.
 #define RINGSCOPE_FIELD(name)                                                                     \
-  template <class T> static auto name##_of(T &one, int) -> decltype(static_cast<long>(one.name)) { \
-    return static_cast<long>(one.name);                                                           \
+  template <class T> static auto name##_of(T &obj, int) -> decltype(static_cast<long>(obj.name)) { \
+    return static_cast<long>(obj.name);                                                           \
   }                                                                                               \
   template <class T> static long name##_of(T &, long) { return -1; }                              \
-  template <class T> static auto set_##name(T &one, int value) -> decltype(void(one.name = value)) { one.name = value; } \
+  template <class T> static auto set_##name(T &obj, int value) -> decltype(void(obj.name = value)) { obj.name = value; } \
   template <class T> static void set_##name(T &, long) {}
 RINGSCOPE_FIELD(heartbeat)
 RINGSCOPE_FIELD(timestamp)
@@ -68,10 +68,10 @@ template <class Own, class = void> struct StandIn {
   static void construct(Own &, int) {}
   static void fill(Own &, const char *, int) {}
 };
-template <class Own> static auto stand_in_needs(Own *one) -> decltype(void((
-    one->addr = *address_of(0), one->inited = one->inGroup = true, one->memberList.clear(),
-    one->memberList.push_back(typename decltype(one->memberList)::value_type()),
-    one->memberList.back().id = int())));
+template <class Own> static auto stand_in_needs(Own *obj) -> decltype(void((
+    obj->addr = *address_of(0), obj->inited = obj->inGroup = true, obj->memberList.clear(),
+    obj->memberList.push_back(typename decltype(obj->memberList)::value_type()),
+    obj->memberList.back().id = int())));
 template <class Own> struct StandIn<Own, decltype(ringscope::stand_in_needs((Own *)0))> {
   static const bool fits = true;
   static void construct(Own &member, int id) { member.addr = *address_of(id); }

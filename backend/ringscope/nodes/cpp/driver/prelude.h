@@ -45,7 +45,7 @@ template <class C> class queue<q_elt, C> {
   const value_type &front() const { return c.front(); }
   value_type &back() { return c.back(); }
   const value_type &back() const { return c.back(); }
-  void push(const value_type &one) { c.push_back(one); }
+  void push(const value_type &item) { c.push_back(item); }
   template <class... A> void emplace(A &&...a) { c.emplace_back(std::forward<A>(a)...); }
   void pop() { c.pop_front(); }
   void swap(queue &other) { c.swap(other.c); }
