@@ -75,50 +75,65 @@ export type FaultImpact = "cuts" | "loses" | "holds" | "alters" | "stops" | "slo
 
 export type FieldKind = "peer" | "newcomer" | "peers" | "groups" | "probability" | "ticks" | "offset" | "range" | "until" | "key" | "count" | "message" | "receivers";
 
-/** Control a run. `value`: ticks per second for `speed`, number of ticks for `step`. */
+/**
+ * Pause, resume or step a run, or set its speed.
+ *
+ * `value` is the number of ticks for `step`, and the ticks per second for `speed`.
+ */
 export interface Control {
   run: string;
   command: "pause" | "resume" | "speed" | "step";
   value?: number | null;
 }
 
-/** Inject an action into the next tick of a run; of several, all or none. */
+/**
+ * Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+ *
+ * If any action is invalid, none is injected.
+ */
 export interface Act {
   run: string;
   line: string | readonly string[];
 }
 
-/** Undo the last injected action; 409 if none is pending. */
+/** Undo the last injected action. Fails with 409 if no action is waiting to take effect. */
 export interface Undo {
   run: string;
 }
 
-/** Send the frames of `run` from now on; the answer is the first one. */
+/** Subscribe to the frames of `run`. The response is the first frame, which is complete. */
 export interface Watch {
   run: string;
 }
 
-/** Stop sending the frames of `run`. */
+/** Unsubscribe from the frames of `run`. */
 export interface Unwatch {
   run: string;
 }
 
-/** Read the state of `run` after `tick` ticks, as a frame. */
+/** Get the state of `run` after `tick` ticks, as a frame without history. */
 export interface Seek {
   run: string;
   tick: number;
 }
 
-/** Send `files` whenever a served file is saved; the answer is their state now. */
+/**
+ * Subscribe to the event `files`, which is sent whenever a served file is saved.
+ *
+ * The response is the current state of the files.
+ */
 export interface FollowFiles {
 }
 
 /**
- * What viewers of a run are sent. `number` counts the frames of a run; a page that misses one
- * has to watch the run again.
+ * An update of a run's state, which is sent to the clients that watch the run.
  *
- * `complete`: it has everything. Otherwise `history` has what changed since frame `number - 1`,
- * and `snapshot.keys` is null if they are unchanged. The frame of a seek has no history.
+ * Attributes:
+ *     number: The sequence number of the frame in its run. A client that misses a frame must send
+ *         `watch` again.
+ *     complete: Whether the frame stands alone. If not, `history` has only the changes since the
+ *         previous frame, and `snapshot.keys` is null if the keys are unchanged.
+ *     history: Null in the response to `seek`.
  */
 export interface Frame {
   run: string;
@@ -130,27 +145,36 @@ export interface Frame {
 }
 
 /**
- * A run as a whole. `tick`: the live tick; `ticks`: its length; `speed`: ticks per second, 0
- * for as fast as possible. `actions`: the injected actions so far, as lines with their ticks;
- * `injected`: the same in parts. `faults`: those of the scenario's own timeline, in parts.
+ * The settings and the current state of a run.
  *
- * `scenario`: its text, and `conf`: the whole run as one `.conf`, with its seed and the injected
- * actions. These two and `faults` are empty in lists of runs, which would be too long with them.
- * `tested_key`: the key that the scenario uses most; null also in lists. `notes`: on the words of
- * the scenario that have no effect; empty in lists.
+ * To keep lists of runs short, `scenario`, `conf`, `faults`, `notes` and `tested_key` are empty or
+ * null in them.
  *
- * `id` is an address on this server. `run_id` identifies the run anywhere: it is a hash of
- * scenario, seed, actions and engine. `parent`: the run that it branched off after `forked_at`
- * ticks. `label`: its name, given by a user. `error`: why it broke, or why the server paused it.
- * `of_lesson`: a lesson has started and labelled it.
- *
- * `rules`: number of the rules that it is played by, `newest_rules`: today's. An older run keeps
- * its own. `node`: null for the built-in store; `store`: which one that is, `SOUND` or one with a
- * planted bug.
- *
- * `origin`: `log` for the replay of a log that the grading `grading` graded. A replay has ended
- * and cannot be changed. Its `scenario` is empty, and its `seed`, `fanout`, `t_fail` and
- * `t_cleanup` are 0, because a log does not contain them.
+ * Attributes:
+ *     id: Identifies the run on this server.
+ *     scenario: The text of the scenario.
+ *     tick: The number of ticks computed so far.
+ *     ticks: The length of the run.
+ *     speed: Ticks per second, or 0 for as fast as possible.
+ *     actions: The injected actions so far, as lines with their ticks.
+ *     error: Why the run broke, or why the server paused it.
+ *     origin: `log` for the replay of a graded log, else `run`. A replay has ended and cannot be
+ *         changed. Its `scenario` is empty and its `seed`, `fanout`, `t_fail` and `t_cleanup` are
+ *         0, because a log does not contain them.
+ *     grading: For a replay, the grading that the log belongs to.
+ *     run_id: Identifies the run anywhere. It is a hash of scenario, seed, actions and engine.
+ *     conf: The whole run as one `.conf`, including its seed and the injected actions.
+ *     parent: The run that this one branched from, after `forked_at` ticks.
+ *     label: A name given by a user.
+ *     rules: The version of the simulation rules. An older run keeps its version.
+ *     newest_rules: The version of the rules that new runs use.
+ *     node: The user's code that the peers run, or null for the built-in store.
+ *     store: The variant of the built-in store: `SOUND`, or one with a planted bug.
+ *     injected: The injected actions in structured form.
+ *     faults: The faults in the scenario's own timeline, in structured form.
+ *     tested_key: The key that the scenario uses most.
+ *     of_lesson: Whether a lesson started and labelled the run.
+ *     notes: Notes about parts of the scenario that have no effect.
  */
 export interface RunInfo {
   id: string;
@@ -190,11 +214,14 @@ export interface RunInfo {
 }
 
 /**
- * The grade of a run as of `tick`; `final` once the run has ended.
+ * The grade of a run after `tick` ticks.
  *
- * Sections: `mp1` (membership) and `mp2` (store); the one that does not apply has no checks.
- * `lacking_evidence`: the untested properties without which the run is no success.
- * `verdict`: null before the end, and for the replay of a log, which has only points.
+ * Attributes:
+ *     final: Whether the run has ended.
+ *     mp1: The checks of the membership assignment. It has none if it does not apply.
+ *     mp2: The checks of the store assignment. It has none if it does not apply.
+ *     lacking_evidence: The properties that the run must test to pass, but has not tested.
+ *     verdict: Null until the run ends, and for the replay of a log, which has only points.
  */
 export interface RunGrade {
   run: string;
@@ -208,9 +235,9 @@ export interface RunGrade {
 }
 
 /**
- * An error, in the form of RFC 9457 (application/problem+json).
+ * An error, in the format of RFC 9457 (application/problem+json).
  *
- * `line`: of the text that was sent, if one is to blame.
+ * If the error is in a text that the client sent, `line` is the number of the faulty line.
  */
 export interface Problem {
   title: string;
@@ -220,25 +247,33 @@ export interface Problem {
   line?: number;
 }
 
-/** All files that are served. */
+/** The current state of all files that the server reloads when they are saved. */
 export interface ServedFileList {
   files: readonly ServedFile[];
 }
 
-/** An answer without content. */
+/** An empty response, which only reports success. */
 export interface Done {
 }
 
-/** `status`: "ok", or why nothing can be stored, such as "the disk is full". */
+/**
+ * The health and version of the server.
+ *
+ * `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+ */
 export interface Health {
   status: string;
   version: string;
 }
 
 /**
- * A scenario. `shipped`: it comes with Ringscope or from a served file, so no client can
- * change it. `summary`: its first comment, or a sentence made from its settings. `notes`: as in
- * `CheckedConf`, and only in the answer to an upload.
+ * A scenario in the server's library.
+ *
+ * Attributes:
+ *     shipped: Whether it comes with Ringscope or from a served file. If so, no client can change
+ *         it.
+ *     summary: Its first comment, or a sentence generated from its settings.
+ *     notes: Warnings as in `CheckedConf`. They are only set in the response to an upload.
  */
 export interface ScenarioInfo {
   name: string;
@@ -250,10 +285,12 @@ export interface ScenarioInfo {
 }
 
 /**
- * The result of checking a `.conf`: its errors, or else the run that it describes.
+ * The result of checking a `.conf`: either its errors, or the run that it describes.
  *
- * `notes`: what was assumed in reading it, and its words that have no effect. Each continues the
- * name of the file. `constants`: those of its node.
+ * Attributes:
+ *     notes: Warnings about what was assumed in parsing, and about settings that have no effect.
+ *         Each is the rest of a sentence that starts with the file name.
+ *     constants: The constants of the scenario's node that a `.conf` can set.
  */
 export interface CheckedConf {
   problems: readonly ConfProblem[];
@@ -266,10 +303,13 @@ export interface CheckedConf {
 }
 
 /**
- * What a file is, by its content. `name`: a valid one for its scenario or lesson.
+ * The kind of an uploaded file, as detected from its content, and its decoded text.
  *
- * `text`: empty for logs and archives, and if `error` says why it has none. `notes`: what was
- * assumed.
+ * Attributes:
+ *     name: A valid scenario or lesson name, derived from the file name.
+ *     text: The decoded text. It is empty for logs and archives, and if there is an `error`.
+ *     notes: What was assumed in reading the file.
+ *     error: Why the file could not be decoded, or null.
  */
 export interface RecognizedFile {
   kind: "archive" | "counts" | "lesson" | "log" | "node" | "recording" | "scenario" | "unknown";
@@ -279,7 +319,7 @@ export interface RecognizedFile {
   error: string | null;
 }
 
-/** A key or a verb of a `.conf`, to be completed and explained. */
+/** A setting, verb or keyword of a scenario file, for completion and help in an editor. */
 export interface ConfWord {
   word: string;
   kind: "key" | "keyword" | "verb";
@@ -288,13 +328,18 @@ export interface ConfWord {
 }
 
 /**
- * The form of a fault.  Its line is `words`, its `fields`, then `last_words`.
+ * The input form for one kind of fault.
  *
- * on: `peers` or `network`; paragraph: what it does, what it stands for, what to watch.
- * demo: the shipped scenario that shows it.
- * ends: the line that ends it early, with `{peer}` for the value of that field; may be empty.
- * does: kind of its effect, which decides how it is drawn.
- * summary: the paragraph without what to watch, which is about our store.
+ * The scenario line consists of `words`, then the values of `fields`, then `last_words`.
+ *
+ * Attributes:
+ *     on: Whether the fault affects peers or the network.
+ *     paragraph: What the fault does, which real failure it models, and what to watch for.
+ *     demo: The name of the shipped scenario that demonstrates the fault.
+ *     does: The kind of effect, which determines how the fault is drawn.
+ *     ends: The line that ends the fault early, or an empty string. `{peer}` in it stands for the
+ *         value of the field `peer`.
+ *     summary: `paragraph` without what to watch for, which applies only to the built-in store.
  */
 export interface FaultForm {
   name: string;
@@ -310,7 +355,7 @@ export interface FaultForm {
   summary: string;
 }
 
-/** An entry in the list of lessons.  `minutes`: roughly how long it takes. */
+/** An entry in the list of lessons. `minutes` is the estimated time to take the lesson. */
 export interface LessonInfo {
   name: string;
   title: string;
@@ -319,7 +364,7 @@ export interface LessonInfo {
   steps: number;
 }
 
-/** A lesson.  `conf`: text of its scenario, with a seed. */
+/** A lesson that is ready to be shown. `conf` is the text of its scenario, with the seed. */
 export interface Lesson {
   name: string;
   title: string;
@@ -330,14 +375,27 @@ export interface Lesson {
   form: "story" | "workbench";
 }
 
-/** A lesson for an editor: its file as `text` and as values, and what the run makes of it. */
+/**
+ * A lesson in the three forms that the editor needs.
+ *
+ * Attributes:
+ *     text: The TOML file.
+ *     source: The fields of that file.
+ *     lesson: The result of running the lesson's scenario.
+ */
 export interface EditedLesson {
   text: string;
   source: LessonSource;
   lesson: Lesson;
 }
 
-/** A lecture as its presenter sees it. `phones`: how many follow it. `shown`: their poll. */
+/**
+ * A lecture as its presenter sees it.
+ *
+ * Attributes:
+ *     phones: The number of phones that follow the lecture.
+ *     shown: The index of the question that the phones show, or null if they show none.
+ */
 export interface Lecture {
   code: string;
   title: string;
@@ -349,8 +407,14 @@ export interface Lecture {
 /**
  * A lecture as one phone sees it.
  *
- * `choice`: its vote in `poll`. `because`: the explanation, once revealed. `score`: its right
- * answers among the `revealed` questions. `over`: the presenter has reached the end.
+ * Attributes:
+ *     version: A number that increases whenever the presenter changes the lecture.
+ *     poll: The current question, or null if none is shown.
+ *     choice: This phone's vote on the current question, or null if it has not voted.
+ *     because: The explanation of the answer. It is empty until the answer is revealed.
+ *     score: How many of the revealed questions this phone answered correctly.
+ *     revealed: The number of questions whose answers have been revealed.
+ *     over: Whether the presenter has reached the end of the lecture.
  */
 export interface Ballot {
   title: string;
@@ -363,21 +427,23 @@ export interface Ballot {
   over: boolean;
 }
 
-/** A lesson that opens at /learn/`code`. */
+/** A stored lesson that anyone can open at /learn/CODE, where CODE is its `code`. */
 export interface SharedLesson {
   code: string;
   name: string;
 }
 
 /**
- * How run `b` differs from run `a`, up to the last tick that both have reached.
+ * The differences between runs `a` and `b` in their first `until` ticks.
  *
- * differ_at: the first snapshot, after that many ticks, in which their states differ; None: never.
- * They may be equal again later.
- * actions_a, actions_b: lines that only one of them has; marks_a, marks_b: marks that only one
- * has.
- * settings: settings and seed that differ; numbers: measures of both, also equal ones.
- * ticks_a, ticks_b: the ticks of `actions_a` and `actions_b`.
+ * Attributes:
+ *     differ_at: The number of ticks after which their states first differ, or None if they never
+ *         do. The states may become equal again later.
+ *     actions_a: The action lines that only run `a` has. `actions_b` is the same for run `b`.
+ *     ticks_a: The tick of each line in `actions_a`. `ticks_b` is the same for `actions_b`.
+ *     marks_a: The timeline marks that only run `a` has. `marks_b` is the same for run `b`.
+ *     settings: The settings that differ, and the seed if it differs.
+ *     numbers: The measures of both runs, including those that are equal.
  */
 export interface Comparison {
   a: string;
@@ -396,7 +462,11 @@ export interface Comparison {
   ticks_b: readonly number[];
 }
 
-/** The `variables` of a `peer` after some ticks; null if it does not run then, or no C++. */
+/**
+ * The C++ variables of one peer after `after` ticks.
+ *
+ * `variables` is null if the peer is not running at that time, or if it does not run C++.
+ */
 export interface Variables {
   peer: number;
   after: number;
@@ -404,9 +474,12 @@ export interface Variables {
 }
 
 /**
- * How a node is `built`, if it is, and what its author should know before handing it in.
+ * Notes on a node's build that its author should read before submitting it.
  *
- * `blocking`: why it would not build by `make`, or when handed in. `warnings`: the compiler's.
+ * Attributes:
+ *     built: A sentence on how the node is compiled, or an empty string if it is not compiled.
+ *     blocking: Reasons why it would fail to build with `make`, or after it is submitted.
+ *     warnings: The compiler's warnings.
  */
 export interface Remarks {
   built: string;
@@ -415,19 +488,22 @@ export interface Remarks {
 }
 
 /**
- * A `command` for the server's machine; null if the run has no C++.
+ * A shell command that debugs a run on the server's machine.
  *
- * Add `--tick` and `--peer` to it, or `--message`.
+ * Add `--tick` and `--peer` to it, or `--message`. `command` is null if the run has no C++ code.
  */
 export interface DebugCommand {
   command: string | null;
 }
 
 /**
- * The runs that were measured since the last report. `error`: why no more will follow.
+ * A progress report of an experiment.
  *
- * `notes`: sentences on words of the scenario and varied settings that have no effect. A report
- * that has them comes before all runs.
+ * Attributes:
+ *     runs: The runs that were measured since the previous report.
+ *     error: Why the experiment stopped early, or null.
+ *     notes: Warnings about scenario lines and varied settings that have no effect. A report with
+ *         notes is sent before any runs.
  */
 export interface ExperimentProgress {
   runs: readonly MeasuredRun[];
@@ -436,11 +512,15 @@ export interface ExperimentProgress {
 }
 
 /**
- * A grading of scenarios, of which `done` of `total` runs are complete.
+ * The progress and results of a job that grades scenarios.
  *
- * `reports`: one per seed, as far as they are known. `error`: why it `failed`.
- * `nodes`: whose code is graded; none: the built-in store. `verdict`: on all reports together,
- * null until they are complete. `summary`: the same in words, with the points.
+ * Attributes:
+ *     done: How many of the `total` runs are complete.
+ *     reports: One report for each seed that has been graded so far.
+ *     error: The reason, if the state is `failed`.
+ *     nodes: The names of the graded nodes. It is empty if the built-in store is graded.
+ *     verdict: The verdict on all reports together, or null until they are complete.
+ *     summary: The verdict and the points, in words.
  */
 export interface Grading {
   job: string;
@@ -457,12 +537,17 @@ export interface Grading {
 }
 
 /**
- * The grades of an upload; stored until newer ones need the room.
+ * The grades of an upload. They are stored until the space is needed for newer uploads.
  *
- * `rules`: which run counts, if programs were uploaded. Of a class: `remarks` say what was assumed
- * and who is missing, `problems` what staff have to settle, such as files of no student, and
- * `tables` are its further reports. `exports`: what the platforms' tables would do there.
- * `sheet`: the points of each person, the roster, and the choices of staff.
+ * The fields after `rules` are used when a whole class is graded.
+ *
+ * Attributes:
+ *     rules: If programs were uploaded, a description of which run counts for the grade.
+ *     remarks: Notes on what was assumed, and on which students are missing.
+ *     problems: Issues that staff must resolve, such as files that belong to no student.
+ *     tables: The file names of the additional reports that can be downloaded.
+ *     exports: For each learning platform, what importing its table would do.
+ *     sheet: The points of each person, the roster, and the choices of the staff.
  */
 export interface LogGrading {
   id: string;
@@ -476,7 +561,7 @@ export interface LogGrading {
   sheet: MarkSheet | null;
 }
 
-/** Lines of a log, which has `total` lines; `first`: number of the first one. */
+/** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */
 export interface LogLines {
   first: number;
   total: number;
@@ -484,15 +569,23 @@ export interface LogLines {
 }
 
 /**
- * A search for runs of `scenario` that violate a guarantee.
+ * The progress and results of a search for runs of `scenario` that violate a guarantee.
  *
- * `tried`: schedules so far; `broke`: those that violated a guarantee; `seconds`: how long it has
- * taken; `shrinking`: one of them is being made smaller, and has `lines` left. `error`: why it
- * `failed` or was ended. `coverage`: what the schedules have reached and checked, in sentences.
- * `assumptions`: those that its node declares. `code`: what they have reached of the code of the
- * `node`, which is named as in `NODE`. `smallest`: the run that is `shrinking`, as it is now; if
- * the search is cancelled, that is the last of its `findings`. `lacking`: the properties that no
- * schedule has checked so far, and without which the search does not pass.
+ * Attributes:
+ *     tried: The number of schedules (generated scenarios) that have been run so far.
+ *     broke: How many of them violated a guarantee.
+ *     seconds: How long the search has taken so far.
+ *     shrinking: Whether a failing schedule is being reduced to a smaller one.
+ *     error: Why the search failed, or why the server cancelled it.
+ *     lines: How many lines are left in the schedule that is being shrunk.
+ *     coverage: Sentences that describe what the schedules have exercised and checked.
+ *     assumptions: The assumptions that the node declares.
+ *     node: The `NODE` value of the node under test, or null for the built-in store.
+ *     code: Which parts of the node's code the schedules have executed.
+ *     smallest: The current form of the schedule that is being shrunk. If the search is cancelled,
+ *         it becomes the last of the `findings`.
+ *     lacking: The properties that no schedule has checked yet. The search cannot pass until they
+ *         are checked.
  */
 export interface Hunt {
   job: string;
@@ -513,7 +606,12 @@ export interface Hunt {
   lacking: readonly string[];
 }
 
-/** `examples`: commands by purpose, in which `$api` stands for the address of this list. */
+/**
+ * An overview of the REST API.
+ *
+ * `examples` maps a purpose to a shell command, in which `$api` stands for the URL of this
+ * overview.
+ */
 export interface ApiIndex {
   about: string;
   examples: Readonly<Record<string, string>>;
@@ -521,26 +619,31 @@ export interface ApiIndex {
 }
 
 /**
- * State after `tick` ticks have been computed (0: before the first one).
+ * The state of a cluster after `tick` ticks. Tick 0 is the initial state.
  *
- * ages: a square of bytes, row = observer, column = member: ticks since the observer saw a newer
- * heartbeat of the member (of a paused observer: until its last turn), at most 254, or
- * `NOT_LISTED`. None: too large to send this time.
- * ages_side: its side; N up to `AGES_SIDE` peers.  In larger clusters each cell is a block of
- * ceil(N / ages_side) peers by as many and shows the worst of them: the oldest age, or
- * `NOT_LISTED`. A peer's own entry, and observers that are down, count only if the block has
- * nothing else.
- * keys: in byte order, at most `KEYS_SHOWN` of the `key_count` there are; None on the wire:
- * unchanged since the frame before.
- * faults: the active faults, in the order in which they began.
- * places: by peer all its positions on the ring, if it has several; None: too many to draw.
- * attributes: of users' nodes, by peer: the name and the shortened value of each.
- * looks: of users' nodes, by peer; empty if none has a look, a timer or a list.
- * repairs: those of `keys` that were sent in the last tick and are not lost.
- * unknown: what a snapshot made from a log cannot show.  Without `messages` there are none, nor
- * `faults`; without `ages` there are only 0 for listed and `NOT_LISTED`; without `positions` peers
- * and keys are spaced evenly in order; without `keys` the replicas are the peers that answered,
- * and the holders those that reported success.
+ * Attributes:
+ *     ages: A square matrix of bytes, with a row per observer and a column per member. A cell
+ *         holds the ticks since the observer last saw a newer heartbeat of the member, at most
+ *         254, or `NOT_LISTED` (255). For a paused observer, time stops at its last turn. The
+ *         field is None if the matrix was too large to send this time.
+ *     ages_side: The side length of `ages`. It is the number of peers N, up to `AGES_SIDE`. In
+ *         larger clusters, each cell covers ceil(N / ages_side) observers and as many members, and
+ *         holds their highest value. A peer's own entry and observers that are down count only if
+ *         the cell covers nothing else.
+ *     keys: The first `KEYS_SHOWN` of the `key_count` keys, in byte order. In a frame sent to the
+ *         dashboard, None means that they are the same as in the previous frame.
+ *     faults: The active faults, in the order in which they began.
+ *     places: All ring positions of each peer. It is empty if each peer has only one position, and
+ *         None if there are too many to draw.
+ *     attributes: For each peer that runs a user's node, its attribute names and shortened values.
+ *     looks: How to draw each peer that runs a user's node. It is empty if no node has a custom
+ *         look, a timer or a member list.
+ *     repairs: The repair messages for `keys` that were sent in the last tick and were not lost.
+ *     unknown: The parts that are missing because the snapshot was reconstructed from a log. With
+ *         "messages", there are no messages and no faults. With "ages", a cell is either 0 for
+ *         listed or `NOT_LISTED`. With "positions", peers and keys are spaced evenly in order.
+ *         With "keys", the replicas are the peers that answered, and the holders are those that
+ *         reported success.
  */
 export interface Snapshot {
   tick: number;
@@ -565,14 +668,15 @@ export interface StateHash {
 }
 
 /**
- * What has happened in a run.
+ * What has happened in a run: its operations, timeline marks, counts and property results.
  *
- * In a complete frame everything so far, otherwise what is new or changed since the last frame: an
- * operation replaces the one with the same transaction number.
+ * In a complete frame, the history covers the whole run so far. In other frames it has only what
+ * is new or changed, and an operation replaces the earlier one with the same transaction number.
  *
- * attributes: of users' nodes.  cut_off: for those that change too often, the tick from which on
- * their changes are missing.
- * output: what users' code has printed.
+ * Attributes:
+ *     attributes: The changes of the attributes of users' nodes.
+ *     cut_off: For each attribute that changed too often, the tick at which its recording stopped.
+ *     output: The lines that users' code has printed.
  */
 export interface History {
   operations: readonly OperationView[];
@@ -585,11 +689,13 @@ export interface History {
 }
 
 /**
- * The histories of keys as they were known before `tick`.
+ * The verdicts on the keys of a run, based on the events before `tick`.
  *
- * keys: the requested key; then those with a contradiction, oldest first; then those with the most
- * operations. `more_keys` is the number of others.
- * disturbances: the last 200 in order of time.
+ * Attributes:
+ *     keys: First the requested key, then the keys with a contradiction (oldest first), then the
+ *         keys with the most operations.
+ *     more_keys: The number of keys that are not listed.
+ *     disturbances: The last 200 faults and peer changes, in order of time.
  */
 export interface KeyHistories {
   tick: number;
@@ -598,7 +704,11 @@ export interface KeyHistories {
   disturbances: readonly Disturbance[];
 }
 
-/** Events of ticks `first` to `to - 1`. `next`: first tick of the next page, None at the end. */
+/**
+ * One page of a run's events, covering the ticks from `from` to `to - 1`.
+ *
+ * `next` is the first tick of the next page, or null if this is the last page.
+ */
 export interface EventsPage {
   from: number;
   to: number;
@@ -607,20 +717,22 @@ export interface EventsPage {
 }
 
 /**
- * The messages sent in ticks `first` to `until` - 1 that match a query, in columns.
+ * The messages sent in ticks `first` to `until` - 1 that match a query.
  *
- * total: number of matching messages.
- * every: if there are more than the limit, only every `every`-th is listed.
- * counts: matching messages per tick, including those that are not listed.
- * ids: `<tick sent><m or s><number>`, with m for the membership layer and s for the store; the
- * number counts the messages of that layer and tick from 0. A duplicate has the id of the original
- * followed by `+1`.
- * fates: as in the event `MessagesSent`.
- * arrivals: tick of arrival; null: never, or not yet.
- * keys: the first 8; `more_keys` is the number of others.
- * transactions: 0 if the message belongs to no operation.
- * moments: suspicions and removals in these ticks, by or of `peer` if the query has one;
- * `more_moments` is the number of those not listed.
+ * The fields from `ids` to `transactions` are parallel lists with one entry per listed message.
+ *
+ * Attributes:
+ *     total: The number of matching messages.
+ *     every: The sampling step. If too many messages match, only one in `every` is listed.
+ *     counts: The number of matching messages per tick, including those that are not listed.
+ *     ids: Names such as `100m5`: the send tick, `m` (membership) or `s` (store), and the index
+ *         among the messages of that layer and tick. A duplicate has the original's id plus `+1`.
+ *     fates: The delivery outcomes: 0 normal, 1 lost, 2 cut off, 3 held back.
+ *     arrivals: The arrival ticks. Null means that the message has not arrived, or never will.
+ *     keys: The first 8 keys of each message. `more_keys` has the number of further keys.
+ *     transactions: The number of each message's client operation, or 0 if it has none.
+ *     moments: The changes of member lists in these ticks, other than joins. If the query names a
+ *         `peer`, only those that involve it. `more_moments` counts the changes that did not fit.
  */
 export interface MessageWindow {
   first: number;
@@ -642,15 +754,21 @@ export interface MessageWindow {
 }
 
 /**
- * Answer to a *why* question, in a sentence or two and as steps in order of time.
+ * The answer to a *why* question: a sentence or two, and the steps in order of time.
  *
- * headline: the answer in about 20 words, cause first.  `answer` is exact, and has the proof.
- * faults: for a message, lines that lose, delay and duplicate it in the tick of the first step.
- * notes: sentences to follow the steps, such as a cure, or what to mend.
- * facts: what `answer` and then `notes` say, as kinds and subjects.
- * tick: the deciding one.  key, transaction: the key and the operation that it is about, if any.
- * without: the lines of its root causes.
- * other_run: from a server, the whole run without these lines as a `.conf`, if one can say it.
+ * Attributes:
+ *     headline: A summary in about 20 words, with the cause first.
+ *     answer: The exact answer, including what would have happened without the root causes.
+ *     faults: For a question about a message, the faults that would lose, delay or duplicate just
+ *         that message if they were injected in the tick of the first step.
+ *     notes: Sentences to show after the steps, such as a suggested fix.
+ *     facts: The content of `answer` and then of `notes`, as structured data.
+ *     tick: The tick that decided the matter.
+ *     key: The key that the question is about, or empty.
+ *     transaction: The number of the operation that the question is about, or 0.
+ *     without: The scenario lines that are the root causes.
+ *     other_run: The text of a `.conf` file for the same run without these lines. Only the server
+ *         sets it, and only if a `.conf` file can express that run.
  */
 export interface Explanation {
   question: string;
@@ -667,24 +785,34 @@ export interface Explanation {
   headline?: string;
 }
 
-/** `difference`: the first one between two plays, in a sentence; null: there is none. */
+/**
+ * The result of running the same node twice with the same seed.
+ *
+ * `difference` describes the first sign of nondeterminism. It is null if none was found.
+ */
 export interface Determinism {
   difference: string | null;
 }
 
-/** A scenario of the course as a `text` in which the peers run a node. */
+/** One of the course's scenarios, with its `text` changed so that the peers run a given node. */
 export interface NodeScenario {
   name: string;
   text: string;
 }
 
 /**
- * The points of a node or a folder of C++, called `source`, with one `seed`.
+ * The current grade of a student's Python node or C++ folder, with advice on what to fix.
  *
- * next: the one thing to mend next; None: there is nothing.
- * scenario: the name of the one that shows it; "": none does, as for an error of `make`.
- * warnings: of the compiler or a memory checker about the student's lines; they come first.
- * confirmation: what the course's own driver says of C++; None: it is a node in Python.
+ * Attributes:
+ *     source: The name of the student's code, for messages.
+ *     seed: The seed of all runs.
+ *     next: The defect to fix next, or None if there is nothing to fix.
+ *     scenario: The name of the scenario that shows this defect. It is empty if there is none, as
+ *         for a build error.
+ *     warnings: Warnings of the compiler or a memory checker about the student's code. They are
+ *         shown before the advice.
+ *     confirmation: The result of running C++ with the course's own driver. It is None for a
+ *         Python node.
  */
 export interface Standing {
   source: string;
@@ -697,8 +825,11 @@ export interface Standing {
 }
 
 /**
- * An exercise.  `node`: name of its skeleton, and of the learner's file.  `outlook`: what to
- * try after the last step.
+ * A lesson in which the learner writes a node in several steps.
+ *
+ * Attributes:
+ *     node: The name of the skeleton node, and of the learner's file without `.py`.
+ *     outlook: Suggestions for what to try after the last step.
  */
 export interface Exercise {
   name: string;
@@ -711,10 +842,15 @@ export interface Exercise {
 }
 
 /**
- * Whether a step is `passed`, and the `reason`.
+ * The result of testing a learner's node against one step of an exercise.
  *
- * The run `conf` shows it after `tick` ticks; `key` and `operation`: of a wrong answer.
- * `brief`: a shorter reason, if that quotes an exception.
+ * Attributes:
+ *     reason: Why the step failed or, if it passed, how many runs were checked.
+ *     conf: The scenario of the run that failed, or of the first run if the step passed.
+ *     tick: The number of completed ticks at which that run shows the result.
+ *     key: The key of the operation that got a wrong answer, if any.
+ *     operation: The number of that operation.
+ *     brief: A shorter form of `reason` if it quotes an exception, otherwise "".
  */
 export interface StepResult {
   passed: boolean;
@@ -727,9 +863,10 @@ export interface StepResult {
 }
 
 /**
- * A job that has graded `done` of `total` programs.
+ * The progress of a job that grades programs: `done` of `total` programs are graded.
  *
- * Once it is done it has a `book` and `exports`, and `job` is also the id of a `LogGrading`.
+ * When the job has finished, `book` and `exports` hold the grades, and `job` is also the id of a
+ * `LogGrading` for the programs' logs.
  */
 export interface ProgramGrading {
   job: string;
@@ -742,10 +879,13 @@ export interface ProgramGrading {
 }
 
 /**
- * The first event of every run: all inputs needed to compute it again.
+ * A run started. This is the first event, and has the inputs needed to repeat the run.
  *
- * scenario: the text of the `.conf`; engine: the rules that the run is played by.
- * peers_log: its peers write dbg.log's lines about members and results, see `PeerLogged`.
+ * Attributes:
+ *     scenario: The text of the `.conf` file.
+ *     engine: The version of the simulation's rules.
+ *     peers_log: Whether the peers write their own lines of dbg.log about members and results. See
+ *         `PeerLogged`.
  */
 export interface RunStarted {
   event: "RunStarted";
@@ -760,9 +900,10 @@ export interface RunStarted {
 }
 
 /**
- * An action took effect; recorded as its `line`, for example `AT 120 FAIL 3`.
+ * An action took effect. In JSON it is its scenario `line`, such as `AT 120 FAIL 3`.
  *
- * injected: a person added it while the run played; otherwise it is part of the scenario.
+ * `injected` is true if a user added the action during the run, and false if it is in the
+ * scenario.
  */
 export interface ActionApplied {
   event: "ActionApplied";
@@ -771,7 +912,7 @@ export interface ActionApplied {
   injected: boolean;
 }
 
-/** An action could not take effect; `reason` is one sentence.  The run continues. */
+/** An action could not take effect, for the one-sentence `reason`. The run continues. */
 export interface ActionRejected {
   event: "ActionRejected";
   tick: number;
@@ -782,8 +923,10 @@ export interface ActionRejected {
 /**
  * A peer started.
  *
- * starts_group: it is the first member and does not ask to join.
- * keeps_store: it restarted with the copies on its disk (`CopyStored` lists them).
+ * Attributes:
+ *     starts_group: Whether it is the first member, and so sends no join request.
+ *     keeps_store: Whether it restarted with the copies on its disk. `CopyStored` events list
+ *         them.
  */
 export interface PeerStarted {
   event: "PeerStarted";
@@ -796,8 +939,10 @@ export interface PeerStarted {
 /**
  * A peer crashed and lost its memory.
  *
- * group_failure: one of the course's "half the group", whose log line is spelt differently.
- * within: where it was in its turn of this tick; null: it crashed between two turns.
+ * Attributes:
+ *     group_failure: Whether this is part of the course's crash of half the group, whose log line
+ *         is spelt differently.
+ *     within: Where the crash interrupted the peer's turn, or None if it came between two turns.
  */
 export interface PeerFailed {
   event: "PeerFailed";
@@ -807,7 +952,7 @@ export interface PeerFailed {
   within?: Interruption | null;
 }
 
-/** A peer announced that it leaves, and hands over its keys. */
+/** A peer began to leave the group. It hands over its keys before it stops. */
 export interface PeerLeaving {
   event: "PeerLeaving";
   tick: number;
@@ -829,7 +974,7 @@ export interface MembersJoined {
   members: readonly number[];
 }
 
-/** `observers[i]` has seen no newer heartbeat of `members[i]` for more than T_FAIL ticks. */
+/** `observers[i]` began to suspect `members[i]`, after over T_FAIL ticks without a heartbeat. */
 export interface MembersSuspected {
   event: "MembersSuspected";
   tick: number;
@@ -837,7 +982,7 @@ export interface MembersSuspected {
   members: readonly number[];
 }
 
-/** `observers[i]` suspected `members[i]` and has now seen a newer heartbeat. */
+/** `observers[i]` stopped suspecting `members[i]`, because a newer heartbeat arrived. */
 export interface MembersTrusted {
   event: "MembersTrusted";
   tick: number;
@@ -845,7 +990,7 @@ export interface MembersTrusted {
   members: readonly number[];
 }
 
-/** `observers[i]` removed `members[i]`: silent for more than T_CLEANUP ticks, or it left. */
+/** `observers[i]` removed `members[i]`, which left or was silent for over T_CLEANUP ticks. */
 export interface MembersRemoved {
   event: "MembersRemoved";
   tick: number;
@@ -854,9 +999,9 @@ export interface MembersRemoved {
 }
 
 /**
- * A fault is active from this tick on; recorded as its `line`.
+ * A fault is active from this tick on. In JSON it is its scenario `line`.
  *
- * live: the live members at that moment, among whom some partitions are drawn.
+ * `live` lists the live members at that moment. Random partitions choose their sides from them.
  */
 export interface FaultBegan {
   event: "FaultBegan";
@@ -873,9 +1018,9 @@ export interface FaultEnded {
 }
 
 /**
- * A fault has met its first message, or a wrong clock was first read; recordings omit this.
+ * A fault took effect for the first time: it affected a message, or a skewed clock was read.
  *
- * So they stay what earlier releases wrote and can read.
+ * Recordings omit this event, so that earlier releases can still read them.
  */
 export interface FaultStruck {
   event: "FaultStruck";
@@ -884,14 +1029,18 @@ export interface FaultStruck {
 }
 
 /**
- * All messages of one layer sent in this tick, in sending order.
+ * All messages that one layer sent in this tick, as parallel lists in sending order.
  *
- * fates[i]: 0: message i arrives in the next tick; 1: lost by chance; 2: cut off; 3: held back.
- * arrivals[i]: its tick of arrival; 0: never; -1: not known yet, `MessagesReleased` reports it.
- * keys[i], transactions[i]: keys and client operation of a store message (0: none); empty in the
- * membership layer.
- * copies: the last `len(copies)` messages are copies made by faults; this has the numbers of their
- * originals.
+ * Attributes:
+ *     fates: The delivery outcome of each message. It arrives in the next tick (0), is lost by
+ *         chance (1), is cut off (2), or is held back (3).
+ *     arrivals: The tick in which each message arrives, or 0 for never. It is -1 if the tick is
+ *         not known yet, and `MessagesReleased` then reports the arrival.
+ *     keys: The keys that each store message is about. Empty in the membership layer.
+ *     transactions: The client operation of each store message, or 0 if it has none. Empty in the
+ *         membership layer.
+ *     copies: The last `len(copies)` messages are duplicates made by faults. This list has the
+ *         index of each one's original.
  */
 export interface MessagesSent {
   event: "MessagesSent";
@@ -907,7 +1056,7 @@ export interface MessagesSent {
   copies: readonly number[];
 }
 
-/** The packets that programs sent in this tick, lost or not, had `count` bytes of data. */
+/** Programs sent `count` bytes of packet data in this tick, including lost packets. */
 export interface BytesSent {
   event: "BytesSent";
   tick: number;
@@ -915,10 +1064,10 @@ export interface BytesSent {
 }
 
 /**
- * Messages that reached peers which take no turn now, and wait there.
+ * Messages reached peers that skip their turn, and wait there.
  *
- * Message i was sent in tick `ticks[i]` and is number `numbers[i]` of that tick and layer.  If its
- * target crashes meanwhile, it is dropped without an event.
+ * Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
+ * `MessagesSent`. If its target crashes meanwhile, it is dropped without an event.
  */
 export interface MessagesHeld {
   event: "MessagesHeld";
@@ -929,8 +1078,10 @@ export interface MessagesHeld {
 }
 
 /**
- * Messages that arrive in this tick, which had not been announced; columns as in
- * `MessagesHeld`.
+ * Held messages arrived whose arrival tick was not known in advance.
+ *
+ * Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
+ * `MessagesSent`.
  */
 export interface MessagesReleased {
   event: "MessagesReleased";
@@ -940,7 +1091,11 @@ export interface MessagesReleased {
   numbers: readonly number[];
 }
 
-/** Messages of one layer sent and received by each peer in this tick; entry i is peer i + 1. */
+/**
+ * How many messages of one layer each peer sent and received in this tick.
+ *
+ * Index i belongs to peer i + 1.
+ */
 export interface MessagesCounted {
   event: "MessagesCounted";
   tick: number;
@@ -950,9 +1105,9 @@ export interface MessagesCounted {
 }
 
 /**
- * The last event of every tick: message counts over all peers and both layers.
+ * A tick ended. This is its last event, with message counts over all peers and both layers.
  *
- * sent: without the `lost` ones, as the course's program counts.
+ * As in the course's program, `sent` does not include the `lost` messages.
  */
 export interface TickEnded {
   event: "TickEnded";
@@ -965,12 +1120,14 @@ export interface TickEnded {
 /**
  * A client sent an operation to `coordinator`.
  *
- * value: the value to write; for a read or delete of the course's driver, the expected one.
- * transaction: number of the operation, from 1 over the whole run.
- * operands: further texts on its line, if its kind has any.
- * request: only for a node with a workload, its line in lower case, such as `write x 3`.  It has
- * no `value`, and its end has the answer there, as JSON.
- * reads: it is an operation of a workload that changes nothing.
+ * Attributes:
+ *     transaction: The number of the operation, counted from 1 over the whole run.
+ *     value: The value to write. For a read or delete by the course's driver, the expected value.
+ *     operands: Any further arguments on the operation's scenario line.
+ *     request: For a node with a workload, the operation's line in lower case, such as
+ *         `write x 3`. Such an operation has no `value` here. Its `OperationEnded` has the answer
+ *         as JSON.
+ *     reads: Whether this is an operation of a workload that changes nothing.
  */
 export interface OperationStarted {
   event: "OperationStarted";
@@ -988,9 +1145,10 @@ export interface OperationStarted {
 }
 
 /**
- * `peer` carried out its part of a client operation (`ok`), or could not.
+ * A replica carried out its part of a client operation (`ok` is true), or refused it.
  *
- * A replica may report both: its own copy did not allow a write, but the newest one did.
+ * A replica may report both for one write, if its own copy did not allow the write but the newest
+ * copy did.
  */
 export interface ReplicaAnswered {
   event: "ReplicaAnswered";
@@ -1004,17 +1162,20 @@ export interface ReplicaAnswered {
 }
 
 /**
- * The end of a client operation; there is at most one.
+ * A client operation ended. An operation that is still pending when the run ends has no end.
  *
- * success: a quorum holds the copy that was written or read.
- * failure: the newest copy does not allow the operation, and nothing was written.
- * timeout: too few replicas answered in time, so a write may or may not take effect.
- * lost: the coordinator went down, so the client gets no answer.
+ * The `outcome` is one of these:
  *
- * An operation still pending when the run ends has no end.
+ * - success: A quorum holds the copy that was written or read.
+ * - failure: The newest copy does not allow the operation, and the client's value was not written.
+ * - timeout: Too few replicas answered in time, so a write may or may not take effect.
+ * - lost: The coordinator went down, so the client gets no answer.
  *
- * logged: of a timeout, what a student's C++ has logged instead of an answer: a `fail` where a
- * success was due, or something that may be right and is `unclear`.
+ * Attributes:
+ *     accepted: The number of replicas that confirmed the write, or allowed the operation.
+ *     answered: The number of replicas that replied in the last round.
+ *     logged: For a timeout of a student's C++, what the code logged instead of an answer. It is
+ *         `fail` if a success was due, and `unclear` if the logged result may be right.
  */
 export interface OperationEnded {
   event: "OperationEnded";
@@ -1031,9 +1192,9 @@ export interface OperationEnded {
 }
 
 /**
- * `peer` stored this version of `key`; a `value` of None is a tombstone.
+ * `peer` stored a version of `key`. A `value` of None marks the key as deleted (a tombstone).
  *
- * cause: a client's `write`, a `repair`, `stabilisation`, or the `disk` that survived a crash.
+ * The `cause` is a client's `write`, a `repair`, `stabilisation`, or a restart with a `disk`.
  */
 export interface CopyStored {
   event: "CopyStored";
@@ -1045,7 +1206,7 @@ export interface CopyStored {
   cause: "disk" | "repair" | "stabilisation" | "write";
 }
 
-/** `peer` removed its copy: it left the replica set of the key, whose members all have one. */
+/** `peer` dropped its copy of `key`, which has moved to other replicas that all have it. */
 export interface CopyDropped {
   event: "CopyDropped";
   tick: number;
@@ -1054,11 +1215,15 @@ export interface CopyDropped {
 }
 
 /**
- * `peer` serves some keys only when it has heard from the peers `awaited`; none: it goes on.
+ * The set of peers that `peer` must hear from before it serves some of its keys has changed.
  *
- * reason: after an `outage` of the whole group they may have newer copies, or their `hand-over`
- * does not arrive.  Waits that end by themselves within T_CLEANUP ticks are not reported.
- * wiped: members that are back without their disks, and so cannot stand in for the awaited.
+ * Waits that end by themselves within T_CLEANUP ticks are not reported.
+ *
+ * Attributes:
+ *     awaited: The peers that it waits for. If this is empty, the wait is over.
+ *     reason: `outage` if the whole group was down and they may have newer copies, or `hand-over`
+ *         if their copies have not arrived.
+ *     wiped: The members that are back without their disks, and so cannot replace the awaited.
  */
 export interface WaitChanged {
   event: "WaitChanged";
@@ -1069,7 +1234,11 @@ export interface WaitChanged {
   wiped?: readonly number[];
 }
 
-/** These attributes of a user's node have new values; a container `log` counts as `len(log)`. */
+/**
+ * These `attributes` of a user's node got new values.
+ *
+ * A container is reported by its size. For example, a list `log` appears as `len(log)`.
+ */
 export interface NodeChanged {
   event: "NodeChanged";
   tick: number;
@@ -1078,10 +1247,13 @@ export interface NodeChanged {
 }
 
 /**
- * A user's node said a sentence about what it does, with `say`.
+ * A user's node called `say` to describe what it is doing.
  *
- * observed: if the virtual system of a program says it, what it has seen, such as `cut`.
- * place: the `file:line` at which it has seen that, if any.
+ * The virtual operating system of a `Program` also reports its observations with this event.
+ *
+ * Attributes:
+ *     observed: The kind of such an observation, for example `cut`. It is empty for `say`.
+ *     place: The `file:line` of the observation, if any.
  */
 export interface NodeSaid {
   event: "NodeSaid";
@@ -1092,7 +1264,7 @@ export interface NodeSaid {
   place?: string;
 }
 
-/** A user's code printed a line; Python's are reported only in a run that the page shows. */
+/** A user's code printed a line. For Python nodes, only runs in the dashboard report this. */
 export interface NodePrinted {
   event: "NodePrinted";
   tick: number;
@@ -1100,7 +1272,7 @@ export interface NodePrinted {
   text: string;
 }
 
-/** A student's C++ on `peer` wrote a line of dbg.log, in the name of `address`. */
+/** A student's C++ on `peer` wrote a line to dbg.log, and gave `address` as its source. */
 export interface PeerLogged {
   event: "PeerLogged";
   tick: number;
@@ -1110,13 +1282,16 @@ export interface PeerLogged {
 }
 
 /**
- * A `handler` of a user's node raised `error`, so its peer crashes in this tick.
+ * A `handler` of a user's node raised `error`. Usually its peer crashes in this tick.
  *
- * handled: the message or client operation that it was called for, if any.
- * callers: of a student's C++, the lines that led to `line`, innermost first.
- * is_endless: the C++ was stopped in an endless loop.
- * peer_goes_on: it has only ended the thread `handler` of a program, so no crash need follow.
- * limit: the code has exceeded it, so the run is stopped; each running peer has such an event.
+ * Attributes:
+ *     handled: The message or client operation that the handler was called for, if any.
+ *     callers: For a student's C++, the calls that led to `line`, innermost first.
+ *     is_endless: Whether the C++ was stopped in an endless loop.
+ *     peer_goes_on: Whether the error ended only the thread `handler` of a program, so that the
+ *         peer need not crash.
+ *     limit: The resource limit that the code exceeded, if any. The run is then stopped, and each
+ *         running peer gets this event.
  */
 export interface NodeFailed {
   event: "NodeFailed";
@@ -1142,8 +1317,9 @@ export interface InvariantViolated {
 }
 
 /**
- * The claim `eventually` with this `number`, from 0, has become true or false, or raised
- * `error`.
+ * A liveness condition (`eventually`) of a user's node became true or false, or raised `error`.
+ *
+ * `number` is the index of the condition, from 0.
  */
 export interface EventuallyChanged {
   event: "EventuallyChanged";
@@ -1153,14 +1329,22 @@ export interface EventuallyChanged {
   error: string;
 }
 
-/** Only the invariants with these `numbers`, from 0, were not at stake so far; for observers. */
+/**
+ * Lists the invariants that have not been exercised so far, because nothing they read changed.
+ *
+ * `numbers` are their indexes, from 0. Recordings omit this event.
+ */
 export interface InvariantsUnchanged {
   event: "InvariantsUnchanged";
   tick: number;
   numbers: readonly number[];
 }
 
-/** A node has answered a request that may have to wait, after its timeout; for observers. */
+/**
+ * A node answered a blocking request after its timeout, so the client did not get the answer.
+ *
+ * Recordings omit this event.
+ */
 export interface OperationAnsweredLate {
   event: "OperationAnsweredLate";
   tick: number;
@@ -1169,7 +1353,11 @@ export interface OperationAnsweredLate {
   value: string;
 }
 
-/** A node with a `RingLayout` has sent a message for a waiting client; for observers. */
+/**
+ * A node with a `RingLayout` sent a message on behalf of a pending client operation.
+ *
+ * Recordings omit this event.
+ */
 export interface OperationForwarded {
   event: "OperationForwarded";
   tick: number;
@@ -1179,9 +1367,9 @@ export interface OperationForwarded {
 }
 
 /**
- * Messages that were sent for clients' operations; only if the host `reports_replies`.
+ * Messages were sent for client operations. Only hosts with `reports_replies` emit this.
  *
- * messages: the transaction, kind, source and target of each. The target 0 is the client.
+ * Each of the `messages` is (transaction, kind, source, target). The target 0 is the client.
  */
 export interface _OperationMessagesSent {
   event: "_OperationMessagesSent";
@@ -1190,16 +1378,23 @@ export interface _OperationMessagesSent {
 }
 
 /**
- * The node of a user that all peers run; `reference` is its `name@digest`.
+ * A description of the user's code that all peers of a run execute.
  *
- * `operations`, `messages`: the kinds that it handles. `uses_ring`: it places keys on the ring.
- * `lists`: who keeps the member lists, the node or a protocol beneath it; null: there are none.
- * `gossip`: the kinds of its own messages in the membership layer.
- * `source`, `title`: as in `PeerWords`. `shows_variables`, `writes_log`, `uses_disk`,
- * `has_steps`: as in `Capabilities`.
- * `tick_ms`: the milliseconds of a tick on the clocks of an ordinary program; else null.
- * `can_be_graded`: some of the course's scenarios apply to it.
- * `ring_size`: the positions of its `RingLayout`; null: it has none.
+ * Attributes:
+ *     reference: Identifies this version of the code, as `name@digest`.
+ *     operations: The kinds of client operations that the node handles.
+ *     messages: The kinds of messages that the node handles.
+ *     uses_ring: Whether the node places keys on the ring.
+ *     lists: Whether the node or a built-in protocol keeps the member lists. Null if neither does.
+ *     gossip: The kinds of the node's messages that belong to the membership layer.
+ *     source: The file or folder of the code.
+ *     title: The display name of the code.
+ *     shows_variables: Whether its variables can be read before and after each handler.
+ *     writes_log: Whether it writes the dbg.log lines about members and results itself.
+ *     tick_ms: The length of a tick in milliseconds for an ordinary program, else null.
+ *     can_be_graded: Whether any of the course's scenarios apply to the node.
+ *     has_steps: Whether a peer can be crashed in the middle of a handler.
+ *     ring_size: The number of positions in its `RingLayout`, or null if it has no layout.
  */
 export interface NodeInfo {
   name: string;
@@ -1223,14 +1418,17 @@ export interface NodeInfo {
 }
 
 /**
- * An action in parts, so that no client has to parse its line.
+ * A fault or client operation in structured form, so that clients need not parse its line.
  *
- * `verb`: the words that its line begins with, such as `FAIL` or `PARTITION HALVES`. `peers`:
- * those that it names. `text`: its line without the tick. `until`: the tick at which a lasting
- * fault ends by itself. `is_fault`: otherwise it is a client's operation.
- *
- * `words`: what was done, to follow "You", such as "crashed peer 3". `deed`: the same without the
- * peers, to join several actions as in "crashed peers 3 and 5"; empty if they cannot be joined.
+ * Attributes:
+ *     verb: The words that its line begins with, such as `FAIL` or `PARTITION HALVES`.
+ *     peers: The peers that it names.
+ *     words: A phrase to follow "You", such as "crashed peer 3".
+ *     deed: That phrase without the peers, for joining actions as in "crashed peers 3 and 5". It
+ *         is empty if the action cannot be joined with others.
+ *     text: Its line without the tick.
+ *     until: The tick at which a lasting fault ends by itself, if any.
+ *     is_fault: True for a fault, and false for a client operation.
  */
 export interface ActionInfo {
   tick: number;
@@ -1244,9 +1442,9 @@ export interface ActionInfo {
 }
 
 /**
- * The checks of one assignment, in the official order, and their sum.
+ * The checks of one assignment in the official order, with their total and maximum points.
  *
- * total: has a fraction only if staff have corrected it.
+ * `total` is a whole number unless the course staff have adjusted it.
  */
 export interface Section {
   total: number;
@@ -1255,11 +1453,13 @@ export interface Section {
 }
 
 /**
- * The verdict on a run that has ended: its `outcome`, and that in a sentence as `summary`.
+ * The verdict on a finished run.
  *
- * `check`: the first one that has failed, or else is undecided; null if the run has passed.
- * `of_properties`: the outcome of its properties alone. It can differ from `outcome` only where a
- * test of the course gives points.
+ * Attributes:
+ *     summary: The outcome in words.
+ *     check: The first failed check, or else the first undecided one. Null if the run passed.
+ *     of_properties: The outcome if only the run's properties are considered. It can differ from
+ *         `outcome` only if a course test applies.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1269,13 +1469,19 @@ export interface RunVerdict {
 }
 
 /**
- * A `file` that the server reads again when it is saved, and the `name` of its scenario.
+ * A node or scenario on the server's disk, which the server reloads whenever it is saved.
  *
- * `version` and, for a `.py`, `node` (as in `NODE`) are of the last content that could be loaded.
- * `error`: why today's cannot, and `line`: the one of this file's code that is to blame, if any.
+ * `source` and `tests` are only set for a node that was passed to the server directly, and not as
+ * part of a folder of nodes.
  *
- * Of a node that was named to the server itself, and not by its folder: `source` is what to call
- * it, such as `my-mp2/`, and `tests` are the course's scenarios that grade it.
+ * Attributes:
+ *     name: The name of its scenario in the library.
+ *     node: For a node, the `NODE` value of the last version that could be loaded.
+ *     version: Identifies the last content that could be loaded.
+ *     error: Why the current content cannot be loaded, or null if it can.
+ *     source: How to refer to the code in messages, such as `my-mp2/`.
+ *     tests: The names of the course's scenarios that grade the node.
+ *     line: The line of this file that caused `error`, if known.
  */
 export interface ServedFile {
   file: string;
@@ -1288,16 +1494,20 @@ export interface ServedFile {
   line: number | null;
 }
 
-/** An error on `line` (from 1) of a `.conf`; null: it concerns the whole file. */
+/** An error in a `.conf`. `line` counts from 1, and is null if the whole file is affected. */
 export interface ConfProblem {
   line: number | null;
   message: string;
 }
 
 /**
- * A constant of a node that a scenario can set; values are written as in a `.conf`.
+ * A constant of a node that a scenario can set. Values are written as in a `.conf`.
  *
- * `default`: that of its class. `choices`: all the words that it takes; empty: any.
+ * Attributes:
+ *     value: The value in this scenario.
+ *     default: The value in the node's class.
+ *     meaning: The comment next to the constant in the node's code.
+ *     choices: The allowed words. The list is empty if the value is not restricted to a list.
  */
 export interface NodeSetting {
   name: string;
@@ -1309,15 +1519,22 @@ export interface NodeSetting {
 }
 
 /**
- * One field of the form of a fault, in the order of the line.
+ * One input field of the form for a fault. The fields are in the order of the timeline line.
  *
- * The line has `before` and the value, separated by a blank, or neither if it is `optional` and
- * empty.  The two sides of links (`FROM` and `TO`, `BETWEEN` and `AND`) are given or left out
- * together.  `kind` decides what may be entered: `peer` a number, `newcomer` the number of a
- * joining peer, `peers` numbers and ranges such as `1,4-6`, or ALL or OTHERS, `groups` numbers and
- * ranges separated by `|`, `probability` a number from 0 to 1, `ticks` a number of ticks, `offset`
- * one that may be negative, `range` one or a range such as `1-4`, `until` a tick, `key` a key,
- * `count` a number, `message` a kind of message, `receivers` numbers and ranges.
+ * To build the line, write `before` and the value, separated by a space. Omit both if the field is
+ * `optional` and empty. The two sides of a set of links (`FROM` and `TO`, or `BETWEEN` and `AND`)
+ * must be given or omitted together.
+ *
+ * `kind` decides what may be entered:
+ *
+ * - `peer`, `newcomer`: the number of an existing peer, or of a peer that joins.
+ * - `receivers`: peer numbers and ranges, such as `1,4-6`.
+ * - `peers`: the same, or ALL or OTHERS.
+ * - `groups`: several lists of peer numbers and ranges, separated by `|`.
+ * - `probability`: a number from 0 to 1.
+ * - `ticks`, `offset`: a number of ticks. An offset may be negative.
+ * - `range`: a number of ticks, or a range such as `1-4`.
+ * - `until`, `key`, `count`, `message`: a tick, a key, a number, or a kind of message.
  */
 export interface FaultField {
   name: string;
@@ -1329,21 +1546,24 @@ export interface FaultField {
 }
 
 /**
- * A step: the run plays until `tick` ticks are over, then text and question are shown.
+ * One step of a lesson: the run advances to `tick`, then the text and question are shown.
  *
- * text: paragraphs, with `*emphasis*` and code between backticks.
- * question: to be answered before the next step.
- * chapter: title of the chapter that begins here, else "".
- * since: a story plays the run from this number of ticks to `tick`; None: it only shows `tick`.
- * asked: messages and answers of the highlighted operations.
- * hunt: scenario in which the learner has to find a failure before the question; else None.
- * wrong: whether it shows a wrong answer or a mistake, in the colour of failure.
- * suggest: action lines without `AT <tick>`, for the learner to try in a branch from here.
- * values: peers and the values of their copies of the highlighted key.
- * offers: the label of a button for each line of `suggest`.
- * carrier: the message that has just made the highlighted observer list the highlighted peer;
- * null if there is none. It is known only for users' code.
- * warnings: for the lesson's author, about highlights that change nothing.
+ * Attributes:
+ *     tick: The number of completed ticks at this step.
+ *     text: Paragraphs that may contain `*emphasis*` and code between backticks.
+ *     question: A question that the learner must answer before the next step.
+ *     chapter: The title of the chapter that begins here, or "".
+ *     since: The time from which a story animates the run up to `tick`. If null, only `tick`
+ *         is shown.
+ *     asked: The messages and answers of the highlighted operations.
+ *     hunt: The text of a scenario in which the learner must find a failure before the question.
+ *     wrong: Whether the step shows a wrong answer or a mistake, and is coloured as a failure.
+ *     suggest: Action lines without `AT <tick>` that the learner can try in a branch from here.
+ *     values: The copies of the highlighted key, as (peer, value) pairs.
+ *     offers: The button label for each line of `suggest`.
+ *     carrier: The message that has just made the highlighted observer list the highlighted peer,
+ *         if any. It is known only for users' code.
+ *     warnings: Warnings for the author about highlights that have no effect.
  */
 export interface LessonStep {
   tick: number;
@@ -1362,7 +1582,7 @@ export interface LessonStep {
   warnings: readonly string[];
 }
 
-/** The content of a lesson's file.  `scenario`: a text, or the name of a shipped one. */
+/** The content of a lesson file. `scenario` is a scenario's text, or a shipped one's name. */
 export interface LessonSource {
   title: string;
   summary: string;
@@ -1373,14 +1593,21 @@ export interface LessonSource {
   form: "story" | "workbench";
 }
 
-/** A question of `scene`, and the number of votes for each choice. */
+/** The votes for each choice of a question, and the lesson scene that asks the question. */
 export interface PollResult {
   scene: number;
   poll: Poll;
   votes: readonly number[];
 }
 
-/** A question of a lecture, counted from 0. `right`: index of a choice; null until revealed. */
+/**
+ * A multiple-choice question of a lecture.
+ *
+ * Attributes:
+ *     number: The index of the question in the lecture, from 0.
+ *     ask: The text of the question.
+ *     right: The index of the correct choice, or null until the answer is revealed.
+ */
 export interface Poll {
   number: number;
   ask: string;
@@ -1388,13 +1615,17 @@ export interface Poll {
   right: number | null;
 }
 
-/** An operation that ended otherwise, or that only one run has (the other is None). */
+/**
+ * An operation whose outcome or value differs between runs `a` and `b`.
+ *
+ * If only one run has the operation, the other field is None.
+ */
 export interface OperationDifference {
   a: OperationView | null;
   b: OperationView | null;
 }
 
-/** A graded check with different points in run a and run b. */
+/** A graded check whose points differ between runs `a` and `b`. `most` is its maximum. */
 export interface CheckDifference {
   section: string;
   check: string;
@@ -1404,19 +1635,23 @@ export interface CheckDifference {
 }
 
 /**
- * A labelled tick; `text` is a sentence, `peer` the one that it is about, if any.
+ * A notable event on the timeline, such as a crash or a failed operation.
  *
- * The sentence is for people.  Programs read `kind` and the fields after it.
+ * `text` is a sentence for people. Programs should read `kind` and the fields after it instead.
  *
- * why: the query of `/why` that explains it; empty if there is none.
- * by: the peer that suspects or removes `peer`.
- * count: how many peers or operations share the mark.
- * key, transaction: the operation that it is about, or that violates a property.
- * detail: what tells marks of one kind apart: the kind of an operation, the verb of a fault, a
- * rejected line, a new role, what a node said, the handler that raised, or the property.
- * injected: a person has crashed, started or removed the peer while the run played.
- * brief: a shorter sentence, if `text` quotes an exception or gives advice; else empty.
- * file, line: where a user's code has raised an exception.
+ * Attributes:
+ *     peer: The peer that the mark is about, if any.
+ *     why: The query string for `/why` that explains the mark, or an empty string.
+ *     by: The peer that suspects or removes `peer`.
+ *     count: The number of peers or operations that share the mark.
+ *     key: The key of the operation that the mark is about, or that violates a property.
+ *     transaction: The number of that operation.
+ *     detail: What distinguishes marks of the same kind: an operation's kind, a fault's verb, a
+ *         rejected line, a new role, a node's sentence, the failed handler, or a property's name.
+ *     injected: Whether a user crashed, started or removed the peer during the run.
+ *     brief: A shorter sentence if `text` quotes an exception or gives advice, else empty.
+ *     file: The file in which a user's code raised an exception.
+ *     line: The line number in that file.
  */
 export interface Mark {
   tick: number;
@@ -1436,14 +1671,18 @@ export interface Mark {
   line: number;
 }
 
-/** A rule of the scenario, or the seed, by its name in a `.conf`, with its value in each run. */
+/**
+ * A scenario setting, or the seed, that differs between runs `a` and `b`.
+ *
+ * `name` is spelled as in a `.conf` file.
+ */
 export interface SettingDifference {
   name: string;
   a: string;
   b: string;
 }
 
-/** A measure of both runs; None: there was nothing to measure. */
+/** The value of a measure in runs `a` and `b`. None means that there was nothing to measure. */
 export interface NumberDifference {
   name: string;
   a: number | null;
@@ -1451,9 +1690,9 @@ export interface NumberDifference {
 }
 
 /**
- * The `inGroup`, `heartbeat` and `memberList` of a peer's `Member`, and its `hashTable`.
+ * The `inGroup`, `heartbeat` and `memberList` of a C++ peer's `Member`, and its `hashTable`.
  *
- * `members` and `table` have the first 200 of `member_count` and `key_count` entries.
+ * `members` and `table` have at most 200 entries. `member_count` and `key_count` are the totals.
  */
 export interface PeerVariables {
   in_group: boolean;
@@ -1464,7 +1703,7 @@ export interface PeerVariables {
   key_count: number;
 }
 
-/** A run of an experiment: its value of each varied setting, its seed, and its measures. */
+/** One run of an experiment: the `values` of the varied settings, the seed, and the measures. */
 export interface MeasuredRun {
   values: Readonly<Record<string, string>>;
   seed: number;
@@ -1472,12 +1711,14 @@ export interface MeasuredRun {
 }
 
 /**
- * The grade of one seed: both assignments.
+ * The grade for one seed, with a section for each assignment (MP1 and MP2).
  *
- * properties: checks without points, of the scenarios that have no test of the course, or more
- * than that.  `passed` is None if the run ended before the property was decided.
- * unchecked: ids of such properties that the run did not put to the test, and need not have.
- * unchanged: the sentences of the author's invariants that were at stake in none of its runs.
+ * Attributes:
+ *     properties: Checks that give no points, such as the properties of runs that a course test
+ *         does not fully cover. Their `passed` is None if the run ended before they were decided.
+ *     unchecked: The ids of the properties that the run did not test and was not required to test.
+ *         They do not affect the verdict.
+ *     unchanged: The descriptions of the user's invariants that no run exercised.
  */
 export interface Report {
   seed: number;
@@ -1489,16 +1730,21 @@ export interface Report {
 }
 
 /**
- * The grade of the logs of one submission, called `path`.
+ * The grade for the logs of one submission.
  *
- * `official` and `strict`: null if that rubric was not requested. `error`: a sentence, if the logs
- * could not be graded; then `kind` may be null. `notes`: what else is worth knowing.
- * `page`: id of a grading with only this student's grades. `missing`: scenarios without a log.
- * `to_mend`: the distinct causes of lost points, by rubric.
- * `uncorrected`: the grade as it was, if the final grade differs; the first note says why.
- * `needs_scenario`: the error is that the log does not tell its scenario.
- * `maximum`: the full marks of the whole assignment; 0 if unknown.
- * `verdict`: what decides about passing beside the checks, such as a correction.
+ * Attributes:
+ *     path: The name of the submission.
+ *     kind: The assignment. It may be null if there is an `error`.
+ *     official, strict: The result under each rubric, or null if that rubric was not requested.
+ *     notes: Additional information for the reader.
+ *     error: Why the logs could not be graded, or null.
+ *     page: The id of a grading that contains only this student's grades.
+ *     missing: The scenarios for which there is no log.
+ *     to_mend: For each rubric, the distinct causes of lost points.
+ *     uncorrected: The original grade, if the final grade differs. The first note says why.
+ *     needs_scenario: Whether the error is that the log's scenario is unknown.
+ *     maximum: The full marks of the whole assignment, or 0 if unknown.
+ *     verdict: Anything besides the checks that decides about passing, such as a correction.
  */
 export interface LogSetGrade {
   path: string;
@@ -1518,14 +1764,18 @@ export interface LogSetGrade {
 }
 
 /**
- * What the table for a platform does there.
+ * A description of what importing the grade table into Canvas or Moodle would do.
  *
- * assignments: those whose points it has.  columns: where the points of each go.
- * choices: the columns that the roster has.
- * remarks: what staff have to know before they import it, apart from the `changes`.
- * problem: why there is no table; else "".
- * maxima: by column, the platform's maximum, to which the points are scaled; none if not known.
- * doubts: what staff have to settle, although there is a table.
+ * Attributes:
+ *     form: The name of the format, "canvas" or "moodle".
+ *     assignments: The assignments whose points are in the table.
+ *     columns: The title of the column for each assignment.
+ *     choices: The Canvas columns on the roster, from which staff can choose.
+ *     changes: The existing grades that an import would replace.
+ *     remarks: Other things that staff should know before the import.
+ *     problem: The reason why the table cannot be written, or "".
+ *     maxima: The platform's full marks for each column, if known. Points are scaled to them.
+ *     doubts: Questions for staff to decide, which do not prevent writing the table.
  */
 export interface PlatformTable {
   form: string;
@@ -1540,7 +1790,11 @@ export interface PlatformTable {
   doubts: readonly string[];
 }
 
-/** The marks of a class.  `maxima`: the full marks of each assignment that it is graded for. */
+/**
+ * The points of a class and the staff's decisions, from which final grades are computed.
+ *
+ * `maxima` holds the full marks of each assignment for which the class is graded.
+ */
 export interface MarkSheet {
   marks: readonly PersonMark[];
   maxima: Readonly<Record<string, number>>;
@@ -1552,16 +1806,20 @@ export interface MarkSheet {
 /**
  * A run that violates a guarantee, shrunk as far as possible.
  *
- * broken: the violation; conf: the run as a scenario with its seed; run: its id.
- * key: the only key that its clients use, else empty.
- * schedule, faults: number of the schedule it came from, and its class of faults.
- * actions: the lines of its timeline.
- * needs: the names of the assumptions that would rule this run out, or that the search has
- * dropped; without those under which a brief search has found the same violation.
- * advice: sentences on what the peers may not be written for, and lines of code that say so; or
- * on why it is not shrunk.
- * summary: `conf` for one screen; its head begins with the cause, and has no steps.
- * is_repeatable: False if the violation was seen, but did not show when it was played again.
+ * Attributes:
+ *     broken: The violation.
+ *     conf: The text of a scenario that reproduces the run, with an explanation in comments.
+ *     run: The run id.
+ *     key: The key that the clients use, or "" unless they use exactly one.
+ *     schedule: The number of the schedule that the run was shrunk from.
+ *     faults: The fault class of that schedule.
+ *     actions: The lines of the timeline.
+ *     needs: The names of the assumptions that would forbid this run, or that the search dropped.
+ *         An assumption is left out if a short search found the same violation under it.
+ *     advice: Notes on what the peers may not be designed for, with lines that declare it, or the
+ *         reason why the run is not fully shrunk.
+ *     summary: A shorter form of `conf`. It starts with the cause and omits the steps.
+ *     is_repeatable: False if the violation did not occur again when the run was repeated.
  */
 export interface Finding {
   broken: Violation;
@@ -1577,7 +1835,11 @@ export interface Finding {
   is_repeatable: boolean;
 }
 
-/** Something that a node assumes, as a clause in `text`; `is_dropped`: in this search. */
+/**
+ * An assumption that a node declares about its environment.
+ *
+ * `text` describes the assumption. `is_dropped` is true if this search may violate it.
+ */
 export interface Assumption {
   name: string;
   text: string;
@@ -1585,11 +1847,14 @@ export interface Assumption {
 }
 
 /**
- * How much of a node's protocol runs have reached; all is 0 if its text is unknown.
+ * How much of a node's protocol code the runs covered. All counts are 0 without its source.
  *
- * lines: number of those on which a statement begins; reached_lines: of these, the executed ones.
- * conditions: number of the operands of tests; varied_conditions: those that were true and false.
- * gaps: in the order of the files.
+ * Attributes:
+ *     lines: The number of lines on which a statement begins.
+ *     reached_lines: How many of these lines were executed.
+ *     conditions: The number of conditions. Each operand of `and` and `or` counts separately.
+ *     varied_conditions: How many conditions were true at least once and false at least once.
+ *     gaps: The code that was not covered, in source order.
  */
 export interface CodeCoverage {
   lines: number;
@@ -1599,7 +1864,14 @@ export interface CodeCoverage {
   gaps: readonly Gap[];
 }
 
-/** Method and path of a request, what it does, and the fields of its query and body. */
+/**
+ * A summary of one REST endpoint.
+ *
+ * Attributes:
+ *     request: The HTTP method and the path.
+ *     does: What the endpoint does, in one sentence.
+ *     fields: The names of its query and body fields, separated by commas.
+ */
 export interface RequestInfo {
   request: string;
   does: string;
@@ -1607,13 +1879,15 @@ export interface RequestInfo {
 }
 
 /**
- * One peer: its actual state, and how the other peers see it.
+ * The actual state of one peer, and how the other peers see it.
  *
- * position: its (first) position on the ring as a share of the circle, 0 <= position < 1.
- * since: tick in which it last started, crashed, began to leave, or left.
- * copies: keys stored, without tombstones.
- * known_by, suspected_by: live other peers that list or suspect it.
- * pace: ticks between two turns (1: normal, 0: paused).
+ * Attributes:
+ *     position: The peer's first position on the ring, as a fraction of the circle in [0, 1).
+ *     since: The tick in which the peer last started, crashed, began to leave, or left.
+ *     copies: The number of keys that the peer stores, not counting deleted keys.
+ *     known_by: The number of other running peers that have this peer in their member list.
+ *     suspected_by: The number of other running peers that suspect this peer.
+ *     pace: The number of ticks between two turns: normally 1, and 0 if the peer is paused.
  */
 export interface PeerView {
   peer: number;
@@ -1627,11 +1901,14 @@ export interface PeerView {
 }
 
 /**
- * One key, its replica set and its copies.
+ * One key, with the peers that should store it and the peers that do.
  *
- * replicas: the replica set over the live members, primary first.
- * holders: live peers with the newest version; stale: live peers with an older one.
- * stale_values: what each of `stale` holds, None for a deletion; empty if that is not known.
+ * Attributes:
+ *     replicas: The live members that should store the key, primary first.
+ *     holders: The running peers that have the newest version.
+ *     stale: The running peers that have an older version.
+ *     stale_values: The value that each peer in `stale` has, or None for a deletion. The list is
+ *         empty if the values are unknown.
  */
 export interface KeyView {
   key: string;
@@ -1644,10 +1921,13 @@ export interface KeyView {
 }
 
 /**
- * Messages sent in the snapshot's last tick; columns as in `events.MessagesSent`.
+ * The messages sent in the snapshot's last tick, as parallel lists like in `MessagesSent`.
  *
- * every: only each `every`-th membership message is listed (1: all); store messages are complete.
- * membership: how many of those listed, the first ones, are membership messages.
+ * Attributes:
+ *     fates: The delivery outcome of each message.
+ *     every: Only every n-th membership message is listed, where n is this value. All store
+ *         messages are listed.
+ *     membership: The number of membership messages in the lists. They come first.
  */
 export interface MessageView {
   kinds: readonly string[];
@@ -1659,13 +1939,19 @@ export interface MessageView {
 }
 
 /**
- * An active fault, from tick `since` to `until` - 1 (null: until it is ended).
+ * An active fault, as the dashboard shows it.
  *
- * line: the timeline line that began it; ends: the line that ends it, without its tick.
- * title: its name in the palette; says: what it does; label: its amount, in as few characters as
- * possible.
- * does: kind of its effect, which decides how it is drawn.
- * peers: peers that it affects themselves; links: links whose messages it affects now.
+ * Attributes:
+ *     line: The timeline line that began the fault.
+ *     title: The name of the fault in the dashboard's palette.
+ *     says: A sentence that describes what the fault does.
+ *     label: A very short text for the size of the fault, such as "30 %".
+ *     does: The kind of effect, which decides how the fault is drawn.
+ *     peers: The peers that the fault affects directly.
+ *     links: The network links whose messages the fault affects in this tick.
+ *     since: The tick in which the fault began.
+ *     until: The first tick in which the fault is over, or null if it has no scheduled end.
+ *     ends: The timeline line that would end the fault, without its tick.
  */
 export interface FaultView {
   line: string;
@@ -1681,12 +1967,16 @@ export interface FaultView {
 }
 
 /**
- * One peer; see `Look`.
+ * How to draw one peer that runs a user's node. See `Look`.
  *
- * pointers: by peer that it points to, the name of the pointer.
- * label: its lines; null: the node has no look.  error: why its look has failed.
- * arc: the timer around the peer.  timers: those that are due first.
- * row: the cells of its look.  lists: its attributes that are lists.
+ * Attributes:
+ *     label: The lines of text beside the peer, or null if the node has no `_look_` method.
+ *     arc: The timer to draw as an arc around the peer.
+ *     timers: The timers that are due first.
+ *     row: The cells that `_look_` returned.
+ *     lists: One row for each of the node's first few list attributes.
+ *     error: The location and message of an exception, if drawing has failed.
+ *     pointers: Maps each peer that this peer points to, to the name of the pointer.
  */
 export interface LookView {
   label?: readonly string[] | null;
@@ -1700,7 +1990,12 @@ export interface LookView {
   pointers?: Readonly<Record<string, string>>;
 }
 
-/** A message about `key`, for no client, from a holder to a replica that lacks its version. */
+/**
+ * A background message that brings a replica of `key` up to date.
+ *
+ * It goes from a peer that has the newest version to a replica that does not, and is not part of a
+ * client operation.
+ */
 export interface Repair {
   key: string;
   source: number;
@@ -1708,14 +2003,17 @@ export interface Repair {
 }
 
 /**
- * A client operation so far; `ended` and `outcome` are null while it runs.
+ * The current state of a client operation. `ended` and `outcome` are null while it runs.
  *
- * `request`, `reads`: as in `OperationStarted`; with a request, `value` is the answer.
- * `logged`: as in `OperationEnded`.
- * `path`: of a node with a `RingLayout`, the first `MAX_PATH` messages before its end.
- * `replies`: for each replica, the first message with which it has answered; the target 0 is the
- * client. Left out if the messages are not known, as in a log. `answers` are different: they say
- * what a replica did with its copy, whether or not it told any other peer.
+ * Attributes:
+ *     value: The value written or read. If there is a `request`, it is the answer as JSON.
+ *     answers: What each replica did with its copy, whether or not it informed another peer.
+ *     request: The request line of a workload's operation, such as `write x 3`, else empty.
+ *     reads: Whether this is a workload's operation that changes nothing.
+ *     logged: For a timeout, what a student's C++ logged instead of a valid answer.
+ *     path: For a node with a `RingLayout`, the first 200 messages before the operation ended.
+ *     replies: The first reply message of each replica. Target 0 is the client. The field is left
+ *         out if the messages are unknown, as in the replay of a log.
  */
 export interface OperationView {
   transaction: number;
@@ -1738,15 +2036,16 @@ export interface OperationView {
 }
 
 /**
- * Counts per tick, as columns of equal length; the first is for tick `start`.
+ * Counts per tick, as lists of equal length. The first entry of each is for tick `start`.
  *
- * sent, received, lost: messages; the sent ones include the lost ones.
- * live: members that are up.
- * listed: entries about other members in the lists of all live members.
- * suspected: how many of these entries are suspected.
- * copies: copies of keys at live peers.
- * missing: copies that existing keys lack to have `REPLICAS` each, or one per member if there are
- * fewer members.
+ * Attributes:
+ *     sent: The messages sent, including the lost ones.
+ *     live: The members that are up.
+ *     listed: The entries about other members in the lists of all live members.
+ *     suspected: How many of those entries are suspected.
+ *     copies: The copies of keys at live peers.
+ *     missing: The copies that are needed to give each existing key `REPLICAS` copies, or one per
+ *         member if there are fewer members.
  */
 export interface Series {
   start: number;
@@ -1761,18 +2060,26 @@ export interface Series {
 }
 
 /**
- * A new verdict on a property, which counts from snapshot `tick` on.
+ * A new verdict on a property, which is valid from the snapshot `tick` on.
  *
- * text: the reason in a sentence.  key: a key that shows it, if it is about keys.
- * cures: if the store waits for peers, what ends that.
- * kind: what is wrong or undecided.  peers, transaction: those that it is about.
- * claim: the author's claim that is false.  place: the `file:line` of an exception.
- * brief: a shorter sentence, if `text` quotes an exception or gives `advice`; else empty.
- * advice: the `cures`, or else the `needed_timeout`, in a sentence.
- * checked: how many cases it rests on; 0 if its kind is `unchecked`, None if it is no property.
- * needed_timeout: the `OPERATION_TIMEOUT` for operations that had no time for their rounds.
- * unchanged: the author's invariants that were never at stake: nothing that they read has changed.
- * deadline: if it is open, the last tick that recovery may take; null if there is no such limit.
+ * Attributes:
+ *     standing: The status of the property: "holds", "open" or "violated".
+ *     text: A sentence that gives the reason.
+ *     key: A key that shows the problem, if it is about keys.
+ *     cures: Suggested fixes, if the store is waiting for peers.
+ *     kind: The type of the problem, or empty if there is none.
+ *     peers: The peers that the verdict is about.
+ *     transaction: The number of the operation that the verdict is about.
+ *     claim: The user's invariant or liveness condition that is false.
+ *     place: The `file:line` of an exception.
+ *     brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+ *     advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
+ *     checked: How many cases were checked. It is 0 if `kind` is "unchecked", and null if there is
+ *         no count, as for the verdict "assumptions".
+ *     needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
+ *     unchanged: The user's invariants that were not exercised, because their inputs never
+ *         changed.
+ *     deadline: For an open verdict, the last tick that recovery may take, or null for no limit.
  */
 export interface PropertyChange {
   tick: number;
@@ -1794,7 +2101,11 @@ export interface PropertyChange {
   deadline: number | null;
 }
 
-/** The value of an attribute from the end of `tick` on; null also while its peer is down. */
+/**
+ * The new value of a node's attribute, valid from the end of `tick`.
+ *
+ * When a peer crashes or leaves, each of its attributes changes to null.
+ */
 export interface AttributeChange {
   tick: number;
   peer: number;
@@ -1802,7 +2113,7 @@ export interface AttributeChange {
   value: string | number | boolean | null;
 }
 
-/** A line that `peer` printed in `tick`; null: a note of Ringscope. */
+/** A line that `peer` printed in `tick`, or a note from Ringscope if `peer` is null. */
 export interface PrintedLine {
   tick: number;
   peer: number | null;
@@ -1810,15 +2121,17 @@ export interface PrintedLine {
 }
 
 /**
- * Whether the operations on `key` are linearizable.
+ * The verdict on whether the operations on one key are linearizable.
  *
- * operations: their number.
- * standing: `open` if that is too hard to compute, or if no answer could be `checked`.
- * since: tick of the first result that no order explains.
- * misplaced: transactions whose results contradict each other; the last one does not fit `order`.
- * order: transactions in an order that explains all results, or as many as possible.
- * wrong: transactions with a wrong answer; at most 25, of over 100 operations only the first.
- * checked: if it holds, the answers that this rests on; 0: none; null for any other verdict.
+ * Attributes:
+ *     operations: The number of operations.
+ *     standing: The status. It is "open" if the check is too expensive, or no answer was checked.
+ *     since: The tick of the first result that no order explains, or in which checking stopped.
+ *     misplaced: The transactions that contradict each other. The last one does not fit `order`.
+ *     order: Transactions in a sequential order that explains all results, or as many as possible.
+ *     wrong: The transactions with a wrong answer, at most 25. For a key of the built-in store
+ *         with more than 100 operations, only the first is listed.
+ *     checked: The number of checked answers, or null after a wrong answer or a stopped check.
  */
 export interface KeyVerdict {
   key: string;
@@ -1833,13 +2146,15 @@ export interface KeyVerdict {
 }
 
 /**
- * A fault, or a peer that was down, leaving or joining, in ticks `since` to `until` - 1.
+ * A period in which a fault was active, or a peer was down, leaving or joining.
  *
- * until: null while it lasts.
- * says: a clause about it.
- * title: a shorter one.
- * does: kind of its effect, which decides how it is drawn.
- * peer: the only peer that it affects; null if it affects messages.
+ * Attributes:
+ *     title: A short label, such as "peer 3 is down".
+ *     says: A longer description, as a clause.
+ *     does: The kind of effect, which decides how the period is drawn.
+ *     peer: The only affected peer, or null if the disturbance affects messages.
+ *     since: The first tick of the period.
+ *     until: The tick after the last one, or null while the period lasts.
  */
 export interface Disturbance {
   title: string;
@@ -1850,7 +2165,7 @@ export interface Disturbance {
   until: number | null;
 }
 
-/** In `tick` peer `observer` suspects, trusts or removes peer `member`. */
+/** A change in a member list: in `tick`, `observer` suspects, trusts or removes `member`. */
 export interface MembershipChange {
   tick: number;
   observer: number;
@@ -1859,15 +2174,16 @@ export interface MembershipChange {
 }
 
 /**
- * One step of an explanation.
+ * One step of an explanation: something that happened, or failed to happen, in a tick.
  *
- * peers: those it is about; empty if it is about none in particular.
- * part: `root` is a root cause and `effect` what is explained; between them lie `cause`, and
- * `missing` for what should have happened and did not.
- * messages: those it is about, the first 50 if there are more.
- * fact: what `text` says, as its kind and its subjects.
- * suspect: if a user's code did something unusual here, its handler and line; else empty.  That is
- * a place to look at first, and need not be the faulty line.
+ * Attributes:
+ *     peers: The peers that the step is about. May be empty.
+ *     part: The role of the step. `root` is a root cause, and `effect` is the thing explained. In
+ *         between, `cause` happened, and `missing` should have happened but did not.
+ *     messages: The messages that the step is about, at most the first 50.
+ *     fact: The content of `text` as structured data.
+ *     suspect: The handler and line where a user's code did something unusual, or else empty. It
+ *         is a good location to check first, but need not be the faulty line.
  */
 export interface ExplanationStep {
   tick: number;
@@ -1880,9 +2196,13 @@ export interface ExplanationStep {
 }
 
 /**
- * The lasting fault of `line` began; `says`: what it does, in the words of its class.
+ * A lasting fault, such as message loss or a partition, began in this tick.
  *
- * deed: what somebody does by adding the line, as in `split the network`; named: its peers.
+ * Attributes:
+ *     line: The scenario line of the fault.
+ *     says: A clause that describes what the fault does.
+ *     deed: What a user does by adding this line, such as `split the network`.
+ *     named: The peers that `deed` names.
  */
 export interface FaultActive {
   kind: "fault-active";
@@ -1903,14 +2223,17 @@ export interface FaultOver {
 }
 
 /**
- * Peers started or stopped, by the action of `line` if there is one.
+ * Peers started, crashed or left.
  *
- * handler, error: where their code crashed, and how.
- * lost_disk: they came back without the disk that they had used.
- * replicas_of: the key whose replicas the line was to crash.
- * is_injected: a person added the line while the run played.
- * within: where a crash has cut a step short.
- * is_killed: only their processes ended, so their machines still answer.
+ * Attributes:
+ *     line: The scenario line that caused this, if any.
+ *     handler: The handler that raised an exception, if that caused the crash.
+ *     error: The location and text of that exception.
+ *     lost_disk: Whether the peers restarted without their old disks.
+ *     replicas_of: The key, if the line crashes the replicas of a key.
+ *     is_injected: Whether the user added the line during the run.
+ *     within: For a crash in the middle of a handler, where it happened.
+ *     is_killed: Whether only the processes ended, so that their machines still respond.
  */
 export interface PeersChanged {
   kind: "peers-changed";
@@ -1928,9 +2251,10 @@ export interface PeersChanged {
 }
 
 /**
- * The run has the action of `line`, which is no fault; `is_operation`: it is a client's.
+ * The run contains the action `line`, which began no fault and started or stopped no peer.
  *
- * deed: as in `FaultActive`.
+ * `is_operation` says whether it is a client operation. `deed` says what a user does by adding
+ * this line, in words that follow "you".
  */
 export interface LineApplied {
   kind: "line-applied";
@@ -1949,10 +2273,14 @@ export interface NoFaultYet {
 }
 
 /**
- * What made peers or the network change in this tick.
+ * The origin of the changes to peers or to the network in this tick.
  *
- * injected, written, of_test: the lines that a person added while the run played, those of the
- * scenario, and those of the course's test.  Without any, `by` tells what it was.
+ * Attributes:
+ *     injected: The lines responsible that the user added during the run.
+ *     written: The lines responsible that are written in the scenario.
+ *     of_test: The lines responsible that the course's test generates.
+ *     by: `lines` if there are such lines, `code` for an exception in the peers' code, or
+ *         `settings` if the scenario's settings schedule the change.
  */
 export interface IncidentOrigin {
   kind: "incident-origin";
@@ -1966,10 +2294,12 @@ export interface IncidentOrigin {
 }
 
 /**
- * Without `lines` the operation has this `outcome` in this tick.
+ * Without the scenario `lines`, the operation would have ended in `tick` with `outcome`.
  *
- * got: its result as it is shown, if that is the point; is_right: it is known to be no wrong one.
- * took: its ticks, if they are the point.
+ * Attributes:
+ *     got: Its result in that run, as displayed. Only set if the actual result was wrong.
+ *     is_right: Whether the result in that run is known to be correct.
+ *     took: Its duration in that run, in ticks. Only set if the actual operation was slow.
  */
 export interface OperationOtherwise {
   kind: "operation-otherwise";
@@ -1984,7 +2314,11 @@ export interface OperationOtherwise {
   deeds: Readonly<Record<string, string>>;
 }
 
-/** Without `lines`, all operations before this tick end as they do but for the `others`. */
+/**
+ * Without the scenario `lines`, only the operations `others` would have had another outcome.
+ *
+ * This covers the operations that had ended by `tick`.
+ */
 export interface OperationsUnchanged {
   kind: "operations-unchanged";
   tick: number;
@@ -1993,7 +2327,11 @@ export interface OperationsUnchanged {
   others: readonly number[];
 }
 
-/** Without `lines` the property `name` is not violated up to this tick, or the end. */
+/**
+ * Without the scenario `lines`, the property `name` is not violated up to `tick`.
+ *
+ * `is_end` is true if `tick` is the last tick of the run.
+ */
 export interface PropertyOtherwise {
   kind: "property-otherwise";
   tick: number;
@@ -2004,7 +2342,7 @@ export interface PropertyOtherwise {
   deeds: Readonly<Record<string, string>>;
 }
 
-/** Without `lines`, which are all faults so far, the property `name` does not hold either. */
+/** The property `name` does not hold even without `lines`, which are all faults so far. */
 export interface ViolatedAnyway {
   kind: "violated-anyway";
   tick: number;
@@ -2013,7 +2351,7 @@ export interface ViolatedAnyway {
   name: string;
 }
 
-/** Without `lines` the observer lists `member` after this tick, or does not. */
+/** Whether the observer would list `member` after this tick without the scenario `lines`. */
 export interface ListOtherwise {
   kind: "list-otherwise";
   tick: number;
@@ -2024,7 +2362,7 @@ export interface ListOtherwise {
   deeds: Readonly<Record<string, string>>;
 }
 
-/** Without `lines` the `check` passes. */
+/** Without the scenario `lines`, the grading check would have passed. */
 export interface CheckOtherwise {
   kind: "check-otherwise";
   tick: number;
@@ -2035,10 +2373,11 @@ export interface CheckOtherwise {
 }
 
 /**
- * It ends better without any one of `lines`, but maybe only since chance falls otherwise.
+ * Leaving out any one of `lines` gives a better result, but perhaps only by coincidence.
  *
- * It is the operation `transaction`, the property `name`, or else a detection: then its peers
- * are the observer and the member.
+ * The result is that of the operation `transaction`, or of the property `name`. If neither is set,
+ * it is a suspicion or removal, and `peers` holds the observer and the member. `has_roots` says
+ * whether there are also proven root causes.
  */
 export interface MaybeLuck {
   kind: "maybe-luck";
@@ -2050,7 +2389,7 @@ export interface MaybeLuck {
   name: string;
 }
 
-/** With the `longer` timeout the operation gets an answer after `took` ticks. */
+/** With the timeout `longer` instead of `timeout`, the operation is answered in `took` ticks. */
 export interface WithMoreTime {
   kind: "with-more-time";
   tick: number;
@@ -2061,7 +2400,11 @@ export interface WithMoreTime {
   took: number;
 }
 
-/** If the restarts of `lines` keep their disks, the operation has `outcome` in this tick. */
+/**
+ * If the restarts in `lines` kept their disks, the operation would end with `outcome`.
+ *
+ * `tick` is the tick in which it would end.
+ */
 export interface WithDisks {
   kind: "with-disks";
   tick: number;
@@ -2071,7 +2414,7 @@ export interface WithDisks {
   outcome: Outcome;
 }
 
-/** Of the root causes, only those of `lines` lasted until the operation. */
+/** Only the root causes in `lines` were still active while the operation ran. */
 export interface StillInForce {
   kind: "still-in-force";
   tick: number;
@@ -2080,7 +2423,7 @@ export interface StillInForce {
   transaction: number;
 }
 
-/** What `lines` did was over from this tick on, long before the operation. */
+/** The root causes in `lines` had all ended by `tick`, long before the operation started. */
 export interface LongOver {
   kind: "long-over";
   tick: number;
@@ -2088,7 +2431,7 @@ export interface LongOver {
   lines: readonly string[];
 }
 
-/** The run has more than `most` actions, which are too many to leave out in turn. */
+/** The cause is not known, because the run has more than `most` actions to search through. */
 export interface CauseUnknown {
   kind: "cause-unknown";
   tick: number;
@@ -2096,7 +2439,7 @@ export interface CauseUnknown {
   most: number;
 }
 
-/** The `check` also fails without `lines`, which are all written and injected ones. */
+/** The grading check fails even without `lines`, which are all written and injected actions. */
 export interface FailsAnyway {
   kind: "fails-anyway";
   tick: number;
@@ -2106,9 +2449,12 @@ export interface FailsAnyway {
 }
 
 /**
- * An operation began; `request`: its line, if it is one of a workload.
+ * A client sent an operation to a peer.
  *
- * round: the first one of the built-in store, sent to `replicas`, of which it needs `quorum`.
+ * Attributes:
+ *     request: The text of the request, if it belongs to a workload.
+ *     round: The kind of the first round, for the built-in store only. That round is sent to
+ *         `replicas`, and needs `quorum` replies.
  */
 export interface ClientAsked {
   kind: "client-asked";
@@ -2124,10 +2470,12 @@ export interface ClientAsked {
 }
 
 /**
- * An operation ended; `got`: its result as it is shown, if that is the point.
+ * A client's operation ended with this `outcome`.
  *
- * name: what it is called in an explanation that is about something else.
- * logged: as in `OperationEnded`.
+ * Attributes:
+ *     got: The result as displayed, if it matters for the explanation.
+ *     name: A label for the operation, used when the explanation is about something else.
+ *     logged: For a timeout, what a student's C++ logged instead of a valid result.
  */
 export interface ClientGot {
   kind: "client-got";
@@ -2141,11 +2489,17 @@ export interface ClientGot {
 }
 
 /**
- * The result of an operation contradicts those of the `others`, as the checker's `reason` says.
+ * An operation returned a result that contradicts other operations.
  *
- * asked, got: the request and the result as they are shown.
- * refusal: what a refusal says of the key.
- * after: the kind of the last write among the `others` that was confirmed before it began.
+ * Attributes:
+ *     asked: The request, as displayed.
+ *     got: The result, as displayed.
+ *     refusal: What a refusal of this operation implies about the key, as words to follow "the
+ *         key".
+ *     others: The transaction numbers of the contradicted operations.
+ *     reason: The checker's description of the contradiction.
+ *     after: The kind of the last write in `others` that was confirmed before this operation
+ *         began.
  */
 export interface WrongResult {
   kind: "wrong-result";
@@ -2161,7 +2515,7 @@ export interface WrongResult {
   after: string;
 }
 
-/** The peer that a client had asked stopped before it answered. */
+/** The peer that received a client's operation crashed or left before it answered. */
 export interface CoordinatorLost {
   kind: "coordinator-lost";
   tick: number;
@@ -2178,9 +2532,10 @@ export interface NeverWritten {
 }
 
 /**
- * The `state` of a key did not allow an operation.
+ * An operation was refused because of the `state` of its key, for example "absent".
  *
- * writer, operation: number and kind of the operation that made it so in this tick; 0: unknown.
+ * `writer` and `operation` are the number and the kind of the operation that put the key into that
+ * state, in `tick`. `writer` is 0 if that operation is not known.
  */
 export interface KeyInTheWay {
   kind: "key-in-the-way";
@@ -2193,7 +2548,7 @@ export interface KeyInTheWay {
   operation: string;
 }
 
-/** The running peers that had a value for `key` when an operation began, by that value. */
+/** The running peers that had a value for `key` when an operation began, grouped by value. */
 export interface KeyHolders {
   kind: "key-holders";
   tick: number;
@@ -2203,7 +2558,7 @@ export interface KeyHolders {
   holders: Readonly<Record<string, readonly number[]>>;
 }
 
-/** Peers stored `value` for `key`, where None is a tombstone, or they dropped their copies. */
+/** Peers stored `value` for `key`, or dropped their copies. A None value is a tombstone. */
 export interface CopiesChanged {
   kind: "copies-changed";
   tick: number;
@@ -2214,9 +2569,9 @@ export interface CopiesChanged {
 }
 
 /**
- * After this tick the running peers `peers` have the newest copy of `key`, which is `value`.
+ * After this tick, `peers` are the running peers that have the newest copy of `key`.
  *
- * lacking: the peers that should have it, too.
+ * `value` is the value of that copy. `lacking` lists the peers that should have it but do not.
  */
 export interface CopiesNow {
   kind: "copies-now";
@@ -2227,7 +2582,7 @@ export interface CopiesNow {
   lacking: readonly number[];
 }
 
-/** From tick `since` up to this one, no message about `key` was sent to these peers. */
+/** From tick `since` to `tick`, no message about `key` was sent to these peers. */
 export interface NoCopySent {
   kind: "no-copy-sent";
   tick: number;
@@ -2236,7 +2591,7 @@ export interface NoCopySent {
   since: number;
 }
 
-/** From this tick to tick `until`, these peers stored `count` copies by stabilisation. */
+/** From `tick` to `until`, stabilisation gave these peers a total of `count` copies. */
 export interface CopiesRestored {
   kind: "copies-restored";
   tick: number;
@@ -2245,7 +2600,7 @@ export interface CopiesRestored {
   count: number;
 }
 
-/** The coordinator began a further round with `replicas`, for this `reason`. */
+/** The coordinator began another round of an operation with `replicas`, for this `reason`. */
 export interface RoundBegan {
   kind: "round-began";
   tick: number;
@@ -2256,7 +2611,7 @@ export interface RoundBegan {
   replicas: readonly number[];
 }
 
-/** Replicas replied to a query with their copy of `key`, or confirmed a new one. */
+/** Replicas replied to a query with their copy of `key`, or confirmed a written copy. */
 export interface ReplicasReplied {
   kind: "replicas-replied";
   tick: number;
@@ -2268,7 +2623,11 @@ export interface ReplicasReplied {
   value: string | null;
 }
 
-/** The coordinator asked `replicas` that were down; `went_later`: some only after the start. */
+/**
+ * The coordinator got no reply from `replicas`, because they were down.
+ *
+ * `went_later` is true if any of them went down after the operation had started.
+ */
 export interface ReplicasDown {
   kind: "replicas-down";
   tick: number;
@@ -2279,7 +2638,7 @@ export interface ReplicasDown {
   t_cleanup: number;
 }
 
-/** Messages between the coordinator and `replicas` came late or never. */
+/** Messages between the coordinator and `replicas` arrived late (`is_late`) or not at all. */
 export interface RoundHindered {
   kind: "round-hindered";
   tick: number;
@@ -2291,7 +2650,7 @@ export interface RoundHindered {
   fates: Fates;
 }
 
-/** Replicas received a request and sent no reply; `at_first`: they replied later. */
+/** Replicas received a request but did not reply. If `at_first` is true, they replied later. */
 export interface ReplicasSilent {
   kind: "replicas-silent";
   tick: number;
@@ -2301,7 +2660,11 @@ export interface ReplicasSilent {
   at_first: boolean;
 }
 
-/** Replicas replied, but that did not count; `writer`: the operation of the newer copy. */
+/**
+ * Replicas replied, but their replies did not count towards the quorum.
+ *
+ * If they kept a newer copy, `writer` is the operation that wrote it. Otherwise it is 0.
+ */
 export interface RepliesUseless {
   kind: "replies-useless";
   tick: number;
@@ -2312,11 +2675,13 @@ export interface RepliesUseless {
 }
 
 /**
- * Of the replicas `peers` of the last round, those in `replied` counted.
+ * How many replicas replied in the last round of an operation, compared with its quorum.
  *
- * outcome: of the operation, in this tick; None: it still runs.
- * same: for a successful query, how many had the same copy.
- * has_discarded: further replies arrived, which did not count.
+ * Attributes:
+ *     replied: The replicas whose replies counted. `peers` holds all replicas of the round.
+ *     outcome: How the operation ended in `tick`, or None if it is still running.
+ *     same: For a successful query round, how many replicas replied with the same copy.
+ *     has_discarded: Whether other replies arrived that did not count.
  */
 export interface RoundTally {
   kind: "round-tally";
@@ -2333,9 +2698,9 @@ export interface RoundTally {
 }
 
 /**
- * An operation failed, since by a quorum of replies `key` had this `state`.
+ * An operation failed because a quorum of replies showed that `key` was in this `state`.
  *
- * writer: the operation that made it so; 0: none, or an unknown one.
+ * `writer` is the operation that put the key into that state, or 0 if none is known.
  */
 export interface RefusalDecided {
   kind: "refusal-decided";
@@ -2347,7 +2712,12 @@ export interface RefusalDecided {
   writer: number;
 }
 
-/** The last round began after `took` ticks, too late for replies; `is_first_write`: or again. */
+/**
+ * An operation timed out because its last round began too late, after `took` ticks.
+ *
+ * `is_first_write` is true if that round was a write round that followed a query round. Otherwise
+ * it was a repeated round.
+ */
 export interface NoTimeLeft {
   kind: "no-time-left";
   tick: number;
@@ -2357,7 +2727,7 @@ export interface NoTimeLeft {
   is_first_write: boolean;
 }
 
-/** An operation `took` more ticks than the `usual` ones. */
+/** An operation needed `took` ticks, which is more than the `usual` number. */
 export interface OperationSlow {
   kind: "operation-slow";
   tick: number;
@@ -2367,7 +2737,11 @@ export interface OperationSlow {
   usual: number;
 }
 
-/** What became of a write without success by its end; `peers` stored it. */
+/**
+ * Whether a write that did not succeed can still take effect, as of the tick it ended.
+ *
+ * `peers` are the peers that stored it.
+ */
 export interface WriteState {
   kind: "write-state";
   tick: number;
@@ -2376,7 +2750,12 @@ export interface WriteState {
   state: "in-flight" | "replaced" | "stored" | "unsent" | "unstored";
 }
 
-/** Replicas had no copy of `key`, which `holders` had; `started`: their memory was new then. */
+/**
+ * Replicas had no copy of `key`, although it had been written.
+ *
+ * `holders` are the peers that did have a value. `started` is the tick in which the replicas
+ * started with empty memory, if that was after the key was first stored.
+ */
 export interface ReplicasEmpty {
   kind: "replicas-empty";
   tick: number;
@@ -2387,9 +2766,10 @@ export interface ReplicasEmpty {
 }
 
 /**
- * The store waits for these peers, in the words of `history.waits`.
+ * The store does not answer because it is waiting for these peers.
  *
- * goes_on: the tick in which it goes on by itself; None: it does not.
+ * `statement` describes the wait, and `advice` says how to end it. `goes_on` is the tick in which
+ * the store stops waiting by itself, or None if it never does.
  */
 export interface StoreWaits {
   kind: "store-waits";
@@ -2400,7 +2780,12 @@ export interface StoreWaits {
   goes_on: number | null;
 }
 
-/** Peers stored the write of an operation; `quorums`: of it and of a read, if they are small. */
+/**
+ * Peers stored the value that an operation wrote.
+ *
+ * `quorums` holds the quorum sizes of that write and of the later operation, but only if they are
+ * too small to be sure to overlap.
+ */
 export interface WriteStored {
   kind: "write-stored";
   tick: number;
@@ -2412,9 +2797,10 @@ export interface WriteStored {
 }
 
 /**
- * The write `transaction`, sent in this tick, was not stored at these peers by tick `until`.
+ * These peers had not stored the write of operation `transaction` by tick `until`.
  *
- * replicas: those to which its `coordinator` sent it.
+ * `tick` is the tick in which the write was sent. If it was not sent to these peers at all,
+ * `replicas` are the peers to which `coordinator` did send it.
  */
 export interface WriteMissed {
   kind: "write-missed";
@@ -2430,7 +2816,11 @@ export interface WriteMissed {
   fates: Fates | null;
 }
 
-/** Peers lost their copy `value` of `key`; `by`: the value that replaced it. */
+/**
+ * Peers lost their copy of `key`, which had this `value`.
+ *
+ * If a copy with a `higher` or `lower` version replaced it, `by` is the value of that copy.
+ */
 export interface WriteLost {
   kind: "write-lost";
   tick: number;
@@ -2441,7 +2831,11 @@ export interface WriteLost {
   by: string | null;
 }
 
-/** A coordinator listed none of the `holders` of `value`; `down`: those that had crashed. */
+/**
+ * The coordinator's member list had none of the `holders`, the peers that had `value`.
+ *
+ * `down` lists the holders that had crashed and had the value only on their disks.
+ */
 export interface HoldersUnlisted {
   kind: "holders-unlisted";
   tick: number;
@@ -2452,7 +2846,12 @@ export interface HoldersUnlisted {
   down: readonly number[];
 }
 
-/** Peers stored `value`, for the `cause` of `CopyStored`: from peer `source`, or `writer`. */
+/**
+ * Peers got `value` for `key` by a write, a repair or stabilisation, or from their disks.
+ *
+ * `source` is the peer that they copied it from, and `writer` is the operation that wrote it. Each
+ * is 0 if it does not apply or is not known.
+ */
 export interface CopyObtained {
   kind: "copy-obtained";
   tick: number;
@@ -2465,12 +2864,12 @@ export interface CopyObtained {
 }
 
 /**
- * A peer sent the old `value` of `key` to its replicas again, with a new version.
+ * A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
  *
  * Attributes:
- *     repairer: The operation that needed the repair; None if a replica began it by itself.
- *     promised_to: The write whose promise the new version overrides; None if it is not known.
- *     promised_outcome: How that write had ended by then; None if it had not.
+ *     repairer: The operation that needed the repair, or None if a replica began it by itself.
+ *     promised_to: The write whose promise the new version overrides, or None if it is not known.
+ *     promised_outcome: How that write had ended by then, or None if it had not ended.
  */
 export interface CopyRepaired {
   kind: "copy-repaired";
@@ -2485,7 +2884,7 @@ export interface CopyRepaired {
   promised_outcome: Outcome | null;
 }
 
-/** The coordinator decided with fewer replies than a quorum; only a buggy store does that. */
+/** The coordinator decided with fewer replies than a quorum. Only a buggy store does that. */
 export interface DecidedEarly {
   kind: "decided-early";
   tick: number;
@@ -2495,7 +2894,7 @@ export interface DecidedEarly {
   quorum: number;
 }
 
-/** The last newer heartbeat of `member` reached the observer, by way of the peers `via`. */
+/** The observer received its last new heartbeat of `member`, relayed by the peers `via`. */
 export interface LastHeartbeat {
   kind: "last-heartbeat";
   tick: number;
@@ -2504,7 +2903,19 @@ export interface LastHeartbeat {
   via: readonly number[];
 }
 
-/** Why no newer heartbeat of `member` reached `observer`; `knowing`: the peers that had one. */
+/**
+ * The reason why no newer heartbeat of `member` reached `observer`.
+ *
+ * `why` is one of:
+ *
+ * - `hindered`: messages to the observer were late or lost (see `fates`).
+ * - `stopped`: the member did not increase its heartbeat.
+ * - `unlisted`: the member did not list the observer.
+ * - `far`: messages to peers that could have relayed it were late or lost (see `fates`).
+ * - `all-shun`, `most-shun`: all or most peers that had one suspected or did not list the
+ *   observer.
+ * - `chance`: the peers `knowing` had one, but happened not to gossip to the observer.
+ */
 export interface NoHeartbeat {
   kind: "no-heartbeat";
   tick: number;
@@ -2517,7 +2928,11 @@ export interface NoHeartbeat {
   fanout: number;
 }
 
-/** The observer had no news of `member` after tick `since`, because of `lines` if any. */
+/**
+ * The observer got no newer heartbeat of `member` after tick `since`.
+ *
+ * `lines` are the scenario lines that caused this, if any.
+ */
 export interface MemberSilent {
   kind: "member-silent";
   tick: number;
@@ -2531,8 +2946,12 @@ export interface MemberSilent {
 /**
  * The observer suspected or removed `member`.
  *
- * since, limit: its last news, and the silence that it allows, if these decided it.
- * trigger, place: what its code was doing, and where; by_goodbye: the member's goodbye arrived.
+ * Attributes:
+ *     since: The tick of the last new heartbeat, if a built-in protocol timed the member out.
+ *     limit: The most ticks of silence that are allowed, if a timeout decided it.
+ *     trigger: For a user's code, a clause on what the observer was handling.
+ *     place: For a user's code, the location of the line that did it.
+ *     by_goodbye: Whether the member's goodbye message caused the removal.
  */
 export interface MemberDetected {
   kind: "member-detected";
@@ -2548,11 +2967,14 @@ export interface MemberDetected {
 }
 
 /**
- * Whether `member` was `down` when it was suspected or removed.
+ * Whether a suspicion or removal of `member` was correct.
  *
- * is_cause: that was the reason; back: the tick of its recent return, if it was up.
- * lines: the proven causes, unless another fact names them.
- * stands_alone: no fact before it has said what happened.
+ * Attributes:
+ *     down: The member's crash or leave. None if it was up, so that the observer was wrong.
+ *     is_cause: Whether that crash or leave caused the suspicion or removal.
+ *     back: The tick of the member's recent restart, if it was up again.
+ *     lines: The scenario lines of the proven causes, unless another fact names them.
+ *     stands_alone: Whether the sentence must name the peers, because no earlier fact does.
  */
 export interface DetectionJudged {
   kind: "detection-judged";
@@ -2569,9 +2991,10 @@ export interface DetectionJudged {
 }
 
 /**
- * The observer last set its `entry` of `member`, or last handled a `message` of that peer.
+ * The last update about `member` that an observer running a user's code received.
  *
- * sender: of the message that it was handling; 0: none.
+ * The observer either set its list entry for the member to `entry`, or handled a `message` from
+ * the member. `sender` is the sender of the message that it was handling, or 0 if there was none.
  */
 export interface LastNews {
   kind: "last-news";
@@ -2583,7 +3006,7 @@ export interface LastNews {
   message: string;
 }
 
-/** From this tick to tick `until` the observer handled no message of `member`. */
+/** From `tick` to `until`, the observer handled no message from `member`. */
 export interface NoNews {
   kind: "no-news";
   tick: number;
@@ -2593,9 +3016,10 @@ export interface NoNews {
 }
 
 /**
- * The observer added `member` to its list, or removed it; `again`: not for the first time.
+ * The observer added `member` to its member list, or removed it.
  *
- * trigger: what its code was doing; place: the line that did it.
+ * `again` is true if it had made the same change before. For a user's code, `trigger` says what
+ * the observer was handling, and `place` is the location of the line that made the change.
  */
 export interface ListChanged {
   kind: "list-changed";
@@ -2609,10 +3033,13 @@ export interface ListChanged {
 }
 
 /**
- * After this tick the observer lists `member` or not; `since`: the last change, if any.
+ * Whether the observer lists `member` after this tick, and how that came about.
  *
- * undid: the tick of the opposite change before that, if that was the right one.
- * is_up: whether the member runs; started: the tick in which the observer last started.
+ * Attributes:
+ *     is_up: Whether the member is running.
+ *     since: The tick in which the entry was last added or removed. None if it was never added.
+ *     undid: If that last change reverted a correct change, the tick of the correct one.
+ *     started: The tick in which the observer last started.
  */
 export interface ListState {
   kind: "list-state";
@@ -2626,7 +3053,7 @@ export interface ListState {
   started: number;
 }
 
-/** After this tick the observer lists `member`, or does not. */
+/** Whether the observer has `member` in its member list after this tick. */
 export interface ListSeen {
   kind: "list-seen";
   tick: number;
@@ -2635,7 +3062,7 @@ export interface ListSeen {
   is_listed: boolean;
 }
 
-/** From this tick to tick `until`, these peers suspected, removed or added one of `members`. */
+/** Between `tick` and `until`, these peers suspected, removed or added some of `members`. */
 export interface MembersNoticed {
   kind: "members-noticed";
   tick: number;
@@ -2646,10 +3073,15 @@ export interface MembersNoticed {
 }
 
 /**
- * The `message` with this id, of kind `name`, was sent to `target`.
+ * A peer sent a message to `target`. This fact describes its content.
  *
- * content: a protocol's or a node's own words for it; trigger: what the sender's code was doing.
- * Otherwise it is one of the store, with this `purpose` if that is not its name.
+ * Attributes:
+ *     message: The id of the message.
+ *     name: The kind of the message.
+ *     content: A description from the membership protocol or a user's node. Empty for a message of
+ *         the built-in store, which the fields from `purpose` on describe.
+ *     trigger: For a user's code, a clause on what the sender was handling.
+ *     purpose: What a message of the store is for, if `name` does not say it.
  */
 export interface MessageCarried {
   kind: "message-carried";
@@ -2667,7 +3099,7 @@ export interface MessageCarried {
   value: string | null;
 }
 
-/** The `message` with this id was sent, arrived, or had done neither by this tick. */
+/** The message with the id `message` reached this `stage` of its delivery, such as "sent". */
 export interface MessageMoved {
   kind: "message-moved";
   tick: number;
@@ -2676,7 +3108,11 @@ export interface MessageMoved {
   stage: "arrived" | "in-flight" | "missing" | "sent" | "too-early" | "unhandled";
 }
 
-/** The `message` with this id had this `fate`, because of `faults`. */
+/**
+ * The message with the id `message` was lost or delayed because of `faults`.
+ *
+ * `fate` is its delivery outcome in words, such as "cut off".
+ */
 export interface MessageHindered {
   kind: "message-hindered";
   tick: number;
@@ -2686,7 +3122,11 @@ export interface MessageHindered {
   faults: readonly FaultActive[];
 }
 
-/** The target of `message` was `down`; `was_waiting`: it went down while that waited there. */
+/**
+ * The receiver of a message was down. `down` describes its crash or leave.
+ *
+ * `was_waiting` is true if the receiver went down while the message was waiting in its queue.
+ */
 export interface TargetDown {
   kind: "target-down";
   tick: number;
@@ -2696,7 +3136,11 @@ export interface TargetDown {
   was_waiting: boolean;
 }
 
-/** How the built-in store reacted to `message`; `other`: a third peer, or a term. */
+/**
+ * How a peer with a built-in protocol reacted to a message.
+ *
+ * `other` is the third peer or the term that the reaction mentions, or else 0.
+ */
 export interface TargetReacted {
   kind: "target-reacted";
   tick: number;
@@ -2706,7 +3150,7 @@ export interface TargetReacted {
   other: number;
 }
 
-/** A message changed what its target knew of `members`. */
+/** A message changed the entries for `members` in its receiver's member list. */
 export interface ListUpdated {
   kind: "list-updated";
   tick: number;
@@ -2725,11 +3169,15 @@ export interface ReplyDecided {
 }
 
 /**
- * `count` messages from `sources` to these peers reached no handler by tick `until`.
+ * `count` messages from `sources` to these peers were not handled by tick `until`.
  *
- * names: their kinds; lines: the faults behind their `fate`.
- * down: for the fate `down`, how and when their receivers had stopped.
- * transaction: the other operation that they belong to, if any; meanwhile: they belong to none.
+ * Attributes:
+ *     names: The kinds of the messages.
+ *     fate: Their delivery outcome in words, or "down" if the receivers were not running.
+ *     lines: The scenario lines of the faults responsible.
+ *     down: For "down", how and in which tick the receivers stopped. None if they had not started.
+ *     transaction: The operation that they belong to, if it is not the operation being explained.
+ *     meanwhile: Whether they were merely sent while the explained operation was running.
  */
 export interface MessagesMissed {
   kind: "messages-missed";
@@ -2747,14 +3195,19 @@ export interface MessagesMissed {
 }
 
 /**
- * These peers each ran a handler with the same effects.
+ * Each of these peers ran a handler with the same trigger and the same effects.
  *
- * changes: after a restart, against the state before the crash.
- * timers, cancelled: the handlers for which it set a timer, and those whose timer it cancelled.
- * kept: own values that it tested, or that differ from its message, as they were before.
- * error: how it crashed; goes_on: that has only ended a thread of a program.
- * is_complete: its variables were watched, so no change is missing.
- * unusual: why it is a suspect, if it is one.
+ * Attributes:
+ *     changes: The changes to variables. After a restart, they are relative to the state before
+ *         the crash.
+ *     timers: The handlers for which the call set a timer.
+ *     cancelled: The handlers whose timers the call cancelled.
+ *     kept: (name, value before the call) for variables that the call tested, or that differ from
+ *         the message field of the same name.
+ *     error: The location and text of the exception that the call raised, if any.
+ *     is_complete: Whether all variables were compared, so that `changes` is complete.
+ *     goes_on: Whether the exception ended only one thread of a program, and not the peer.
+ *     unusual: Why the call is suspicious, if it is.
  */
 export interface HandlerRan {
   kind: "handler-ran";
@@ -2773,7 +3226,7 @@ export interface HandlerRan {
   unusual: Unusual | null;
 }
 
-/** `count` steps from this tick to tick `until` are not shown. */
+/** A placeholder for `count` steps, from `tick` to `until`, that are not shown. */
 export interface StepsOmitted {
   kind: "steps-omitted";
   tick: number;
@@ -2782,7 +3235,7 @@ export interface StepsOmitted {
   until: number;
 }
 
-/** An attempt to get `member` listed led to the call for `trigger`. */
+/** The last handler call that was traced in a failed attempt to add `member` to a list. */
 export interface TrailEnded {
   kind: "trail-ended";
   tick: number;
@@ -2792,7 +3245,11 @@ export interface TrailEnded {
   sent_nothing: boolean;
 }
 
-/** A peer ended an operation in the call for `trigger`; `helpers`: all that had a part in it. */
+/**
+ * A peer ended an operation in a handler call with this `trigger`.
+ *
+ * `helpers` lists all peers that took part in the operation.
+ */
 export interface PeerAnswered {
   kind: "peer-answered";
   tick: number;
@@ -2804,10 +3261,13 @@ export interface PeerAnswered {
 }
 
 /**
- * No peer had ended an operation by this tick, as `no_answer` says in the words of its host.
+ * No peer had answered an operation by this tick.
  *
- * last, trigger: the tick and the reason of the last call for it, which `peers` made, if any.
- * is_over: it timed out in this tick.
+ * Attributes:
+ *     no_answer: The start of the sentence, worded to suit the kind of peer.
+ *     is_over: Whether the operation timed out in this tick. Otherwise it is still running.
+ *     last: The tick of the last handler call for the operation, if any. `peers` made that call.
+ *     trigger: The reason for that last call.
  */
 export interface NoResult {
   kind: "no-result";
@@ -2822,9 +3282,10 @@ export interface NoResult {
 }
 
 /**
- * For an operation, replicas reported success (`agreed`) or failure (`refused`).
+ * What the replicas logged for an operation: success (`agreed`) or failure (`refused`).
  *
- * lacking: those of the latter that had no copy of `key`; silent: the replicas without a report.
+ * `lacking` lists the replicas in `refused` that had no copy of `key`. `silent` lists the replicas
+ * that logged nothing.
  */
 export interface ReplicasLogged {
   kind: "replicas-logged";
@@ -2840,10 +3301,13 @@ export interface ReplicasLogged {
 }
 
 /**
- * A peer is stuck after this tick; `timers`: the handlers for which it has one, `tick` too.
+ * A peer is stuck after this tick, waiting for a message or a timer.
  *
- * name, since: the kind and the tick of its last message to the peers `awaited`, none of which
- * has sent it anything that it handled since.
+ * Attributes:
+ *     timers: The handlers for which it has a timer set, including `tick` if it has that handler.
+ *     awaited: The peers from which it has handled nothing since it last sent them a message.
+ *     name: The kind of that last message.
+ *     since: The tick in which it sent that message.
  */
 export interface PeerWaits {
   kind: "peer-waits";
@@ -2856,10 +3320,13 @@ export interface PeerWaits {
 }
 
 /**
- * After this tick these peers have `values` by place, and nothing in the places `missing`.
+ * The values that these peers hold after this tick.
  *
- * An element of a set has no value, and a place such as `3 in votes`.
- * at_crash: they had them when they crashed.
+ * Attributes:
+ *     values: The displayed values by variable or entry, such as `role` or `chosen['x']`. An
+ *         element of a set has a key such as `3 in votes`, and an empty value.
+ *     missing: The variables or entries that these peers do not have.
+ *     at_crash: Whether these are the values that the peers held when they crashed.
  */
 export interface ValuesHeld {
   kind: "values-held";
@@ -2870,7 +3337,7 @@ export interface ValuesHeld {
   at_crash: boolean;
 }
 
-/** A peer printed these `lines` in this tick, and `more`. */
+/** A peer printed these `lines` in this tick. `more` counts further lines that are not shown. */
 export interface PeerPrinted {
   kind: "peer-printed";
   tick: number;
@@ -2879,7 +3346,11 @@ export interface PeerPrinted {
   more: number;
 }
 
-/** The virtual system of these peers has said `sentence`, for the first time in this tick. */
+/**
+ * The virtual system that runs a peer's program observed something worth reporting.
+ *
+ * `sentence` describes the observation, and `tick` is when it was first made.
+ */
 export interface SystemObserved {
   kind: "system-observed";
   tick: number;
@@ -2888,9 +3359,14 @@ export interface SystemObserved {
 }
 
 /**
- * The property `name` was violated; `statement`: the verdict, unless another fact has it.
+ * The property `name` was violated.
  *
- * how, key, claim, place: `kind` and the other fields of that verdict.
+ * Attributes:
+ *     statement: The text of the verdict. Empty if another fact already states it.
+ *     how: The kind of violation, such as "lost-write".
+ *     key: The key that shows the violation, if any.
+ *     claim: The text of the author's invariant or liveness condition that is false, if any.
+ *     place: The `file:line` of the exception, if there was one.
  */
 export interface PropertyViolated {
   kind: "property-violated";
@@ -2905,10 +3381,12 @@ export interface PropertyViolated {
 }
 
 /**
- * The grader's `reason` for its verdict on `check`; `lost`: the points that this cost.
+ * The grader's `reason` for its verdict on a check.
  *
- * `needed`: the kind of the operation that had to succeed and did not, if that says it all.
- * `has_to_fail`: that operation succeeded, but had to fail.
+ * Attributes:
+ *     lost: The points that were lost.
+ *     needed: The kind of operation, such as "read", if its wrong outcome explains the verdict.
+ *     has_to_fail: Whether that operation succeeded but had to fail, instead of the reverse.
  */
 export interface CheckJudged {
   kind: "check-judged";
@@ -2921,7 +3399,11 @@ export interface CheckJudged {
   has_to_fail: boolean;
 }
 
-/** A check counts the operation `transaction`, shown as `asked`; `detail`: how that ended. */
+/**
+ * The client operation that a failed grading check is about.
+ *
+ * `asked` is its request as displayed, and `detail` is the fact that explains its outcome.
+ */
 export interface OperationBehind {
   kind: "operation-behind";
   tick: number;
@@ -2931,7 +3413,7 @@ export interface OperationBehind {
   detail: CoordinatorLost | WrongResult | NoResult | PeerAnswered | ReplicasLogged | NoTimeLeft | OperationSlow | RefusalDecided | RoundTally;
 }
 
-/** Line `number` of dbg.log, which the grader has read. */
+/** A line of dbg.log that the grader used as evidence, with its line `number`. */
 export interface LogLine {
   kind: "log-line";
   tick: number;
@@ -2941,12 +3423,15 @@ export interface LogLine {
 }
 
 /**
- * The `properties` that a check is about hold so far; it fails only because of `lines`.
+ * A check failed only because `lines` create a situation that the test does not expect.
  *
- * how: what the test did not reckon with: other `joins` or `removals`; a `quorum` for an
- * `operation` that is to fail, where `peers` are the replicas that it has only because of `lines`;
- * or another `count` of replicas that logged it, which are `peers`, than the `usual` one.
- * Empty: something else in the log.
+ * The protocol behaved correctly, since the `properties` hold so far. `how` says what was
+ * unexpected:
+ *
+ * - `joins`, `removals`: the peers logged other joins or removals.
+ * - `quorum`: an `operation` that should fail still had a quorum. `peers` are its new replicas.
+ * - `count`: the replicas `peers` logged the `operation`, but the test expects `usual` of them.
+ * - empty: something else in the log.
  */
 export interface CheckOutgrown {
   kind: "check-outgrown";
@@ -2960,7 +3445,7 @@ export interface CheckOutgrown {
   usual: number;
 }
 
-/** What the grader makes of the lost points of `check`: a defect's `title`, and its `advice`. */
+/** A defect in the peers' code that the grader blames for a failed check, with `advice`. */
 export interface DefectFound {
   kind: "defect-found";
   tick: number;
@@ -2970,7 +3455,11 @@ export interface DefectFound {
   advice: string;
 }
 
-/** The points in one scenario; `text` plays it with the student's code. */
+/**
+ * The points that a student's code earned in one scenario.
+ *
+ * `text` is the text of the scenario, with which the run can be repeated on the same code.
+ */
 export interface ScenarioPoints {
   name: string;
   points: number;
@@ -2979,18 +3468,22 @@ export interface ScenarioPoints {
 }
 
 /**
- * A defect that cost points.
+ * A defect in a student's program that cost points.
  *
- * title: the defect in a few words; the same in all checks that it costs points.
- * finding: what the log shows, in sentences.
- * reasons: what in a program does that.  One: the log excludes the others.  Several: the log fits
- * each of them, so the cause is uncertain.  None: there is no more to say than the finding.
- * line: the line of the log that shows it best.
- * place: where a live run locates it in the code, as `file:line`.  tick, peer: where it shows.
- * id: names the defect for programs, as its title may change; empty in older grades.
- * task: that of the function in which this defect usually lies, if it has one.
- * link: the step of a heartbeat or an operation at which this defect shows, if it has one.
- * detector: the id of the one that has found it; empty if it needs none, as a crash.
+ * Attributes:
+ *     title: The defect in a few words. It is the same in all checks that the defect affects.
+ *     finding: What the log shows, in sentences.
+ *     reasons: The programming mistakes that could produce the finding. If there are several, the
+ *         log fits each of them and the cause is uncertain. The list may be empty.
+ *     line: The log line that shows the defect best.
+ *     place: The location in the code as `file:line`, if a live run has found it.
+ *     tick: The tick in which the defect shows, if known.
+ *     peer: The peer at which the defect shows, if known.
+ *     id: A stable name for programs, since `title` may change. It is empty in older grades.
+ *     task: The purpose of the function that usually contains this defect, if any.
+ *     detector: The id of the detector that found the defect. It is empty if none was needed, as
+ *         for a crash.
+ *     link: The step of a heartbeat or an operation at which the defect shows, if any.
  */
 export interface Cause {
   title: string;
@@ -3008,13 +3501,16 @@ export interface Cause {
 }
 
 /**
- * What the official runs of a C++ solution say: those of its own `make` and `Application`.
+ * The result of running a C++ solution with the course's own `make` and `Application`.
  *
- * state: "pending": the points are provisional. "unconfirmed": the official runs were impossible
- * or prove nothing, so the points are those of Ringscope's driver.
- * summary: the result in sentences; empty while it is pending, or if the advice says it all.
- * done, total: the number of official runs so far, and of all that are planned.
- * notes: sentences on what limits the result, or may explain it.
+ * Attributes:
+ *     state: "passed" or "failed" is the verdict. "pending" means that the points are still
+ *         provisional. "unconfirmed" means that the official runs were impossible or prove
+ *         nothing, so the points are those from Ringscope's driver.
+ *     summary: The result in sentences. It is empty while pending, or if the advice is enough.
+ *     done: The number of official runs that have finished.
+ *     total: The number of official runs that are planned.
+ *     notes: Sentences that limit or may explain the result.
  */
 export interface Confirmation {
   state: "failed" | "passed" | "pending" | "unconfirmed";
@@ -3024,7 +3520,13 @@ export interface Confirmation {
   notes: readonly string[];
 }
 
-/** A step.  `goal`: what its tests demand.  `solution`: methods to add or to replace. */
+/**
+ * One step of an exercise, with the tests that the learner's node must pass.
+ *
+ * Attributes:
+ *     goal: A description of what the tests require.
+ *     solution: The source of the methods to add or replace in order to pass the step.
+ */
 export interface ExerciseStep {
   title: string;
   text: string;
@@ -3035,12 +3537,16 @@ export interface ExerciseStep {
 }
 
 /**
- * The grades of programs, by the scripts of `edition`; of `runs`, the `counted` one counts.
+ * The grades of a batch of students' programs, from which all reports are written.
  *
- * `similar`: solutions of different students that share most of their code.
- * `inventory`, `roster`, `choices`: of a class, for its staff.
- * `has_staff_mp1`: the staff have named an MP1 for the stores.
- * `maxima`: the full marks of each assignment.  Release 0.11 did not store them.
+ * Attributes:
+ *     edition: The edition of the course's grading scripts that was used.
+ *     runs: How many times each program was run.
+ *     counted: Which of these runs determines the points.
+ *     similar: Pairs of solutions by different students that share most of their code.
+ *     inventory: The files and people that could not be matched, or None for a single submission.
+ *     has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
+ *     maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -3056,11 +3562,16 @@ export interface GradeBook {
 }
 
 /**
- * Where a crash has cut a `handler` short: at the `place` of a send, or of a reply.
+ * Describes a crash in the middle of a node's handler, while it sent a message or a reply.
  *
- * kind: of that message; empty for a reply.  told: the peers that the handler had sent one to.
- * unsent, untold: the first kind that it would have gone on to send, and to whom.
- * unwritten: the entries of its disk that it would have changed.
+ * Attributes:
+ *     handler: The name of the interrupted handler.
+ *     place: The location of that send or reply in the code.
+ *     kind: The kind of that message, or "" for a reply to a client.
+ *     told: The peers to which the handler had already sent this kind of message.
+ *     unsent: The first kind of message that the handler would have sent next.
+ *     untold: The peers that would have received `unsent`.
+ *     unwritten: The disk entries that the handler would have changed.
  */
 export interface Interruption {
   handler: string;
@@ -3072,7 +3583,7 @@ export interface Interruption {
   unwritten: readonly string[];
 }
 
-/** A line of a user's code that has called another function. */
+/** One frame of a stack trace: a line in a user's code that called another function. */
 export interface Caller {
   file: string;
   line: number;
@@ -3080,10 +3591,13 @@ export interface Caller {
 }
 
 /**
- * What the clients of a node ask instead of the store's operations.
+ * The operations that clients send to a user's node, in place of the store's operations.
  *
- * `rule`: what it demands. `forms`: the lines that the node handles, such as `WRITE key value`.
- * `choices`: by operation, for each word after its verb, the only ones that it may be, if any.
+ * Attributes:
+ *     rule: What the workload requires of the answers.
+ *     forms: The request formats that the node handles, such as `WRITE key value`.
+ *     choices: For each operation, the allowed values of each word after the verb. An empty list
+ *         means that the word is not restricted.
  */
 export interface WorkloadInfo {
   name: string;
@@ -3093,15 +3607,17 @@ export interface WorkloadInfo {
 }
 
 /**
- * The result of one rule.
+ * The result of checking one grading rule.
  *
- * id: stable name such as `read.3.1`.
- * passed: None while the run has not reached the tick that decides the check.
- * reason: one sentence with what was expected and what was seen.
- * tick: when it happened, None if there is no such tick.
- * explanation: of lost points; None if there are none, or if none was requested.
- * expected_failures: transactions that have to fail for this check; known only where a run is
- * shown with its operations.
+ * Attributes:
+ *     id: A stable name, such as `read.3.1`.
+ *     passed: Whether the check passed, or None if it is not decided.
+ *     reason: A sentence that states what was expected and what was seen.
+ *     tick: The tick that the result refers to, if any.
+ *     explanation: Why points were lost. It is None if no points were lost, or if no explanation
+ *         was requested.
+ *     expected_failures: The transaction numbers of the operations that this check expects to
+ *         fail. They are filled in only when a run is shown with its operations.
  */
 export interface Check {
   id: string;
@@ -3116,17 +3632,19 @@ export interface Check {
   expected_failures: readonly number[];
 }
 
-/** Something to highlight, such as `peer`, `3`. */
+/** Something that a step points out on the page. For peer 3, `kind` is "peer", `what` "3". */
 export interface Highlight {
   kind: "key" | "observer" | "operation" | "panel" | "peer" | "property" | "view";
   what: string;
 }
 
 /**
- * A question to answer before the run continues; exactly one choice is right.
+ * A question to answer before the run continues. Exactly one choice is right.
  *
- * decided: number of ticks that are over when the run has shown the answer; left out if that is
- * at the next step, or if the question is no prediction.
+ * Attributes:
+ *     ask: The text of the question.
+ *     decided: The number of completed ticks at which the run reveals the answer. It is omitted
+ *         if that happens at the next step, or if the question is not a prediction.
  */
 export interface QuizQuestion {
   ask: string;
@@ -3135,12 +3653,13 @@ export interface QuizQuestion {
 }
 
 /**
- * The round that decided an operation, and all its messages.
+ * The round that decided an operation, and the messages of all its rounds.
  *
- * answers: replies that arrived in time; `tick` is the first snapshot after that, `ok` is false if
- * the copy did not allow the operation.
- * since: first snapshot of that round.
- * writes: whether it was a write round.
+ * Attributes:
+ *     answers: The replies that arrived in time. Their `tick` is the first snapshot after the
+ *         arrival, and `ok` is false if the replica's copy did not allow the operation.
+ *     since: The first snapshot of the deciding round.
+ *     writes: Whether the deciding round was a write round.
  */
 export interface OperationTrace {
   transaction: number;
@@ -3151,7 +3670,11 @@ export interface OperationTrace {
   messages: readonly OperationMessage[];
 }
 
-/** A message of `kind` from `source`, after which `target` listed `member`. */
+/**
+ * The message that caused peer `target` to add `member` to its member list.
+ *
+ * `kind` is the type of the message, and `source` is its sender.
+ */
 export interface Carrier {
   kind: string;
   source: number;
@@ -3160,15 +3683,16 @@ export interface Carrier {
 }
 
 /**
- * A step.
+ * A step as it is written in a lesson file.
  *
- * wait: condition that the run has to reach; "" if there is a `hunt`.
- * name: for placeholders `{name}` in later texts.
- * chapter: title of the chapter that begins here.
- * span: number of ticks that are played before the step.
- * hunt: name of a store in which the learner has to find a failure.
- * wrong: the step has the colour of failure.
- * suggest: action lines without `AT <tick>`; *Try it yourself* begins at this step.
+ * Attributes:
+ *     wait: The condition that the run must reach, or "" if the step has a `hunt`.
+ *     name: Lets this and later texts refer to the step's tick with the placeholder `{name}`.
+ *     chapter: The title of the chapter that begins here.
+ *     span: The number of ticks that are animated before the step.
+ *     hunt: The name of a buggy store in which the learner must find a failure.
+ *     wrong: Whether the step is coloured as a failure.
+ *     suggest: Action lines without `AT <tick>` that *Try it yourself* offers at this step.
  */
 export interface StepSource {
   text: string;
@@ -3183,7 +3707,7 @@ export interface StepSource {
   suggest: readonly string[];
 }
 
-/** An entry of `memberList`; a field that the student has taken out is -1. */
+/** An entry of a C++ peer's `memberList`. A field that the student has removed is -1. */
 export interface ListEntry {
   id: number;
   heartbeat: number;
@@ -3191,10 +3715,14 @@ export interface ListEntry {
 }
 
 /**
- * The log of one of the course's scenarios, `test`, in a log set.
+ * A summary of one uploaded log.
  *
- * `replay`: id of the run that shows it, and of its lines; null: there is none, for the reason
- * `why`. `lines`: how many it has; `unread`: those that are neither blank nor understood.
+ * Attributes:
+ *     test: The course's scenario that produced the log.
+ *     replay: The id of the log, and of the run that replays it. Null if there is no replay.
+ *     lines: The number of lines in the log.
+ *     unread: The number of non-blank lines that could not be parsed.
+ *     why: Why there is no replay, or why the lines are not stored.
  */
 export interface LogOf {
   test: string;
@@ -3205,11 +3733,14 @@ export interface LogOf {
 }
 
 /**
- * A cause with the reasons that it has in any check, and the finding of the first.
+ * One defect that a student has to fix, merged over all checks that it affects.
  *
- * scenario: that of the log which the finding cites; empty if it is not one of the course's.
- * checks, points: the ids of the checks that it is a cause in, and the points that they lost.
- * shared: those of the points that have another cause too, and need both mended.
+ * Attributes:
+ *     cause: The cause from the first affected check, with the reasons from all of them.
+ *     scenario: The scenario whose log the finding cites. Empty if it is not a course scenario.
+ *     checks: The ids of the affected checks.
+ *     points: The total points that these checks lost.
+ *     shared: How many of these points also have another cause, so that both must be fixed.
  */
 export interface ToMend {
   cause: Cause;
@@ -3219,7 +3750,7 @@ export interface ToMend {
   shared: number;
 }
 
-/** A grade that the roster has, and that an import would replace. */
+/** An existing grade on the learning platform that importing the table would replace. */
 export interface GradeChange {
   student: string;
   column: string;
@@ -3228,12 +3759,16 @@ export interface GradeChange {
 }
 
 /**
- * The points of one person before any correction, by assignment.
+ * One person's points for each assignment, before any correction.
  *
- * is_certain: all of the person's submissions could be graded.
- * has_other: the person handed in something that is of no assignment, and earns nothing.
- * paths: those of the person's graded sets.  folders: the names under which they were handed in.
- * counted: by assignment, where "" is an unknown one.  Release 0.11 did not store it.
+ * Attributes:
+ *     is_certain: Whether all of the person's submissions could be graded.
+ *     has_other: Whether the person submitted work that belongs to no assignment and earns
+ *         nothing.
+ *     paths: The paths of the person's graded log sets.
+ *     folders: The names under which these log sets were submitted.
+ *     counted: The best submission for each assignment. The key "" means an unknown assignment.
+ *         Release 0.11 did not store this field.
  */
 export interface PersonMark {
   name: string;
@@ -3250,9 +3785,10 @@ export interface PersonMark {
 /**
  * The students of a course.
  *
- * platform: whose ids they have: Canvas, Moodle, or "".
- * maxima: the platform's full marks, by the heading of each column of grades; "": not known.
- * If Moodle grades by a scale, these are the words of the scale, a line each.
+ * Attributes:
+ *     platform: The platform that the ids belong to: "Canvas", "Moodle", or "" if unknown.
+ *     maxima: The platform's full marks for each grade column, by heading, or "" if unknown. If
+ *         Moodle grades by a scale, the value has the words of the scale, one per line.
  */
 export interface Roster {
   students: readonly Enrolled[];
@@ -3262,10 +3798,13 @@ export interface Roster {
 }
 
 /**
- * What staff decide about the grades of a class.
+ * The staff's settings and corrections for the grades of a class.
  *
- * assignments: those that go to the platform; none: those that most students have handed in.
- * columns: Canvas's column of each assignment, as `TITLE` or `mp2=TITLE`; its id serves, too.
+ * Attributes:
+ *     assignments: The assignments to export to the learning platform. If it is empty, the
+ *         assignments that most students have submitted are exported.
+ *     columns: The Canvas column of each assignment, as `TITLE` or `mp2=TITLE`. A column's id can
+ *         be used instead of its title.
  */
 export interface StaffChoices {
   assignments: readonly ("mp1" | "mp2")[];
@@ -3274,13 +3813,16 @@ export interface StaffChoices {
 }
 
 /**
- * The account of a class.
+ * What was found while reading the submissions of a class, apart from the submissions.
  *
- * platforms: those whose downloads it was taken for; none: folders name the students.
- * unassigned: files that belong to no row; a folder stands for all in it.
- * missing: students of the roster who handed in nothing.
- * unknown: those who handed in, and are not on the roster.
- * left: those of them whom the platform's id shows to be nobody on it; they are not `unknown`.
+ * Attributes:
+ *     platforms: The learning platforms, such as Canvas, whose downloads were recognised. If this
+ *         is empty, the students are named after their folders.
+ *     unassigned: The files that belong to no student. A folder stands for all files in it.
+ *     missing: The students on the roster who submitted nothing.
+ *     unknown: The students who submitted work but could not be matched with the roster.
+ *     left: The students who submitted work and whose platform id proves that they are not on the
+ *         roster. They are not listed in `unknown`.
  */
 export interface Inventory {
   platforms: readonly string[];
@@ -3291,12 +3833,20 @@ export interface Inventory {
 }
 
 /**
- * A property that a run violated first at `tick`; `text` states the problem.
+ * A violation of a property in a run.
  *
- * excuse: why no guarantee covers it, in a sentence; empty if one is broken.
- * excuse_name: the name of that excuse.
- * kind: what is wrong; key, peers, transaction: what that is about, if anything.
- * claim: the author's claim that is false; place: the `file:line` of an exception.
+ * Attributes:
+ *     property: The name of the property.
+ *     tick: The tick of the violation.
+ *     text: A description of the problem.
+ *     excuse: A sentence that says why the violation is exempt, or "" if it breaks a guarantee.
+ *     excuse_name: The name of that exemption.
+ *     kind: The category of the problem, such as "wrong-answer".
+ *     key: The key concerned, if any.
+ *     peers: The peers concerned, if any.
+ *     transaction: The operation concerned, if any.
+ *     claim: The node's invariant or liveness condition that is false, if any.
+ *     place: The location of an exception, as `file:line`.
  */
 export interface Violation {
   property: string;
@@ -3315,8 +3865,10 @@ export interface Violation {
 /**
  * Lines that were never reached, or a condition that always had the same outcome.
  *
- * file: for a class of a notebook its name; the lines are then those of the function's cell.
- * text: the first of the lines, or the condition.
+ * Attributes:
+ *     file: The file name. For a class from a notebook this is the class name, and line numbers
+ *         refer to the cell that defines the function.
+ *     text: The source of the first unreached line, or of the condition.
  */
 export interface Gap {
   kind: "always-false" | "always-true" | "never-reached";
@@ -3327,33 +3879,37 @@ export interface Gap {
   text: string;
 }
 
-/** All links from one of `sources` to one of `targets`, in that direction; empty: all peers. */
+/**
+ * The directed network links from each peer in `sources` to each peer in `targets`.
+ *
+ * An empty list stands for all peers.
+ */
 export interface LinkGroup {
   sources: readonly number[];
   targets: readonly number[];
 }
 
-/** A timer for `call` that was set to `ticks`, of which `left` remain. */
+/** A pending timer: the method `call`, its total duration in `ticks`, and the ticks `left`. */
 export interface TimerView {
   call: string;
   ticks: number;
   left: number;
 }
 
-/** Some of the `cells` of one peer; `title` is that of its look, or the name of a list. */
+/** The visible cells of one peer. `title` is the title of its `Look`, or the name of a list. */
 export interface RowView {
   title: string;
   cells: readonly CellView[];
 }
 
-/** A replica's answer to an operation. */
+/** Whether the replica `peer` could carry out its part of an operation in `tick`. */
 export interface ReplicaAnswer {
   tick: number;
   peer: number;
   ok: boolean;
 }
 
-/** A message of an operation, sent in `tick`. */
+/** A message that belongs to a client operation, sent in `tick` from `source` to `target`. */
 export interface Hop {
   tick: number;
   source: number;
@@ -3361,9 +3917,12 @@ export interface Hop {
 }
 
 /**
- * The actions `lines`, which together end a wait; `line` is the first of them.
+ * A suggested fix that ends a wait of the store.
  *
- * risk: what may be lost by them, if anything.
+ * Attributes:
+ *     line: The first of `lines`.
+ *     risk: What the fix may lose, or an empty string if it is harmless.
+ *     lines: The actions to inject, such as `RESTART 3 KEEP`.
  */
 export interface Cure {
   title: string;
@@ -3372,14 +3931,19 @@ export interface Cure {
   lines: readonly string[];
 }
 
-/** A message that a step is about: its id as in `MessageWindow`, and its two ends. */
+/** A reference to a message: its id (see `MessageWindow`), its sender and its receiver. */
 export interface MessageRef {
   id: string;
   source: number;
   target: number;
 }
 
-/** Messages that did not arrive in time: their number by fate, and the `lines` behind that. */
+/**
+ * A summary of messages that did not arrive in time.
+ *
+ * `counts` has their number by delivery outcome, such as "lost". `lines` has the scenario lines of
+ * the faults responsible.
+ */
 export interface Fates {
   counts: Readonly<Record<string, number>>;
   lines: readonly string[];
@@ -3388,8 +3952,11 @@ export interface Fates {
 /**
  * Why a replica did not reply to a request that it had received.
  *
- * named: the replicas by its own list, or the peers that it waited for.
- * writer: the operation that had a lease on the key; asked: the replicas by the request.
+ * Attributes:
+ *     named: For `not-replica`, the key's replicas according to this replica's own member list.
+ *         For `hand-over` and `outage`, the peers that it was waiting for.
+ *     writer: For `lease`, the operation that held the lease on the key.
+ *     asked: For `not-replica`, the key's replicas according to the request.
  */
 export interface NoReplyReason {
   why: "group" | "hand-over" | "incomplete" | "lease" | "leaving" | "not-replica" | "outage" | "outside";
@@ -3399,10 +3966,15 @@ export interface NoReplyReason {
 }
 
 /**
- * Why `handler` was called: for a `message` from `sender`, else by a client or a timer.
+ * The reason why a handler was called: a message, a client's request, a timer or a restart.
  *
- * sent: the tick in which the message was sent, if it came late or twice.
- * name, fields: the kind of the message and its named fields, or the handler and its arguments.
+ * Attributes:
+ *     sender: The peer that sent the message, or 0 if the call was not for a message.
+ *     message: The message, as displayed.
+ *     sent: The tick in which the message was sent. Only set if it came late or for a second time.
+ *     is_copy: Whether the peer had handled the same message before.
+ *     name: The kind of the message, or else the name of the handler.
+ *     fields: The named fields of the message, or else the handler's arguments.
  */
 export interface Trigger {
   handler: string;
@@ -3416,9 +3988,13 @@ export interface Trigger {
 }
 
 /**
- * A change of the attribute `name`, or of its `entry` such as `[3]`; values are as shown.
+ * A change to one of a node's variables.
  *
- * A change of the peer's store has the key as its entry.  A deleted value may be left out.
+ * Attributes:
+ *     name: The name of the variable.
+ *     entry: The part of the variable that changed, such as `[3]`. For the peer's store, the key.
+ *     old: The old value, as displayed. It may be omitted for a deletion.
+ *     new: The new value, as displayed.
  */
 export interface StateChange {
   how: "added" | "appended" | "changed" | "cut" | "deleted" | "dropped" | "removed" | "replaced" | "set" | "stored";
@@ -3429,9 +4005,10 @@ export interface StateChange {
 }
 
 /**
- * A message of kind `name`, shown as `content`, that a handler sent to `targets`.
+ * A message that a handler sent to the peers `targets`.
  *
- * fields: those in `content`, if it has any with names.
+ * `name` is its kind, and `content` is the message as displayed. `fields` holds its named fields
+ * as (name, displayed value) pairs, if it has any.
  */
 export interface Sending {
   name: string;
@@ -3441,9 +4018,10 @@ export interface Sending {
 }
 
 /**
- * A handler ended an operation; `asked` and `got`: its request and result as they are shown.
+ * A handler's answer to a client, which ended an operation.
  *
- * logged: as in `OperationEnded`.
+ * `asked` and `got` are the request and the result, as displayed. For a timeout, `logged` says
+ * what a student's C++ logged instead of a valid result.
  */
 export interface Answering {
   transaction: number;
@@ -3454,10 +4032,12 @@ export interface Answering {
 }
 
 /**
- * Why a call is a suspect.
+ * The reasons why a handler call is marked as suspicious.
  *
- * field: the one of its message that is stale.  place: the entry whose version it lowers.
- * since: always 0; programs of release 0.10 may read it.
+ * Attributes:
+ *     field: The message field whose value is lower than the peer's own variable of that name.
+ *     place: The dict entry whose version the call lowered.
+ *     since: Always 0. It is kept for clients of release 0.10.
  */
 export interface Unusual {
   reasons: readonly ("copy" | "forgets" | "lowers" | "restart" | "stale")[];
@@ -3466,7 +4046,7 @@ export interface Unusual {
   since: number;
 }
 
-/** A line of a log that a check is based on: its number in the file (from 1), tick and text. */
+/** A log line that a check is based on. `line` is its number in the file, counted from 1. */
 export interface LogEvidence {
   line: number;
   tick: number;
@@ -3474,12 +4054,19 @@ export interface LogEvidence {
 }
 
 /**
- * A `scenario`, or the name of a shipped one, that is played with the seeds 1 to `seeds`.
+ * A scenario that tests the learner's node, and the results that its runs must have.
  *
- * No handler may raise, no invariant be violated, and a test of the course must get full marks.
- * properties: must hold at the end.
- * answers: by operation, its outcome or the value that it reads; `|` separates alternatives.
- * max_messages: of a peer in a tick, on average.
+ * In every test, no handler may raise an exception and no invariant may be violated. A scenario
+ * that is one of the course's tests must also get full marks.
+ *
+ * Attributes:
+ *     scenario: The text of a scenario, or the name of a shipped scenario.
+ *     seeds: The scenario is run once with each seed from 1 to this number.
+ *     properties: The properties that must hold at the end.
+ *     answers: For each operation, the expected outcome, or the expected value for a read.
+ *         `|` separates alternatives.
+ *     expect: Conditions that must be true in certain ticks.
+ *     max_messages: The limit on the average number of messages per peer and tick.
  */
 export interface StepTest {
   scenario: string;
@@ -3491,21 +4078,27 @@ export interface StepTest {
 }
 
 /**
- * The grade of a submission's program; one line in the JSON output.
+ * The grade of one submission for one assignment. It is one line in the JSON output.
  *
- * reason, error, compiler: why it was not built, the first error, and the lines from there on.
- * passed: whether all checks passed in all runs.  verdict: also fails by an error of a node.
- * totals: official points of the first runs of all scenarios together, of the second ones, ….
- * counted, counted_run, points, checks: which run counts, its number from 1, and its results.
- * platform: whose id `student_id` is.  members: who gets the grade, if a group or roster says so.
- * doubt: why `points` are no grade, such as a file that cannot be read; else "".
- * live: if C++ has lost points, the command that shows such a scenario, in its folder.
- * built_with: the compiler of C++, as in `g++ 12.2.0`; "" if none was used.
- * lacks_mp1: it is a store that ran without an MP1, or on the blank template.
- * staff_mp1: it is a store, and the points are those that it earned on the staff's MP1.
- * is_superseded: another submission of the student counts instead.
- * unread: what else the student has handed in, and could not be graded; else "".
- * is_excused: the student is excused or has dropped, so `points` are no grade.
+ * Attributes:
+ *     reason: Why the program was not built, or "".
+ *     error: The first error of a failed build.
+ *     compiler: The output of a failed build, starting at that error.
+ *     passed: Whether all checks passed in all runs.
+ *     verdict: "pass", "fail" or "lucky". Unlike `passed`, it also counts errors of a Python node.
+ *     totals: The total points of each round of runs. A round runs every scenario once.
+ *     counted: The rule that selects the round whose points count.
+ *     counted_run: The number of that round, from 1. `points` and `checks` are its results.
+ *     platform: The learning platform that `student_id` belongs to.
+ *     members: The people who receive the grade, if a group or a roster defines them.
+ *     doubt: Why `points` cannot be used as a grade, such as an unreadable file, or "".
+ *     live: For C++ that lost points, a command to run in its folder that shows such a scenario.
+ *     built_with: The C++ compiler, such as `g++ 12.2.0`, or "" if none was used.
+ *     lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
+ *     staff_mp1: Whether this is a store that earned these points on the staff's MP1.
+ *     is_superseded: Whether another submission of the same student counts instead.
+ *     unread: A description of other submitted files that could not be graded, or "".
+ *     is_excused: Whether the student is excused or has dropped out, so `points` do not count.
  */
 export interface ProgramGrade {
   path: string;
@@ -3543,7 +4136,11 @@ export interface ProgramGrade {
   is_excused: boolean;
 }
 
-/** Two solutions by name.  `share`: the part of the shorter one that both have, up to 1. */
+/**
+ * The names of two similar solutions.
+ *
+ * `share` is the fraction of the shorter solution that also occurs in the other, from 0 to 1.
+ */
 export interface SimilarPair {
   first: string;
   second: string;
@@ -3551,15 +4148,19 @@ export interface SimilarPair {
 }
 
 /**
- * Explains to a student why a check lost points.
+ * An explanation for a student of why a check lost points.
  *
- * rule: what the check requires, in a sentence.
- * expected, seen: in figures.
- * peers, keys: those involved, as far as the log shows.
- * causes: sentences, the most specific first.  If `specific`, each is based on lines of the log;
- * else there is one, a hint where to look.
- * more: number of further lines that support them, beyond the check's evidence.
- * defects: those of the causes that a student can mend, in parts.
+ * Attributes:
+ *     rule: What the check requires, in a sentence.
+ *     expected: What the check expected, with numbers.
+ *     seen: What the check found instead.
+ *     peers: The peers involved, as far as the log shows them.
+ *     keys: The keys involved, as far as the log shows them.
+ *     causes: Sentences about the causes, the most specific first.
+ *     specific: Whether each cause is based on log lines. If false, `causes` has only a general
+ *         hint about where to look.
+ *     more: The number of supporting log lines that are not in the check's evidence.
+ *     defects: The causes that the student can fix, in structured form.
  */
 export interface LostPoints {
   rule: string;
@@ -3573,7 +4174,13 @@ export interface LostPoints {
   defects: readonly Cause[];
 }
 
-/** A possible answer: whether the simulator did this, and the explanation after answering. */
+/**
+ * One possible answer to a question in a lesson.
+ *
+ * Attributes:
+ *     right: Whether this is the correct answer.
+ *     because: The explanation that is shown after the learner has answered.
+ */
 export interface Choice {
   text: string;
   right: boolean;
@@ -3581,10 +4188,14 @@ export interface Choice {
 }
 
 /**
- * A message between a coordinator and a replica.
+ * A message that two peers exchanged for an operation.
  *
- * sent, arrives: the first snapshots after it was sent and after it arrived; `arrives` is null if
- * it did not arrive before the operation ended.
+ * Times are snapshot numbers. Snapshot n shows the state after tick n - 1.
+ *
+ * Attributes:
+ *     sent: The first snapshot after the message was sent.
+ *     arrives: The first snapshot after it arrived. Null if it had not arrived when the operation
+ *         ended.
  */
 export interface OperationMessage {
   sent: number;
@@ -3593,7 +4204,15 @@ export interface OperationMessage {
   target: number;
 }
 
-/** A question with choices or, in a step with a `hunt`, with rules: the store lacks one. */
+/**
+ * A question as it is written in a lesson file.
+ *
+ * Attributes:
+ *     ask: The text of the question.
+ *     choices: The possible answers to an ordinary question.
+ *     rules: Replaces `choices` in a step with a `hunt`. These are names of protocol rules, and
+ *         the learner must pick the rule that the buggy store lacks.
+ */
 export interface QuestionSource {
   ask: string;
   choices: readonly ChoiceSource[];
@@ -3601,10 +4220,12 @@ export interface QuestionSource {
 }
 
 /**
- * The best of a person's `submissions` for one assignment.
+ * The submission that counts for one person and assignment, which is the best one.
  *
- * max: the full marks of the tests that it was graded by; 0 if unknown.
- * doubt: why one of the submissions could not be graded; else "".
+ * Attributes:
+ *     max: The full marks of the tests that it was graded with, or 0 if unknown.
+ *     doubt: The reason why one of the submissions could not be graded, or "".
+ *     submissions: The number of the person's submissions for this assignment.
  */
 export interface CountedWork {
   path: string;
@@ -3614,12 +4235,13 @@ export interface CountedWork {
 }
 
 /**
- * A student of a roster.
+ * A student on a roster.
  *
- * aliases: other ids, such as a login.
- * modified: when Moodle's grade last changed, in its words.
- * grades: those that the platform has, by the heading of their column; "": none yet.
- * is_locked: Moodle does not let the grade be changed.
+ * Attributes:
+ *     aliases: All of the student's ids, such as a login or an email address.
+ *     modified: The time when the grade in Moodle last changed, as Moodle wrote it.
+ *     grades: The existing grades on the platform, by column heading. "" means not graded yet.
+ *     is_locked: Whether Moodle prevents changes to the grade.
  */
 export interface Enrolled {
   name: string;
@@ -3632,7 +4254,11 @@ export interface Enrolled {
   is_locked: boolean;
 }
 
-/** The words of a grading worksheet; Moodle imports only those of its user's language. */
+/**
+ * The column headings and the id prefix of a Moodle grading worksheet.
+ *
+ * Moodle imports a worksheet only if these are in the user's language, so exports reuse them.
+ */
 export interface MoodleWords {
   identifier: string;
   name: string;
@@ -3642,11 +4268,14 @@ export interface MoodleWords {
 }
 
 /**
- * A decision of staff that replaces a student's points.
+ * A decision by staff that overrides a student's points.
  *
- * student: a name, id, login or address.
- * points: of the assignment's full marks here, usually 90, whatever the platform's maximum is.
- * assignment: None: the only one of the class, or all if the student is excused or has dropped.
+ * Attributes:
+ *     student: The student's name, id, login or email address.
+ *     points: The new points, or "excused" or "dropped". Points are on Ringscope's scale, usually
+ *         out of 90, whatever the maximum on the learning platform is.
+ *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
+ *         or "dropped" applies to all assignments.
  */
 export interface Correction {
   student: string;
@@ -3655,7 +4284,7 @@ export interface Correction {
   assignment: "mp1" | "mp2" | null;
 }
 
-/** A `Cell`, in the column called `column`: its key, or its number in a list. */
+/** One cell of a peer's row. `column` is its key in a dict, or its number in a list. */
 export interface CellView {
   column: string | number;
   text: string;
@@ -3665,8 +4294,14 @@ export interface CellView {
 }
 
 /**
- * A `condition` of lessons that is true in all ticks from `first` to `last`, or at least
- * `once`.  `otherwise`: what it means if not, in a sentence.
+ * A condition that must be true during a range of ticks in an exercise's test run.
+ *
+ * Attributes:
+ *     condition: A lesson condition, such as `peer 3 removed by all`.
+ *     first: The first tick of the range.
+ *     last: The last tick of the range, inclusive.
+ *     otherwise: The sentence that the learner sees if the expectation is not met.
+ *     once: Whether it is enough that the condition is true in one tick, instead of in all.
  */
 export interface Expectation {
   condition: string;
@@ -3684,11 +4319,13 @@ export interface Spread {
 }
 
 /**
- * All runs of one scenario.
+ * A summary of all runs of one submission in one scenario.
  *
- * ended: number of runs by how they ended.
- * distinct_logs: number of different logs; programs with different seeds may write the same one.
- * said: last output lines of the run with the fewest points, unless it ended with exit code 0.
+ * Attributes:
+ *     ended: How many runs ended in each way, such as "exit code 0" or "SIGSEGV".
+ *     distinct_logs: The number of different logs. Different seeds may produce the same log.
+ *     said: The last output lines of the run with the fewest points. This is empty if that run
+ *         exited with code 0.
  */
 export interface ScenarioRates {
   name: string;
@@ -3702,14 +4339,14 @@ export interface ScenarioRates {
   said: readonly string[];
 }
 
-/** Somebody who gets a grade; `id` is that of `platform`. */
+/** A student who receives a grade. `id` is the student's id on the learning `platform`. */
 export interface GradedPerson {
   name: string;
   id: string;
   platform: string;
 }
 
-/** A possible answer, right if the prediction `when` comes true. */
+/** A possible answer in a lesson file. It is right if the prediction `when` comes true. */
 export interface ChoiceSource {
   text: string;
   when: string;
@@ -3717,12 +4354,16 @@ export interface ChoiceSource {
 }
 
 /**
- * How often a check got full points.
+ * How often one check passed over all runs of its scenario.
  *
- * passed, runs: number of runs with full points, and of all.
- * low, high: 95 % interval for their rate (Wilson).
- * verdict: "pass" or "fail" if all runs agree, else "lucky".
- * lost_in: first run that lost points, from 1; None: none did.  `reason`: why it did.
+ * Attributes:
+ *     passed: The number of runs in which the check passed.
+ *     runs: The total number of runs.
+ *     low: The lower bound of the 95% Wilson confidence interval for the pass rate.
+ *     high: The upper bound of that interval.
+ *     verdict: "pass" or "fail" if all runs agree, and otherwise "lucky".
+ *     lost_in: The number of the first run in which the check failed, from 1, or None.
+ *     reason: Why the check failed in that run.
  */
 export interface CheckRate {
   id: string;
@@ -3738,27 +4379,31 @@ export interface CheckRate {
   reason: string;
 }
 
-/** Upload a .conf, under the name of its file or a given one. */
+/** Upload a .conf and store it, under its file name unless `name` is given. */
 export interface KeepScenarioBody {
   name?: string | null;
   text?: string | null;
   scenario?: string | null;
 }
 
-/** Find the errors in a .conf. */
+/** Validate a .conf, and return either its errors or a summary of the run that it describes. */
 export interface CheckConfBody {
   text?: string | null;
   name?: string | null;
   scenario?: string | null;
 }
 
-/** Compute a lesson from its file, without storing it. */
+/** Run the scenario of a lesson file and return the finished lesson, without storing it. */
 export interface PlayLessonBody {
   text: string;
   name?: string;
 }
 
-/** Check a lesson by its run, and return it with its file as text and as values. */
+/**
+ * Validate a lesson for the editor, by running its scenario.
+ *
+ * The response contains the finished lesson, and its source both as text and as structured values.
+ */
 export interface EditLessonBody {
   name: string;
   file?: string | LessonSource | null;
@@ -3769,7 +4414,11 @@ export interface OpenLectureBody {
   title: string;
 }
 
-/** Show a question on the phones, or none. */
+/**
+ * Show a question on the students' phones.
+ *
+ * Without a question, the current one is hidden, unless its answer has been revealed.
+ */
 export interface ShowQuestionBody {
   scene?: number;
   question?: QuizQuestion | null;
@@ -3778,19 +4427,19 @@ export interface ShowQuestionBody {
   title?: string;
 }
 
-/** Vote, or change the vote of this guest key. */
+/** Vote on the current question. A second vote with the same guest key replaces the first. */
 export interface VoteBody {
   poll: number;
   choice: number;
 }
 
-/** Check a lesson, and store it under a short address. */
+/** Validate a lesson file and store it, so that it can be opened with a short URL. */
 export interface ShareLessonBody {
   text: string;
   name?: string;
 }
 
-/** Start a run of a stored scenario, or of the text of a .conf. */
+/** Start a run of a stored scenario, or of a .conf given as text. */
 export interface StartBody {
   scenario?: string | null;
   text?: string | null;
@@ -3808,27 +4457,35 @@ export interface StartBody {
   membership?: string | null;
 }
 
-/** Label a run. */
+/** Change the label of a run. */
 export interface RelabelBody {
   label: string;
 }
 
-/** Advance a run and pause it. */
+/** Advance a run by a number of ticks, and leave it paused. */
 export interface StepBody {
   ticks?: number;
 }
 
-/** Set the speed of a run. */
+/** Set the speed of a run in ticks per second, where 0 means as fast as possible. */
 export interface SetSpeedBody {
   speed: number;
 }
 
-/** Inject an action into the next tick of a run; of several, all or none. */
+/**
+ * Inject one or more actions, such as `FAIL 3`, into the next tick of a run.
+ *
+ * If any action is invalid, none is injected.
+ */
 export interface ActBody {
   line: string | readonly string[];
 }
 
-/** Start a run that equals another one up to `tick`, and then gets another action. */
+/**
+ * Create a paused run that shares its first `tick` ticks with an existing run.
+ *
+ * If `line` is given, these actions are injected into the new run at that tick.
+ */
 export interface BranchBody {
   tick: number;
   line?: string | readonly string[];
@@ -3836,7 +4493,7 @@ export interface BranchBody {
   ticks?: number;
 }
 
-/** Read the state and the history of a scenario at a tick, without starting a run. */
+/** Get the state and history of a scenario after `tick` ticks, without storing a run. */
 export interface PreviewBody {
   tick: number;
   scenario?: string | null;
@@ -3846,7 +4503,11 @@ export interface PreviewBody {
   membership?: string | null;
 }
 
-/** Measure every combination of values with every seed; each line has further runs. */
+/**
+ * Run a scenario with every combination of the settings in `vary`, and with every seed.
+ *
+ * The response is a stream of JSON lines. Each line has the measures of the newly finished runs.
+ */
 export interface RunExperimentBody {
   vary: Readonly<Record<string, readonly string[]>>;
   seeds?: number;
@@ -3857,7 +4518,11 @@ export interface RunExperimentBody {
   membership?: string | null;
 }
 
-/** Replace what staff have decided about a class of logs or programs. */
+/**
+ * Replace the staff's choices for a graded class, and return the updated grades.
+ *
+ * The choices are the assignments to export, their columns in Canvas, and manual corrections.
+ */
 export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];
   columns?: readonly string[];
@@ -3879,7 +4544,7 @@ export interface StartHuntBody {
   membership?: string | null;
 }
 
-/** Check the served node of an exercise against one of its steps. */
+/** Check whether the learner's node passes one step of an exercise. */
 export interface CheckExerciseBody {
   step: number;
 }
