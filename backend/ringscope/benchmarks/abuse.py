@@ -104,7 +104,6 @@ def _send_and_wait(viewer: Viewer, event: str, **payload: Any) -> dict[str, Any]
 
 
 def _drain_messages(viewer: Viewer, seconds: float) -> None:
-    """Read and discard the server's messages for `seconds` seconds."""
     until = time.perf_counter() + seconds
     while (left := until - time.perf_counter()) > 0:
         if select.select([viewer.socket], [], [], left)[0]:
@@ -172,7 +171,6 @@ def _flood_socket(address: str, port: int) -> None:
 
 
 def _flood_requests(_: str, port: int) -> None:
-    """Request the list of scenarios forever, without pausing."""
     while True:
         with suppress(Exception):
             connection = HTTPConnection("127.0.0.1", port, source_address=(_FLOOD_ADDRESS, 0))

@@ -141,7 +141,6 @@ def _table(
 
 
 def _cell(figure: Measurement | None) -> str:
-    """Format a measurement as its median and, if it was repeated, its range."""
     if figure is None:
         return "not measured"
     unit = "" if figure.unit == "times" else f" {figure.unit}"

@@ -154,7 +154,6 @@ def store(bench: Bench) -> None:
 
 
 def _time_difference(few_and_many: Sequence[Callable[[], float]]) -> float:
-    """Call two timing functions, and return the second time minus the first."""
     few, many = (run() for run in few_and_many)
     return many - few
 

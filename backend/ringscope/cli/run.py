@@ -354,7 +354,6 @@ class TickCounter:
 
 
 def _properties_table(judged: JudgedRun) -> "Table":
-    """Return a table with each property's final status and the tick of its first violation."""
     from rich.markup import escape
     from rich.table import Table
 

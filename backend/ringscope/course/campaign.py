@@ -164,7 +164,6 @@ def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], obje
 
 
 def _with_scenario_name(section: Section, scenario: Scenario) -> Section:
-    """Return `section` with the scenario's name appended to the title of each check."""
     return Section.of(
         [replace(check, title=f"{check.title} in {scenario.name}") for check in section.checks]
     )

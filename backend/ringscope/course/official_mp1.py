@@ -288,7 +288,6 @@ def _lines_without(
 def _unrelated_lines(
     victims: Sequence[str], removals: Sequence[LogLine], peers: int
 ) -> list[LogLine]:
-    """Return the removal lines that contain none of the addresses in `victims`."""
     if peers == COURSE_PEERS:
         tests = [grep_unquoted(victim) for victim in victims]
         return [line for line in removals if not any(test(line.text) for test in tests)]
@@ -301,7 +300,6 @@ def _by_tick(lines: Sequence[LogLine]) -> list[LogLine]:
 
 
 def _addresses(failures: Sequence[LogLine]) -> str:
-    """Return the addresses that the failure lines begin with, joined by spaces."""
     return " ".join(split_words(line.text)[0] for line in failures)
 
 

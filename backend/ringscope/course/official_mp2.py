@@ -164,7 +164,6 @@ class _SixOperations:
         return number(self.times[index]) if index < len(self.times) else None
 
     def results(self) -> list[OfficialResult]:
-        """Return the results of the six checks."""
         n1, n2, n32, n4 = self._successes_by_window()
         n31, n5 = self._failures_by_window()
         enough = (RESULT_LINES - 1, RESULT_LINES)

@@ -101,7 +101,6 @@ class CopyTracker:
         return changed
 
     def _update_ring(self) -> None:
-        """Rebuild the ring if the live members have changed."""
         if self._seen == self._membership.changes:
             return
         self._seen = self._membership.changes

@@ -342,7 +342,6 @@ class _PeerSet:
         self._bits = np.zeros(0, bool)
 
     def contains(self, peers: NDArray[np.int64]) -> NDArray[np.bool_]:
-        """Return a boolean array that shows which of `peers` are in the set."""
         self._grow(peers)
         return self._bits[peers]
 

@@ -90,7 +90,6 @@ class _Composer:
         return self._dice.choose([item for item, weight in weights.items() for _ in range(weight)])
 
     def tactic(self) -> Tactic:
-        """Draw the phases, the background faults and the client settings of the tactic."""
         dice, phases = self._dice, [self._phase(None)]
         for _ in range(dice.choose((1, 2, 3, 3))):
             phases.append(self._phase(phases[-1]))

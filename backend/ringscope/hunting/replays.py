@@ -77,7 +77,6 @@ class Replays:
 
 
 def _is_newer_and_different(held: Held, last: Held) -> bool:
-    """Return whether `held` was sent after `last` and has different content."""
     message, last_message = held[4][2], last[4][2]
     if held[2:4] <= last[2:4] or message.body == last_message.body:
         return False

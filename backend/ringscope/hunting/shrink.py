@@ -458,7 +458,6 @@ def _cuts(state: ShrinkState, fault: NetworkFault) -> list[Action]:
 
 
 def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
-    """Try to replace one action of the timeline by `actions`, and return whether that was kept."""
     return state.try_change([*state.actions[:index], *actions, *state.actions[index + 1 :]])
 
 
@@ -585,7 +584,6 @@ def _sooner(action: Action, after: int, ticks: int) -> Action:
 
 
 def _use_readable_names(state: ShrinkState) -> None:
-    """Try to replace the generated keys and values by readable words."""
     keys = dict.fromkeys(vars(action)["key"] for action in state.actions if "key" in vars(action))
     for key in keys:
         for word in (*WORDS, *(f"tea{number}" for number in range(2, 100))):

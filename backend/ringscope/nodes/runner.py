@@ -646,7 +646,6 @@ def _find_unstarted_code(result: object) -> CodeType | None:
 
 @lru_cache(maxsize=256)  # Many nodes cancel an unset timer on every message.
 def _accepts_argument_count(function: Callable[..., object], count: int) -> bool:
-    """Return whether `function` can be called with `count` positional arguments."""
     try:
         signature(function, follow_wrapped=False).bind(*range(count))
     except TypeError:

@@ -152,7 +152,6 @@ class _Server:
         self._folder = json.loads(folder)
 
     def is_running(self) -> bool:
-        """Return whether the server process is still running."""
         return self._process.poll() is None
 
     def stop(self) -> None:

@@ -194,7 +194,6 @@ class _Recorder:
         self.messages: MessageWindow | None = None
 
     def on_event(self, event: AnyEvent) -> None:
-        """Add `event` to the events of the current tick."""
         self._events.append(event)
 
     def ticks(self) -> Iterator[ComputedTick]:

@@ -256,7 +256,6 @@ class Scenario(ScenarioSettings):
 
     @property
     def _node_failed_to_load(self) -> bool:
-        """Whether the scenario names a node that could not be loaded."""
         return self.node is not None and self.code is None
 
     def validator(self) -> TimelineValidator:
@@ -397,7 +396,6 @@ class Scenario(ScenarioSettings):
 
 
 def _last_line_of(lines: Mapping[str, int], names: Iterable[str]) -> int:
-    """Return the highest line number on which one of the settings `names` appears, or 0."""
     return max(lines.get(name.lower(), 0) for name in names)
 
 

@@ -183,7 +183,6 @@ class Lectures:
         return lecture
 
     def _find_or_add_poll(self, lecture: StoredLecture, scene: int, question: QuizQuestion) -> int:
-        """Return the index of a question in `lecture.polls`, appending it if it is new."""
         for number, poll in enumerate(lecture.polls):
             if (poll.scene, poll.question) == (scene, question):
                 return number

@@ -17,8 +17,6 @@ _FORMAT_VARIABLE, _LEVEL_VARIABLE = "RINGSCOPE_LOG_FORMAT", "RINGSCOPE_LOG_LEVEL
 
 
 class _JsonFormatter(logging.Formatter):
-    """Formats a record as one line of JSON, including any values in `extra={"fields": ...}`."""
-
     def format(self, record: logging.LogRecord) -> str:
         line = {
             "time": datetime.fromtimestamp(record.created, UTC).isoformat(),

@@ -59,7 +59,6 @@ class _CheckResults:
     warnings: set[str] = field(default_factory=set)
 
     def warn(self, sentences: Iterable[str]) -> None:
-        """Log each sentence as a warning, unless it has been logged before."""
         for sentence in sentences:
             if sentence not in self.warnings:
                 self.warnings.add(sentence)

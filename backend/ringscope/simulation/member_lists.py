@@ -365,7 +365,6 @@ class MemberLists:
         self._make_views()
 
     def _make_views(self) -> None:
-        """Make the public views of the arrays, and allocate the buffers."""
         rows, size = self._rows, self.size
         self.heartbeat = rows[HEARTBEAT, :, :size]
         self.last_seen = rows[LAST_SEEN, :, :size]

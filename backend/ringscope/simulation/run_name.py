@@ -98,7 +98,6 @@ class RunName:
 
     @cached_property
     def _code(self) -> "NodeCode":
-        """The loaded code of `node`, or of `source` if no node is given."""
         from ringscope.scenario.with_node import node_code
 
         return node_code(cast(Code, self.node or self.source))

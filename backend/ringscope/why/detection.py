@@ -100,7 +100,6 @@ class _HeartbeatDetection(FoundDetection):
         self._missing = [message for message in self._newer if message.target == self._observer]
 
     def explain(self) -> DetectionParts:
-        """Return the answer, the steps and the root causes of the suspicion or removal."""
         return self._explain_leave() or self._explain_silence()
 
     def _on_tick(self, tick: ComputedTick) -> None:

@@ -156,7 +156,6 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return drawn
 
     def _repr_html_(self) -> str:
-        """Return HTML for a notebook: the headline, the figures and a collapsed list of steps."""
         from html import escape
 
         headline, draw = self.headline or self.answer, vars(self).get("draw")

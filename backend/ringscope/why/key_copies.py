@@ -162,7 +162,6 @@ class KeyCopies:
 
     @property
     def _write_start_tick(self) -> int:
-        """The tick in which the write of the newest copy began."""
         writer = self._rerun.cache.operations.get(self._newest.version[1])
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick
 

@@ -176,7 +176,6 @@ class _Delivery:
         return all_message_numbers(event) if is_candidate else ()
 
     def explain(self) -> Explanation:
-        """Return the explanation of what the message carried, and what it changed."""
         message = self._message
         first, *further = self._effects()
         hindered = [first] if further and isinstance(first, MessageHindered) else []

@@ -356,7 +356,6 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_any_repeated(lost: LostCheck, removals: list[RemovedRecord]) -> bool:
-    """Return whether any of these removals is logged more than once by the same peer."""
     times = Counter(
         (removal.peer, removal.member) for removal in lost.log.records.of(RemovedRecord)
     )

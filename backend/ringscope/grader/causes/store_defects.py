@@ -84,7 +84,6 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _has_members(log: CourseLog, tick: int) -> bool:
-    """Return whether any peer had logged the join of another peer by `tick`."""
     return any(
         join.peer != join.member and join.tick <= tick for join in log.records.of(JoinedRecord)
     )

@@ -94,7 +94,6 @@ def confirm_standing(
 def _restrict_report(
     chosen: Sequence[Scenario], scenarios: Sequence[Scenario], report: Report
 ) -> Report:
-    """Return `report` reduced to the sections of the `chosen` scenarios."""
     pairs = zip(scenarios, sections_by_scenario(scenarios, report), strict=True)
     sections = [section for scenario, section in pairs if any(scenario is s for s in chosen)]
     return with_sections(chosen, report, sections)

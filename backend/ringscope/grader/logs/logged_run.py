@@ -386,7 +386,6 @@ class _Store:
         return sum(state.result is None for state in self._all) - self._lost
 
     def on_operation(self, record: OperationRecord) -> Iterator[AnyEvent]:
-        """Yield the `OperationStarted` event for a client's request."""
         state = self._by_line[record.line.number]
         if state.result is None:
             self._open[record.peer].append(state)

@@ -103,7 +103,6 @@ class _ClusterState:
         self._held: list[set[str]] = [set() for _ in range(size)]  # The keys that each peer has.
 
     def copy(self) -> "_ClusterState":
-        """Return an independent copy."""
         other = _ClusterState(self.size)
         other._listed = self._listed.copy()
         other._states = self._states.copy()
@@ -113,7 +112,6 @@ class _ClusterState:
         return other
 
     def on_event(self, event: AnyEvent) -> None:
-        """Update the peers, member lists and keys according to `event`."""
         match event:
             case PeerStarted(tick, peer, starts_group):
                 self._set_state(peer, "member" if starts_group else "joining", tick)
@@ -169,7 +167,6 @@ class _ClusterState:
     # --- Snapshots --------------------------------------------------------------------------------
 
     def snapshot(self, tick: int) -> Snapshot:
-        """Return the current state as a `Snapshot` that is labelled with `tick`."""
         keys = sorted(key for key, known in self._keys.items() if known.value is not None)
         shown = [self._view(key, index / len(keys)) for index, key in enumerate(keys[:KEYS_SHOWN])]
         return Snapshot(

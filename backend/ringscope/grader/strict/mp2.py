@@ -228,7 +228,6 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
 
 
 def _valid_requests(log: CourseLog) -> list[LoggedRequest]:
-    """Return the requests of the kind that the test checks, except for the nonexistent key."""
     return [
         request
         for request in log.requests.of(log.operation_kind or "create")

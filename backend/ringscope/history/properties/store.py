@@ -101,7 +101,6 @@ class Replicas(LivenessProperty):
         return True
 
     def _newest_holders(self, key: str) -> set[int]:
-        """Return the peers that have the newest copy of `key`."""
         copies = self.context.copies
         newest = copies.newest(key)
         return {peer for peer, copy in copies.held[key].items() if copy == newest}

@@ -18,7 +18,6 @@ from ringscope.scenario import Scenario
 
 
 def _replicas_and_holders(risk: KeyRisk) -> set[int]:
-    """Return the replicas of the key of `risk`, and the peers that hold a copy."""
     return {*risk.group.replicas(risk.key or ""), *risk.copies.held}
 
 

@@ -125,7 +125,6 @@ class _Parser:
         self._counted_to, self._line = 0, 1
 
     def parse(self, position: int) -> Statement:
-        """Parse the statement that starts at `position`, skipping any leading whitespace."""
         code, (word, start) = self._code, self._word_at(position)
         self._line += code.count("\n", self._counted_to, start)
         self._counted_to = start

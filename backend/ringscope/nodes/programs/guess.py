@@ -149,7 +149,6 @@ def _hosts(text: str) -> str:
 
 
 def _guess_addresses(text: str) -> Iterator[Guess]:
-    """Guess the settings `hosts`, `ips` or `ports` from the program's text."""
     if hosts := _hosts(text):
         yield Guess("hosts", hosts, "it names such hosts")
     if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:

@@ -166,7 +166,6 @@ def read_grading_for_ci(server: Services, job: GradingId) -> str:
 
 
 def _junit(grading: Grading) -> str:
-    """Return a grading as JUnit XML. Raises `ProblemError` unless its state is "done"."""
     if grading.state != "done":
         reason = grading.error or f"it has done {grading.done} of {grading.total} runs"
         raise conflict(f"grading {grading.job} is {grading.state}: {reason}", "not-done")

@@ -297,6 +297,5 @@ def seek(server: Services, run: str, tick: int) -> Frame:
 
 
 def _check_client_keeps_up(server: Services) -> None:
-    """Raise `ProblemError` if the client has too many unread messages."""
     if server.broadcast.is_late(server.caller.client):
         raise too_many("read what was sent before, then ask again")

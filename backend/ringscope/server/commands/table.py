@@ -152,7 +152,6 @@ def execute(command: Command, arguments: msgspec.Struct, server: Services, calle
 
 
 def _check_owner(arguments: Any, server: Services, caller: Caller) -> None:
-    """Raise `ProblemError` if the run or grading in `arguments` belongs to someone else."""
     if hasattr(arguments, "run"):
         run = server.storage.run(arguments.run)
         owner = run.owner if run else None

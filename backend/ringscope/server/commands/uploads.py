@@ -233,7 +233,6 @@ def _without_body(request: Request) -> dict[str, Any]:
 
 
 def _read_one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Return the command arguments for one scenario. Raises `ProblemError` for several files."""
     is_form = request.mimetype == MULTIPART
     if is_form and (files := len(request.files.getlist("file"))) > 1:
         raise bad_request(f"expected one .conf, found {files}")

@@ -375,7 +375,6 @@ class RunManager:
             self.delete(oldest)
 
     def _check_reached(self, run: StoredRun, tick: int | None) -> None:
-        """Raise `ProblemError` unless `run` has reached `tick`."""
         session = self._sessions.get(run.id)
         reached = run.tick if session is None else session.tick
         if tick is None or not 0 <= tick <= reached:

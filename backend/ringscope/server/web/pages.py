@@ -109,7 +109,6 @@ def _send(folder: Path, name: str) -> Response:
 
 
 def _send_compressed(folder: Path, name: str) -> Response:
-    """Return a response with the file `name` in `folder`, gzipped if the client accepts gzip."""
     response = _send(folder, name)
     response.vary.add("Accept-Encoding")
     if response.status_code == 200 and request.accept_encodings["gzip"] > 0:

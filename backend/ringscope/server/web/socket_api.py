@@ -97,8 +97,6 @@ def tune_websockets(app: Wsgi) -> Wsgi:
 
 
 class _DebugStream(io.TextIOBase):
-    """A text stream that writes to the log, at level debug."""
-
     def write(self, text: str) -> int:
         _log.debug("%s", text.strip())
         return len(text)

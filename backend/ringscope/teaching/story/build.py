@@ -277,7 +277,6 @@ def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
 
 
 def _describe_root_causes(roots: Iterable[Incident]) -> Iterator[str]:
-    """Yield one sentence that lists the root causes, or nothing if there are none."""
     causes, peers = [], dict[str, list[int]]()
     for cause in roots:
         if fault := cause.fault:

@@ -127,7 +127,6 @@ class FaultScenes:
     # --- partitions ------------------------------------------------------------------------------
 
     def _partition_scenes(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes of a partition, in which the sides suspect and remove each other."""
         sides, tick = change.sides, change.tick
         two = len(sides) == 2
         if two:

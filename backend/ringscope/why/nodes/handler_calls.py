@@ -372,14 +372,12 @@ class _WatchedRunner(NodeRunner):
             tracker.record(call, self._outbox[sent:])
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
-        """Set a timer, and record which call set it."""
         super().set_timer(ticks, method, arguments)
         if self._current_call:
             self._setters[_timer_key(method, arguments)] = self._current_call
             self._current_call.timers.append(getattr(method, "__name__", "a function"))
 
     def cancel_timer(self, method: Any, arguments: tuple[Any, ...]) -> None:
-        """Cancel a timer, and record that in the current call if the timer was set."""
         if self._current_call and _timer_key(method, arguments) in self._timers:
             self._current_call.cancelled.append(getattr(method, "__name__", "a function"))
         super().cancel_timer(method, arguments)

@@ -43,7 +43,6 @@ def trigger_of(call: HandlerCall) -> Trigger:
 
 
 def _fields(message: object) -> Fields:
-    """Return the named fields of a Python node's message. Other messages have none."""
     named = message.fields() if type(message) is NodeMessage else {}
     return tuple((name, show(value)) for name, value in named.items())
 

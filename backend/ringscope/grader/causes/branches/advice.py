@@ -206,7 +206,6 @@ def _shows_mistake(branch: Branch) -> bool:
 
 
 def _operand_ranges(branch: Branch) -> dict[str, tuple[float, float]]:
-    """Map the source text of each operand in the condition to its lowest and highest value."""
     seen: dict[str, list[float]] = defaultdict(list)
     for tested in branch.evaluations:
         for text, value in tested.operands.items():
