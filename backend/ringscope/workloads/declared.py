@@ -295,8 +295,7 @@ class DeclaredWorkload:
         """
         key, writes = key if self.has_keys else self.subject, not self.operations[kind].reads
         # A search creates thousands of requests, and positional arguments are fastest.
-        # type: ignore[call-arg]
-        return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)
+        return Request(tick, key, None, via, kind, tuple(words), self.has_keys, writes)  # type: ignore[call-arg]
 
     def arguments(self, kind: str, words: Sequence[str]) -> tuple[Any, ...]:
         """Convert the `words` of a scenario line to the operation's arguments, adding defaults.

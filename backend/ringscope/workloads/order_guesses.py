@@ -97,8 +97,7 @@ class Guesses:
                     write.hint = Hint(
                         position, ahead, not_before if not depth else 0, entry.started
                     )
-                    # type: ignore[arg-type]
-                    self._unseen_texts.pop(write.operation.arguments[-1], None)
+                    self._unseen_texts.pop(write.operation.arguments[-1], None)  # type: ignore[arg-type]
                 elif hint.wanted_until < entry.started:
                     write.hint = Hint(*hint[:3], entry.started)
                 if len(write.sources) != 1 or len(write.operation.arguments) < 2:

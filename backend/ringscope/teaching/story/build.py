@@ -307,8 +307,7 @@ def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
 def _to_lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation) -> Lesson:
     steps = []
     for scene, following in zip(scenes, [*scenes[1:], None], strict=True):
-        # type: ignore[arg-type]
-        highlights = [Highlight(kind, str(what)) for kind, what in scene.highlights]
+        highlights = [Highlight(kind, str(what)) for kind, what in scene.highlights]  # type: ignore[arg-type]
         highlights += [
             Highlight("operation", str(operation.transaction)) for operation in scene.operations
         ]

@@ -123,8 +123,7 @@ class Socket:
     """
 
     __slots__ = ("_end", "_kind", "timeout")
-    # type: ignore[misc]
-    family, type, proto = (property(lambda self, at=at: self._kind[at]) for at in range(3))
+    family, type, proto = (property(lambda self, at=at: self._kind[at]) for at in range(3))  # type: ignore[misc]
 
     def __init__(self, family: int = 2, type: int = TCP, proto: int = 0, fileno: Any = None):
         self._end: Any = None
