@@ -115,10 +115,10 @@ class ActiveFaults:
         return faults, self._restarts, self._begun
 
     def quiet_until(self, now: int) -> int:
-        """Return the next tick after `now` in which the faults may do more than drop messages.
+        """Return the next tick after `now` that the faults prevent from being batched with `now`.
 
-        For example, a fault may end or delay a message, or a peer may restart. The cluster can
-        compute the ticks before that tick in one batch.
+        A batch of ticks can handle lost messages. It must stop when a fault may do anything else,
+        such as delay a message, restart a peer, or end.
         """
         rules = self._network.rules
         if (
@@ -207,7 +207,7 @@ class ActiveFaults:
         return bool(ended)
 
     def end_for_peer(self, peer: int) -> None:
-        """End the faults that slow, pause or are about to crash `peer`, which has stopped."""
+        """End any pause, slowdown or pending crash of `peer`. Call this when the peer stops."""
         self.end(
             lambda fault: isinstance(fault, SpeedFault | StepCrash) and vars(fault)["peer"] == peer
         )
@@ -239,7 +239,7 @@ class ActiveFaults:
             self.strikes.expect(begun.fault, begun.key, begun.effect, self._peers())
 
     def _changed(self, changed: Sequence[_ActiveFault]) -> None:
-        """Update the derived state after the `changed` faults have begun, ended or changed."""
+        """Update cached values and the network after the given faults began, ended or changed."""
         faults = [begun.fault for begun in self._faults]
         self._next_end = min((f.end_tick for f in faults if f.end_tick is not None), default=NEVER)
         self._skews = [fault for fault in faults if isinstance(fault, Skew)]
@@ -329,7 +329,8 @@ def _acts_each_tick(fault: LastingFault) -> bool:
 def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
     """Return the network links that `effect` applies to, in groups for display.
 
-    Returns an empty list if the effect divides the peers into more than `PLACES_SHOWN` locations.
+    Some effects depend on the distance between the peers' positions. With too many different
+    positions to draw, the result is empty.
     """
     places = effect.places
     if places is None:
@@ -354,10 +355,10 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
 
 
 def _peers_of_side(side: Mask, other: Mask) -> list[int]:
-    """Return the peer numbers in the mask `side`, or an empty list to mean all peers.
+    """Return the peer numbers at one end of a `LinkGroup`, where an empty list means all peers.
 
-    If `other` is a single peer, all remaining peers also count as all peers, because a peer has no
-    link to itself.
+    `side` and `other` are masks of the two ends. Links between peer 3 and all other peers also give
+    an empty list for those others, because no peer has a link to itself.
     """
     all_peers = side.all() or (other.sum() == 1 and (side | other).all())
     return [] if all_peers else (np.flatnonzero(side) + 1).tolist()

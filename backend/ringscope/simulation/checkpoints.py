@@ -57,7 +57,7 @@ class Checkpoints:
         self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}
 
     def save(self, cluster: Cluster) -> None:
-        """Save the state of `cluster` if a checkpoint is due."""
+        """Save the state of `cluster` if a checkpoint is due and its peers can be copied."""
         tick = cluster.tick
         if not cluster.capabilities.can_be_copied:
             return

@@ -140,9 +140,9 @@ class Cluster:
 
     @property
     def crashed_late(self) -> Sequence[int]:
-        """The peers that crashed at the end of the last tick, after taking their turn.
+        """The peers whose crash in the last tick was postponed until after their turn.
 
-        Only the crashes of the course's schedule are postponed like this. See `Host.defer_crash`.
+        This imitates the course's own driver, which gives a crashing peer one last turn.
         """
         tick, peers = self._crashed_late
         return peers if tick == self.tick - 1 else ()
@@ -202,12 +202,11 @@ class Cluster:
         return self.advance(self.tick + 1)
 
     def advance(self, until: int) -> list[AnyEvent]:
-        """Compute one or more ticks before tick `until`, and return their events in order.
+        """Compute at least one tick, and return the events in order. Never go beyond tick `until`.
 
-        This is a faster form of `step`, and may stop early. If nothing can disturb the membership
-        protocol for several ticks, one kernel call computes all their membership turns, and the
-        store turns follow. The result is the same, because the store reads only the member lists
-        and the membership protocol never reads the store.
+        Call this repeatedly as a faster form of `step`, with the same results. When possible, it
+        runs the membership turns of several ticks at once, and their store turns afterwards. That
+        is safe because the membership protocol never reads the store.
         """
         if self.tick == 0:
             self._report_start()
@@ -270,7 +269,7 @@ class Cluster:
         return take_snapshot(self.tick, peers, *parts, ages, keys)
 
     def key_views(self) -> list[KeyView]:
-        """Return a view of every existing key, in byte order, without the limit of a snapshot."""
+        """Return the value, replicas and holders of every existing key, sorted by key."""
         return KeyViewCache().views(self._host)
 
     def state_for_hash(self) -> object:
@@ -389,7 +388,8 @@ class Cluster:
     def leave(self, peer: int) -> None:
         """Start the graceful departure of a member.
 
-        Over the next ticks the peer hands over its copies, announces that it leaves, and stops.
+        Over the next ticks, the peer passes its data to other peers, announces that it leaves, and
+        stops.
         """
         self._host.leave(self.tick, peer, self.tick + 2 * self.scenario.t_cleanup)
         if self.nodes[peer - 1].may_say_goodbye:
@@ -400,7 +400,7 @@ class Cluster:
         self.events.append(PeerLeaving(self.tick, peer))
 
     def forget(self, peer: int) -> str | None:
-        """Give up on a crashed peer for good, so that the other peers stop waiting for it.
+        """Declare that a crashed peer is gone for good, so that other peers stop waiting for it.
 
         Returns None on success, or an error message for the user.
         """
@@ -409,10 +409,10 @@ class Cluster:
         return reason
 
     def _roster_shrank(self) -> None:
-        """React to a peer having left for good or having been forgotten.
+        """Unblock the peers that were waiting for a peer that is now gone for good.
 
-        Peers that may be waiting for it get a turn. If the only remaining peer is still joining, it
-        becomes a member, because no other peer can admit it.
+        They get a turn in the next tick. If the only remaining peer is still joining, it becomes a
+        member, because no other peer can admit it.
         """
         for peer in self._host.roster_watchers():
             self.schedule_turn(peer, self.tick + 1)
@@ -437,7 +437,7 @@ class Cluster:
             self._wake_ups[tick].add(peer)
 
     def _rings_changed(self, peers: Sequence[int]) -> None:
-        """Invalidate the rings of `peers`, and give these peers a turn if the host needs that."""
+        """Mark the cached rings of `peers` as outdated, and wake them if their code uses rings."""
         for peer, _ in groupby(peers):
             self.group.invalidate_ring(peer - 1)
             if self._host.follows_rings:
@@ -537,16 +537,17 @@ class Cluster:
         return None
 
     def _admit_clients(self) -> None:
-        """Notify the host that the first operation is about to start, and wake up all members."""
+        """Prepare for the first client operation: notify the host, and give live members a turn."""
         started_at = {peer: self.since[peer - 1] for peer in self.live_members()}
         self._host.admit_clients(started_at)
         for peer in started_at:
             self.schedule_turn(peer, self.tick)
 
     def _membership_turns(self, resting: PeerMask | None, until: int) -> TickResults:
-        """Run the membership turns of this tick, and of later ticks if they can be batched.
+        """Run the membership protocol for this tick, and maybe for later ticks before `until`.
 
-        A batch always ends before tick `until`.
+        Later ticks are included while nothing else can affect the member lists. `resting` marks the
+        peers that skip their turn because they are paused or slowed.
         """
         network, group, now = self.network, self.group, self.tick
         if own_turns := self._host.own_membership_turns(now, network, resting, self.trace):
@@ -572,7 +573,11 @@ class Cluster:
         return turns
 
     def _undisturbed_until(self, until: int) -> int:
-        """Return the tick, at most `until`, at which a batch of membership turns has to stop."""
+        """Return the first tick that cannot be computed in one batch with the current tick.
+
+        A batch stops before anything else can affect the member lists, and at `until` at the
+        latest.
+        """
         is_starting = self.tick * self.scenario.starts_per_tick < self.scenario.peers
         if self.trace or self.counted == "membership" or is_starting or self.leaving:
             return self.tick + 1
@@ -586,7 +591,10 @@ class Cluster:
         return next(filter(self._disturbs, filter(self._due.__contains__, ticks)), until)
 
     def _disturbs(self, tick: int) -> bool:
-        """Return whether the actions in `tick` include a fault or the first client operation."""
+        """Return whether a batch of ticks must stop before `tick`, which has scheduled actions.
+
+        It must stop before a fault, and before the run's first client operation.
+        """
         return self.has_fault_in(range(tick, tick + 1)) or self._transactions == 0
 
     def _lists_changed(self, changes: Sequence[AnyEvent]) -> None:
@@ -637,10 +645,11 @@ class Cluster:
     def _inboxes(
         self, due: Iterable[int], arriving: Sequence[StoreEnvelope]
     ) -> tuple[dict[int, Inbox], int]:
-        """Group the `arriving` messages by receiver, and add empty inboxes for the `due` peers.
+        """Return an inbox for each peer that takes a store turn, and the total number of messages.
 
-        Returns the inboxes in peer order, and the total number of messages in them. Peers that are
-        down are left out, unless their machine still responds (see `Host.exited_peers`).
+        A peer takes a turn if it has `arriving` messages or is `due` for a scheduled turn. The
+        inboxes are in peer order. A peer that is down gets none, unless only its process exited and
+        its machine still responds.
         """
         by_target: dict[int, list[StoreEnvelope]] = {}
         for envelope in arriving:
@@ -663,10 +672,10 @@ class Cluster:
         self.events.append(MessagesCounted(now, layer, sent, received))
 
     def _finish_leaving(self, now: int) -> None:
-        """Advance the departure of each leaving peer.
+        """Move each leaving peer to the next stage of its departure.
 
-        A peer announces that it leaves once its node allows that. After the announcement, it stops
-        as soon as it is idle or its deadline has passed.
+        A peer first passes on its data, and then announces that it leaves. After that, it stops as
+        soon as it is idle or its deadline has passed.
         """
         for peer in list(self.leaving):
             if self.group.state[peer - 1] == MEMBER and self.nodes[peer - 1].may_say_goodbye:

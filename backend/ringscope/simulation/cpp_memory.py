@@ -77,10 +77,10 @@ class _Effect(NamedTuple):
 
 
 def examine_memory(scenario: Scenario) -> str | None:
-    """Return a warning if the start of the run depends on addresses or uninitialised memory.
+    """Return a warning if a C++ solution depends on addresses or uninitialised memory, else None.
 
-    Returns None if no dependence is found. The result is cached. Raises `ScenarioError` if the
-    solution cannot be built.
+    Only the start of the run is checked, and a solution that exceeds a resource limit is skipped.
+    The result is cached. Raises `ScenarioError` if the solution cannot be built.
     """
     if _code(scenario).has_run_away:  # Each run could take seconds.
         return None
@@ -121,9 +121,10 @@ def _code(scenario: Scenario) -> CppCode:
 def _collect_records(
     scenario: Scenario, launch: Launch, until: int | None = None
 ) -> list[_PeerRecord]:
-    """Run the ticks before `until`, and return the peers' records that can affect a grade.
+    """Run a C++ solution, and return its sent messages, logged results and other graded actions.
 
-    The list ends with the first crash. Without `until`, about `CHECKED_TURNS` turns are run.
+    The run stops at the first crash, or before tick `until`. Without `until`, a short default
+    length is used. `launch` says how to start the process, for example with scrambled memory.
     """
     records: list[_PeerRecord] = []
     crashes: list[int] = []  # Indexes into the list of records.
@@ -147,7 +148,7 @@ def _collect_records(
 
 
 def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
-    """Reduce a record to the parts that have to be equal in two runs.
+    """Convert a recorded action of a peer into a form that can be compared between two runs.
 
     A binary message may contain addresses and padding, so only its size is kept.
     """
@@ -177,10 +178,10 @@ def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
 def _difference(
     code: CppCode, first: list[_PeerRecord], second: list[_PeerRecord]
 ) -> tuple[_Effect, _Effect] | None:
-    """Return the first pair of effects that differ between two runs, or None if all are equal.
+    """Return the first pair of peer actions that differ between two runs, or None.
 
-    The earlier effect comes first. If the other run has no effect for that tick and peer, the
-    second effect is a placeholder that says "does not".
+    The earlier action comes first. If the other run has no counterpart for that tick and peer, the
+    second item is a placeholder with the text "does not".
     """
     for a, b in zip_longest(first, second):
         if a and b and a[:2] == b[:2] and a[2][:-1] == b[2][:-1]:
@@ -212,10 +213,10 @@ def _explain(scenario: Scenario, problem: str, earlier: _Effect, other: _Effect)
 
 
 def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container[str]) -> str:
-    """Run the ticks before `until` under valgrind, and return a sentence about the likely cause.
+    """Return a sentence that suggests why two runs of a C++ solution differ.
 
-    The sentence names the first line in `functions` that has a memory error. If there is no such
-    line, or valgrind is not installed, it is a general hint.
+    The ticks before `until` are run under valgrind. The sentence names the first line with a memory
+    error in one of `functions`. Without such a line, or without valgrind, it is a general hint.
     """
     unknown = "It probably reads memory that was never set or is freed, or depends on an address"
     if (valgrind := shutil.which("valgrind")) is None:

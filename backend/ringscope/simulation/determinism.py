@@ -71,41 +71,45 @@ _known: "dict[NodeCode, _CheckResults]" = defaultdict(_CheckResults)
 
 
 def check_determinism(scenario: Scenario, folder: Path | None = None) -> None:
-    """Check a user's node before its first run, and raise `ScenarioError` if it fails.
+    """Raise `ScenarioError` if a user's node is nondeterministic or its peers share state.
 
-    A node fails if it is nondeterministic or its peers share state. Under rules before
-    `SEPARATE_PEERS`, this only logs a warning. If `folder` is given, a passed check is recorded
-    there, so that later processes can skip it.
+    Call this before the node's first run. Under simulation rules before version 8, a failure only
+    logs a warning. If `folder` is given, a passed check may be cached there for later processes.
     """
     _refuse(scenario, first_complaint(scenario, folder))
 
 
 def check_played(scenario: Scenario, seed: int) -> None:
-    """Check a user's node again after a run, if that run gave a reason to distrust it.
+    """Check again after a run that a user's node is deterministic and shares no state.
 
-    Raises `ScenarioError` if the node turns out to be nondeterministic or to share state.
+    The check is skipped if `needs_recheck` is False. A failure raises `ScenarioError`, or only logs
+    a warning under simulation rules before version 8.
     """
     if needs_recheck(scenario):
         _refuse(scenario, complaint_after(scenario, seed))
 
 
 def needs_recheck(scenario: Scenario) -> bool:
-    """Return whether `check_played` has a reason to check the node again. This test is fast."""
+    """Return whether a user's node should be checked for determinism again after a run.
+
+    For example, the run may have changed an object that all peers share. This test is fast.
+    """
     examiner = _examiner(scenario)
     return examiner.needs_recheck() or bool(examiner.mistake())
 
 
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
-    """Run the check of `check_determinism`, but return the error message instead of raising it.
+    """Return a message if a user's node is nondeterministic, shares state or has a known mistake.
 
-    Returns None if the node passes. Each node is examined only once per process.
+    Returns None if the node passes. Each node is examined only once per process. If `folder` is
+    given, a passed check may be cached there for later processes.
     """
     examiner = _examiner(scenario)
     return examiner.first_complaint(folder) or examiner.mistake()
 
 
 def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
-    """Check the node after a run, and return the reason why the run is invalid, or None.
+    """Check a user's node after a run, and return the reason why the run is invalid, or None.
 
     A run is invalid if the node is nondeterministic, shares state, or has a known coding mistake.
     """
@@ -114,10 +118,10 @@ def complaint_after(scenario: Scenario, seed: int | None = None) -> str | None:
 
 
 def find_nondeterminism(scenario: Scenario, turns: int = CHECKED_TURNS) -> str | None:
-    """Examine the first `turns` turns of a run. Return a message if the node fails, else None.
+    """Return a message if a user's node is nondeterministic or shares state, and otherwise None.
 
-    This cannot detect a dependence on the iteration order of a set of strings, which is constant
-    within one process. `ringscope verify` can.
+    About `turns` peer turns are examined. A dependence on the order of a set of strings is missed,
+    because that order is constant within one process. `ringscope verify` detects it.
     """
     examiner = _examiner(scenario)
     return examiner.examine(turns) or examiner.mistake()
@@ -165,10 +169,10 @@ class _CodeExaminer(_Examiner):
         self.known = _known[self.code]
 
     def mistake(self) -> str | None:
-        """Return the message about a known mistake in the code, or None.
+        """Return the message about an error that was found earlier in the user's code, or None.
 
-        A scenario with a `RULES` line or with older rules may be a stored run, which must still
-        open. In that case the mistake is only logged as a warning.
+        If the scenario has a `RULES` line or uses older rules, this logs a warning and returns
+        None. Such a scenario may belong to a stored run, which must still open.
         """
         self.known.warn(self.code._doubts)
         scenario, mistake = self.scenario, self.code.mistake
@@ -182,7 +186,7 @@ class _CodeExaminer(_Examiner):
 
 
 class _PythonExaminer(_CodeExaminer):
-    """Checks a Python node by running it with and without its changes to shared objects."""
+    """Checks that a Python node is deterministic, and that its peers do not share state."""
 
     def needs_recheck(self) -> bool:
         code, known = self.code, self.known
@@ -261,10 +265,10 @@ def _refuse(scenario: Scenario, complaint: str | None) -> None:
 
 
 def _marker_path(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | None:
-    """Return the path of the marker file that records a passed check.
+    """Return the path of the file in `folder` whose existence means that `code` passed the check.
 
-    Returns None if the result must not be cached, because the source is unknown or imports a module
-    that could change the result.
+    Returns None if the result must not be cached. That is the case if the source is unknown, or if
+    it imports a module that is not known to be deterministic.
     """
     if (sources := code.sources) is None:
         return None
@@ -285,9 +289,9 @@ def _marker_path(scenario: Scenario, code: "NodeCode", folder: Path) -> Path | N
 
 
 def _examine(scenario: Scenario, turns: int, seed: int | None = None) -> str | None:
-    """Examine the first `turns` turns of a run, and return an error message or None.
+    """Check a Python node for nondeterminism and shared state during about `turns` peer turns.
 
-    The result is also stored in `_known`, and any warnings are logged.
+    Returns an error message or None. The result is also cached, and any warnings are logged.
     """
     from ringscope.nodes.inspection.tracing import silence
     from ringscope.simulation.examination import Examination

@@ -49,11 +49,14 @@ _Step = tuple[int, object]
 
 
 class Examination:
-    """Runs the first `turns` turns of a scenario several times, and compares the results.
+    """Runs the start of a scenario several times, to find nondeterminism and shared state.
+
+    Args:
+        turns: The approximate number of peer turns in each run.
+        checked_turns: The same for the plain repetition that `complaint` makes if `twice` is True.
 
     Attributes:
-        changed: The objects that all peers share and that the first run changed, in the order in
-            which the changes were noticed.
+        changed: The objects shared by all peers that the first run changed, in order of discovery.
         warnings: Warnings about changed class attributes, to show if the node passes the check.
     """
 
@@ -72,9 +75,10 @@ class Examination:
         self._turns = self._next_look = 0
 
     def complaint(self, twice: bool) -> str | None:
-        """Run the checks, and return a message about the first problem, or None if there is none.
+        """Return a message if the node is nondeterministic or shares state, and otherwise None.
 
-        If `twice` is True, this also compares two unmodified runs.
+        If `twice` is True, this also repeats the start of the run unchanged and compares the
+        results.
         """
         first = self._first = list(self._steps(self._watched_turn, claims=self._claims))
         self._collect_changes()
@@ -102,10 +106,11 @@ class Examination:
         return self._blame(next(needed, self.changed[0]))
 
     def check_claim_side_effects(self) -> Iterator[str]:
-        """Report an invariant or liveness condition that modified a node in the first run.
+        """Yield a warning if a user's invariant or liveness condition modified a node.
 
-        If the peers behave differently without these checks, the function is recorded as a mistake
-        in the user's code. Otherwise a warning is yielded. Call `complaint` first.
+        If that modification changes how the peers behave, it is recorded as an error in the user's
+        code, and nothing is yielded. Call `complaint` first, which makes the run that this
+        inspects.
         """
         if self._claims.culprit is None:
             return
@@ -128,7 +133,11 @@ class Examination:
         return self._steps(around, claims=claims)
 
     def _depends_on(self, objects: Sequence[MutableObject], first: Sequence[_Step]) -> bool:
-        """Return whether the run differs from `first` if `objects` are reset after each turn."""
+        """Return whether the peers' behaviour depends on changes to the shared `objects`.
+
+        This repeats the run, resets `objects` after each turn, and compares it with the run
+        `first`.
+        """
 
         @contextmanager
         def forgetting() -> Iterator[None]:
@@ -155,7 +164,10 @@ class Examination:
         self.warnings += class_state_warnings(self._code, new)
 
     def _blame(self, shared: MutableObject) -> str:
-        """Return the error message for a shared object, naming the line that first changes it."""
+        """Return an error message saying that the peers share the object `shared`.
+
+        The run is repeated to find the line that first changes the object.
+        """
         self._shared.reset(self._shared.initial)
         content, files = shared.read(), {*self._shared.files.values()}
         line: tuple[str, int] | None = None
@@ -221,13 +233,19 @@ class Examination:
 
 
 def _outward_behaviour(steps: Iterable[_Step]) -> Iterator[_Step]:
-    """Yield the steps without the events about attributes, `say` calls and checked conditions."""
+    """Yield only the events and messages that show how the peers behave towards others.
+
+    Events about node attributes, `say` calls, invariants and liveness conditions are left out.
+    """
     inner = NodeChanged, NodeSaid, InvariantViolated, InvariantsUnchanged, EventuallyChanged
     return (step for step in steps if not isinstance(step[1], inner))
 
 
 def _content(step: tuple[int, object]) -> object:
-    """Return a value that is fast to compare. Equal messages may still give different values."""
+    """Return a value for quickly comparing an event or message between two runs.
+
+    Equal values mean equal steps. If the values differ, the steps may still be equal.
+    """
     match step[1]:
         case (source, target, NodeMessage() as message):
             return source, target, message.kind, message.body

@@ -85,7 +85,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     def tested_key(self) -> str | None:
         """The key that the scenario's operations use most often, or None if there are none.
 
-        In a tie, the key that appears first is chosen.
+        In a tie, the key that appears first is chosen. Injected actions are not counted.
         """
         timeline = [*course_timeline(self.scenario, self.seed), *self.scenario.timeline]
         uses = Counter(action.key for action in timeline if isinstance(action, ClientOperation))
@@ -134,7 +134,11 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         return replace(self, text=with_value(self.text, "TICKS", str(ticks)))
 
     def cluster(self, trace: bool = False, counted: Layer | None = None) -> Cluster:
-        """Create a cluster that is ready for the first tick. The arguments are as in `play`."""
+        """Create a cluster that is ready for the first tick.
+
+        If `trace` is True, it emits events for individual messages. The messages of the network
+        layer `counted` are counted even without `trace`.
+        """
         return Cluster(
             self.scenario, seed=self.seed, actions=self.actions, trace=trace, counted=counted
         )
@@ -176,8 +180,11 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     ) -> "Rerun":
         """Return a `Rerun`, which recomputes the ticks before `until` on demand.
 
-        `until` and `yield_now` are as in `play`. If `checkpoints` is True, states are saved so that
-        going back is fast. A single pass over the run is faster without them.
+        Args:
+            until: The tick to stop before, or None for the whole run.
+            yield_now: Called between ticks, so that a server can handle other requests.
+            checkpoints: Whether to save states, which makes going back fast but a single pass
+                slower.
         """
         from ringscope.simulation.checkpoints import Checkpoints
         from ringscope.simulation.rerun import Rerun, RerunCache

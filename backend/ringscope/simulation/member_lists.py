@@ -94,7 +94,10 @@ _MAX_LIST_COLUMN = 4096
 def turn(
     me: LocalView, now: int, rules: lists.MembershipConfig, inbox: Inbox, outbox: Codes
 ) -> None:
-    """A placeholder for one peer's turn. `kernel_with` replaces it with the protocol's function."""
+    """A placeholder for one peer's membership turn, which `run_ticks` calls.
+
+    When `run_ticks` is compiled for a protocol, that protocol's function is used instead.
+    """
 
 
 def run_ticks(
@@ -115,15 +118,21 @@ def run_ticks(
 ) -> tuple[int, Codes, Codes]:
     """Run the membership turns of all running peers, from tick `now` to just before `until`.
 
-    Tick `now` is always run. Messages to peers that are down are dropped. A peer that skips its
-    turn receives nothing. Messages arrive in the tick after they were sent, unless the network
-    faults in `effects` and `ends` drop them. If `alert` is True, the loop stops after a tick in
-    which a member was added or removed.
+    Tick `now` is always run. Messages arrive in the next tick. Peers that are down or skip their
+    turn receive nothing.
 
-    Returns the last tick that was run, the outbox of that tick, and the list changes of all ticks.
-    The first cell of each of these two arrays is the number of entries that follow. Also fills one
-    row of `counts` per tick: the messages sent, received and lost (unknown for the last tick), and
-    the number of changes so far.
+    Args:
+        alert: Whether to stop early after a tick in which a member was added or removed.
+        rows: The member lists of all peers, which are updated in place.
+        arriving: The messages that arrive in tick `now`.
+        reports: The member lists that those messages carry. `senders` has the sender of each.
+        effects: The compiled network faults that may drop messages, together with `ends`.
+        counts: Gets one row per tick: the messages sent, received and lost, and the number of
+            member list changes so far. The losses of the last tick are left at 0.
+
+    Returns:
+        The last tick that was run, the `outbox` with its messages, and `facts` with the member list
+        changes of all ticks. The first cell of each array is the number of entries that follow.
     """
     size = len(peers)
     first = now
@@ -201,7 +210,10 @@ def by_target(inbox: Codes, size: int) -> tuple[Codes, Codes]:
 
 @kernel
 def ensure_capacity(buffer: Codes, more: int) -> Codes:
-    """Return `buffer` if `more` further entries fit into it, and otherwise a larger copy."""
+    """Return `buffer` if `more` further entries fit into it, and otherwise a larger copy.
+
+    The first cell of a buffer holds its number of entries.
+    """
     used = buffer[0] + 1
     if len(buffer) >= used + more:
         return buffer
@@ -212,7 +224,10 @@ def ensure_capacity(buffer: Codes, more: int) -> Codes:
 
 @kernel
 def reports_differ(report: Row, before: Row) -> bool:
-    """Return whether two reports differ in any member's status: trusted, suspected or unlisted."""
+    """Return whether two versions of a peer's member list differ in more than heartbeat values.
+
+    Only a member's status counts: trusted, suspected or unlisted.
+    """
     found = False
     for member in range(len(report)):
         found |= min(report[member], 0) != min(before[member], 0)
@@ -221,10 +236,10 @@ def reports_differ(report: Row, before: Row) -> bool:
 
 @kernel
 def diff_reports(me: int, starting: bool, report: Row, before: Row, facts: Codes) -> None:
-    """Append to `facts` each change of a member's status between two reports of peer `me`.
+    """Append to `facts` each change of a member's status in the member list of peer `me`.
 
-    If `starting` is True, the peer had no member list before, and `before` is ignored. Changes to
-    the peer's own entry are left out.
+    `before` is the old list and `report` the new one. If `starting` is True, the old list counts as
+    empty. Changes to the peer's own entry are left out.
     """
     for member in range(len(report)):
         was = UNLISTED if starting else min(before[member], 0)
@@ -242,7 +257,7 @@ def diff_reports(me: int, starting: bool, report: Row, before: Row, facts: Codes
 
 @kernel
 def lists_changed(facts: Codes) -> bool:
-    """Return whether the changes in `facts` include adding or removing a member."""
+    """Return whether any of the encoded member list changes in `facts` adds or removes a member."""
     found = False
     for fact in facts:
         found |= fact >> KIND_SHIFT in (JOINED, WAS_REMOVED)
@@ -253,9 +268,10 @@ def lists_changed(facts: Codes) -> bool:
 
 
 def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list[MembershipEvent]]:
-    """Convert the list changes that `run_ticks` recorded into events, grouped by tick.
+    """Convert the encoded member list changes in `facts` into events, grouped by tick.
 
-    `first` is the tick of the first row of `counts`. A tick has at most one event of each kind.
+    `facts` and `counts` come from `run_ticks`, which started at tick `first`. A tick has at most
+    one event of each kind.
     """
     changes: dict[int, list[MembershipEvent]] = {}
     observers, members = np.empty(len(facts), np.int64), np.empty(len(facts), np.int64)
@@ -271,11 +287,15 @@ def membership_events(first: int, facts: Codes, counts: Codes) -> dict[int, list
 
 @kernel
 def by_kind(facts: Codes, ends: Codes, observers: Codes, members: Codes, starts: Codes) -> None:
-    """Sort the list changes in `facts` by tick and then by kind, with a stable sort.
+    """Sort the member list changes in `facts` by tick and then by kind, into three output arrays.
 
-    The changes of tick i end at index ``ends[i]``. The results are written to `observers` and
-    `members` (numbered from 1), and to `starts`, which gets the first index of each combination of
-    tick and kind. This is faster than returning new arrays.
+    The sort is stable. Filling the caller's arrays is faster than returning new ones.
+
+    Args:
+        ends: For each tick, the index in `facts` at which its changes end.
+        observers: Gets, for each change, the peer whose list changed (numbered from 1).
+        members: Gets, for each change, the member that it is about (numbered from 1).
+        starts: Gets the first output index of each combination of tick and kind.
     """
     tick = 0
     for index in range(len(facts)):
@@ -307,8 +327,8 @@ class TickResults(msgspec.Struct, frozen=True, gc=False):
     """The results of the membership turns of one or more consecutive ticks.
 
     Attributes:
-        counts: For each tick, the numbers of messages sent, received and lost. The caller has to
-            fill in the losses of the last tick that a kernel has run.
+        counts: For each tick, the numbers of messages sent, received and lost. `MemberLists` leaves
+            the losses of the last tick at 0, for the caller to fill in.
         changes: Maps a tick to the events that describe how member lists changed in it.
     """
 
@@ -394,8 +414,7 @@ class MemberLists:
         """Start a peer with an empty member list.
 
         A `founder` is a member at once, while any other peer has to join. If `seeks` is True, the
-        peer sends join requests to more and more peers, not only to the introducer (see
-        `seek_group`).
+        peer sends join requests to more and more peers, not only to the introducer.
         """
         self.heartbeat[peer] = UNLISTED
         self.last_seen[peer] = ABSENT
@@ -409,7 +428,7 @@ class MemberLists:
         self.invalidate_ring(peer)
 
     def settle(self, now: int) -> None:
-        """Make all peers members with complete, fresh member lists, as of tick `now`."""
+        """Skip joining: make every peer a member that last heard from all peers at tick `now`."""
         self.state[:] = MEMBER
         self._rows[:, :, : self.size] = now
         self._peers[:, SINCE] = self.last_turn[:] = now
@@ -422,10 +441,9 @@ class MemberLists:
         self.invalidate_ring(peer)
 
     def has_met_others(self, peer: int) -> bool:
-        """Return whether `peer` has seen another peer's heartbeat, or the run began with one peer.
+        """Return whether `peer` has seen the heartbeat of another peer.
 
-        This is False if the first peer goes down before any other joins. The others then found the
-        group without it.
+        In a run that began with a single peer, the peer's own heartbeat is enough.
         """
         return bool((self.heartbeat[peer] >= 0).sum() >= self._smallest_group)
 
@@ -536,7 +554,10 @@ class MemberLists:
         return np.packbits(self.last_seen[peer] >= 0).tobytes()
 
     def cache_rings(self) -> None:
-        """Compute `members` and all rings now, so that they stay fixed until `invalidate_ring`."""
+        """Cache the list of members and every peer's ring, before the member lists change further.
+
+        The cached values stay fixed until `invalidate_ring` is called.
+        """
         self.members()
         for peer in list(self._stale_rings):
             self.ring(peer)
@@ -589,11 +610,10 @@ class DelayedReports:
         self.rows: Rows = np.empty((0, 0), np.int16)
 
     def inbox(self, now: int, arriving: Messages, held: Messages, reports: Rows) -> Inbox:
-        """Return the `arriving` messages with their reports, and save those of the `held` messages.
+        """Return the `arriving` messages, each with its sender's member list from when it was sent.
 
-        `reports` are the reports of the previous tick. In a message that is older than that, the
-        sender is replaced by the index of its saved report. These indexes follow those of the
-        peers.
+        `reports` holds every peer's list from the previous tick. Older lists come from this object,
+        which also saves the lists of the `held` messages, whose delay is not over yet.
         """
         missing = reports.shape[1] - self.rows.shape[1]
         if missing:  # The group has grown.
@@ -609,9 +629,12 @@ class DelayedReports:
 def with_delayed(
     last: int, arriving: Messages, held: Messages, reports: Rows, written: Codes, rows: Rows
 ) -> tuple[Codes, Rows, Codes, Codes, Rows]:
-    """The kernel behind `DelayedReports.inbox`. `last` is the previous tick.
+    """Look up the member lists of `arriving` messages, and save those of the delayed `held` ones.
 
-    Returns the three fields of the `Inbox`, followed by the new values of `written` and `rows`.
+    This is the compiled part of `DelayedReports.inbox`. `reports` holds the lists of the previous
+    tick, `last`. `rows` holds the saved older lists, and `written` their keys.
+
+    Returns the three fields of an `Inbox`, followed by the new values of `written` and `rows`.
     """
     peers, kept = len(reports), len(written)
     carried, senders, messages = reports, np.arange(peers), arriving[CODE].copy()
@@ -629,10 +652,10 @@ def with_delayed(
 
 @kernel
 def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers: int) -> bool:
-    """Make each message that was sent before tick `last` refer to its saved report.
+    """Make each delayed message point to the saved copy of its sender's member list.
 
-    The sender field is replaced, in place, by `peers` plus the report's index in `written`. Returns
-    whether any message was changed.
+    A message is delayed if its tick in `sent` is before `last`. Its sender field is overwritten
+    with `peers` plus the copy's index in `written`. Returns whether any message was changed.
     """
     found = False
     for number in range(len(messages)):
@@ -646,7 +669,10 @@ def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers
 
 @kernel
 def carries(messages: Codes, sent: Codes, written: Codes) -> NDArray[np.bool_]:
-    """Return a mask of the report keys in `written` that any of the `messages` refers to."""
+    """Return a mask of the saved member lists that are still needed by one of `messages`.
+
+    `written` identifies each saved list by tick and sender. `sent` is the tick of each message.
+    """
     needed = np.zeros(len(written), np.bool_)
     for number in range(len(messages)):
         source = (messages[number] >> PEER_BITS) & PEER_MASK

@@ -65,7 +65,11 @@ class Pacer:
         self._done += ticks
 
     def wait(self, now: float) -> float:
-        """Return how many seconds to sleep before the next tick, but at most `_MAX_PAUSE`."""
+        """Return how many seconds to sleep before the next tick.
+
+        The result is capped at a fraction of a second, so that a change of speed takes effect
+        quickly.
+        """
         if self._speed == 0:
             return 0.0
         left = self._since + (self._done + 1) / self._speed - now

@@ -79,9 +79,9 @@ class ReplayedLog:
         return self._grade
 
     def draw(self, whole: bool = False) -> EncodedFrames:
-        """Return a full frame if `whole` is true, and otherwise an empty result.
+        """Return the log's final state as a full frame for the dashboard, if `whole` is true.
 
-        A replay never changes, so it has no incremental frames.
+        Otherwise the result is empty, because a replay never has changes to send.
         """
         if not whole:
             return EncodedFrames(b"", b"", 0.0)
@@ -113,9 +113,9 @@ class ReplayCache:
         return replay
 
     def read_only_error(self, run: str) -> ProblemError:
-        """Return the error for an attempt to change a replay.
+        """Return the error that tells a client that the replay `run` cannot be changed.
 
-        Raises a different `ProblemError` if the replay does not exist.
+        If the replay does not exist, this raises a "not found" `ProblemError` instead.
         """
         self.find(run)
         return conflict(f"run {run} is the replay of a log and can only be looked at", "log-replay")

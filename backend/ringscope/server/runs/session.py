@@ -154,7 +154,7 @@ class Session:
         return self.stored.info(with_text)
 
     def update_metadata(self, stored: StoredRun) -> None:
-        """Replace the run's label and parent with those in `stored`."""
+        """Take over the run's descriptive fields, such as label and parent, from `stored`."""
         self._stored = stored
 
     @property
@@ -165,8 +165,8 @@ class Session:
     def consistency(self, tick: int | None = None, key: str | None = None) -> KeyHistories:
         """Return the operations on each key up to `tick`, and whether they are linearizable.
 
-        `tick` defaults to the current tick. The number of keys is limited: `key` comes first,
-        followed by the keys with the worst results.
+        `tick` defaults to the current tick. Only a limited number of keys is returned: first `key`,
+        if given, and then the keys with the worst results.
         """
         return self._run_live(engine.consistency(self._check_tick(tick), key))
 
@@ -175,7 +175,10 @@ class Session:
         return self._run_live(engine.grade(self._check_tick(tick), bool(self.inputs.lines)))
 
     def draw(self, whole: bool = False) -> EncodedFrames:
-        """Return a frame with the changes since the last call, and a full frame if `whole`."""
+        """Return an update for the dashboard with the changes since the last call.
+
+        If `whole` is true, the result also contains the complete state.
+        """
         return self._run_live(engine.draw(self.state, whole))
 
     def snapshot(self, tick: int | None = None) -> bytes:
@@ -201,9 +204,9 @@ class Session:
         return self.run_query(tasks.stream_story(self.inputs))
 
     def run_query(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
-        """Run a task that computes this run again, and yield its results.
+        """Run a task that recomputes this run from its inputs, and yield the task's results.
 
-        The live run is not affected. The task runs in a worker process if the run is large, and is
+        The session is not affected. For a large run, the task runs in a worker process. It is
         aborted when `wanted()` returns False.
         """
         return self._workers.results(task, self.id, small=not self.large, wanted=wanted)
@@ -227,9 +230,10 @@ class Session:
             ) from None
 
     def _is_live(self, tick: int | None) -> bool:
-        """Return whether the state at `tick` can be read from the engine, without a rerun.
+        """Return whether `tick` means the engine's current state, so that no rerun is needed.
 
-        While a large run advances, `self.tick` may be ahead of its engine, so only None qualifies.
+        None always does. A number never does while a large run advances, because `self.tick` may
+        then be ahead of the worker process.
         """
         return tick is None or (tick == self.tick and not (self.large and self.advancing))
 
@@ -321,9 +325,9 @@ class Session:
         self._listener.on_change(self)
 
     def undo(self) -> None:
-        """Remove the last injected action.
+        """Remove the last injected action, if it has not taken effect yet.
 
-        Raises `ProblemError` if there is none, or if the engine has already received it.
+        Raises `ProblemError` if no injected action is still waiting for its tick.
         """
         if not self._pending_lines:
             raise conflict(

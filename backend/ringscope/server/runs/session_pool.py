@@ -81,7 +81,7 @@ class SessionPool:
         self.remove(session.id)
 
     def is_idle(self, run: str) -> bool:
-        """Return whether a run is neither advancing nor watched, or is not in memory at all."""
+        """Return whether a run is standing still without viewers. An unloaded run is idle too."""
         session = self._sessions.get(run)
         return session is None or (not session.advancing and not self._is_needed(session))
 

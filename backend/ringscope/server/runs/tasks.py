@@ -82,7 +82,7 @@ def hashes_at(context: TaskContext, inputs: RunInputs, ticks: Sequence[int]) -> 
 def measure(
     context: TaskContext, inputs: RunInputs, until: int
 ) -> Iterator[dict[str, float | None]]:
-    """Run the first `until` ticks, and yield the measures used to compare runs, by name."""
+    """Run the first `until` ticks, and yield one dict of statistics for comparing runs."""
     measures = [kind(inputs.scenario) for kind in COMPARED]
     inputs.play(measures, until, yield_now=context.yield_now)
     yield {name: value for meter in measures for name, value in meter.result().items()}
@@ -188,7 +188,8 @@ def export(
 
     Args:
         form: The name of the file format, a key of `FORMATS`.
-        live: The tick up to which messages are traced. It may be later than `until`.
+        live: The tick before which recomputing must stop. It may be later than `until`, so that a
+            message can be followed beyond the exported ticks.
     """
     rerun = inputs.rerun(live, context.yield_now, checkpoints=False)
     try:

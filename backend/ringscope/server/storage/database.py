@@ -47,7 +47,7 @@ class Database:
             self._connection.close()
 
     def copy_to(self, path: Path) -> None:
-        """Copy the database to `path`, as a file that only the current user can read.
+        """Copy the database to `path`. A new file is readable only by the current user.
 
         The copy is made page by page, so it includes damaged pages.
         """

@@ -20,10 +20,11 @@ class StoredPoll(msgspec.Struct):
 
 
 class StoredLecture(msgspec.Struct):
-    """A lecture as it is stored, without its votes.
+    """A live lecture, in which students answer questions on their phones, without its votes.
 
     Attributes:
-        shown: The index of the question that the phones show, or None if they show none.
+        code: The short code with which students join.
+        shown: The index in `polls` of the question that the phones show, or None.
         over: Whether the presenter has reached the end.
         version: Incremented at each change, so that phones can detect changes.
     """
@@ -76,7 +77,7 @@ class LectureStorage:
         return dict(self._database.rows(query, code, phone))
 
     def voters(self, code: str) -> int:
-        """Return the number of phones that have voted."""
+        """Return the number of phones that have voted in the lecture with this code."""
         query = "SELECT count(DISTINCT phone) FROM votes WHERE lecture = ?"
         return int(self._database.value(query, code))
 

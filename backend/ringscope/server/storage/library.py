@@ -47,8 +47,10 @@ _PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()"
 class ScenarioLibrary:
     """Lists, finds, validates and stores scenarios.
 
-    Parsing can be slow. `time_slice` must return a function that the parser calls between lines, so
-    that other requests can run.
+    Args:
+        time_slice: Creates a callback that lets other requests run. The parser calls that callback
+            between lines, because parsing can be slow.
+        served: The local files that were passed to `ringscope serve`, if any.
     """
 
     def __init__(
@@ -94,8 +96,8 @@ class ScenarioLibrary:
     def find(self, name: str) -> ScenarioInfo:
         """Return the scenario called `name`. Raises `ProblemError` if it does not exist.
 
-        Release 0.11 stored an upload such as `my own.conf` under the name `my-own`. For
-        compatibility with scripts, that form of a name also works if it matches exactly one upload.
+        For scripts written for release 0.11, the name `my-own` also finds an upload called
+        `my own`. This works only if exactly one upload matches.
         """
         if found := self.find_exactly(name):
             return found
@@ -124,9 +126,10 @@ class ScenarioLibrary:
         return self._shipped[name]
 
     def save(self, name: str, text: str) -> ScenarioInfo:
-        """Validate and store an uploaded scenario, replacing or hiding any other of that name.
+        """Validate and store an uploaded scenario.
 
-        Uploading the exact text of the shipped scenario of that name restores the shipped scenario.
+        It replaces an upload of the same name, and hides a shipped or served scenario of that name.
+        Uploading an unchanged copy of a shipped scenario only deletes the upload that hid it.
         """
         name = normalize("NFC", name.removesuffix(".conf"))
         self.check_name(name)
@@ -183,13 +186,13 @@ class ScenarioLibrary:
     def run_inputs(
         self, text: str, name: str, seed: int | None = None, shared_id: str = ""
     ) -> RunInputs:
-        """Validate a scenario text, and return the inputs of a run of it.
+        """Validate a scenario text, and return the `RunInputs` for running it.
 
         Args:
             seed: The seed of the run, or None to use the scenario's seed.
-            shared_id: The run id from a shared link, if any. The version of the simulation rules
-                that reproduces this id is chosen. If none does, as for links from before release
-                0.6, the oldest rules are used. Rules named in the text always take precedence.
+            shared_id: The run id from a shared link, if any. We choose the version of the
+                simulation rules that gives the run this id, or else the oldest version. A `RULES`
+                line in `text` overrides this choice.
         """
         self.check_name(name)
         if not shared_id:

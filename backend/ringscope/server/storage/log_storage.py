@@ -62,11 +62,11 @@ class ArchivedLog(msgspec.Struct, frozen=True, tag=True):
 
 
 class GradedUpload(msgspec.Struct, frozen=True, tag=True):
-    """The grades of an upload in their stored form. All bytes are gzipped JSON.
+    """The result of grading an upload, in its stored form. All bytes are gzipped JSON.
 
     Attributes:
         content: The `LogGrading` of the whole upload.
-        pages: A `LogGrading` for each student of a class, by page id.
+        pages: If a whole class was graded, each student's own `LogGrading`, by result page id.
         book: The `GradeBook` if programs were graded, and otherwise empty.
     """
 
@@ -99,9 +99,13 @@ class LogStorage:
     ) -> None:
         """Store a grading with its logs, and delete the oldest gradings if a limit is exceeded.
 
-        The limits are `max_gradings` gradings and `room` bytes in total. They apply separately to
-        the gradings of guests, which have an `owner`, and to all others. The new grading is always
-        kept.
+        Guests' gradings and other gradings are counted separately. The new grading is kept even if
+        it is larger than `room`.
+
+        Args:
+            max_gradings: The maximum number of gradings to keep.
+            room: Their maximum total size in bytes.
+            owner: The hashed key of the guest who uploaded it, or "" if it is not from a guest.
         """
         size = len(grading.content) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
@@ -164,9 +168,9 @@ class LogStorage:
         return self._database.value("SELECT book FROM log_gradings WHERE id = ?", grading) or b""
 
     def owner(self, grading: str) -> str | None:
-        """Return the key of the guest who owns a grading, or None if the grading is unknown.
+        """Return the hashed key of the guest who owns a grading.
 
-        The key is empty if the grading was created with the token.
+        Returns "" if no guest owns it, and None if the grading does not exist.
         """
         query = "SELECT owner FROM log_gradings WHERE id = ?"
         owner: str | None = self._database.value(query, grading)
@@ -184,7 +188,10 @@ class LogStorage:
         return msgspec.msgpack.decode(zlib.decompress(content), type=StoredReplay)
 
     def line_count(self, log: str) -> int:
-        """Return the number of stored lines of a log, or 0 if it was too large or is unknown."""
+        """Return the number of stored lines of a log.
+
+        Returns 0 for an unknown log, and for a log whose text was too large to store.
+        """
         return self._database.value("SELECT sum(lines) FROM log_pieces WHERE log = ?", log) or 0
 
     def chunks(

@@ -87,9 +87,9 @@ def _add_rules_column(database: Database) -> None:
 
 
 def _admit_guests(database: Database) -> None:
-    """Add tables for lectures and shared lessons, and an owner for runs and log gradings.
+    """Add tables for lectures and shared lessons, and an owner column to runs and log gradings.
 
-    Existing rows get the empty owner, which stands for everyone who has the token.
+    Existing rows get an empty owner, which means that they do not belong to a guest.
     """
     _execute(database, _CLASSROOM_TABLES)
     for table in ("runs", "log_gradings"):
@@ -97,7 +97,7 @@ def _admit_guests(database: Database) -> None:
 
 
 def _rewrite_old_syntax(database: Database) -> None:
-    """Rewrite stored scenarios and actions that release 0.8 would otherwise parse differently."""
+    """Rewrite scenarios and actions stored before release 0.8, so that they keep their meaning."""
     for table, column, rewrite in (
         ("scenarios", "text", as_stored),
         ("runs", "scenario", as_stored),
@@ -132,9 +132,9 @@ def _execute(database: Database, statements: str) -> None:
 
 
 def _add_columns(database: Database, table: str, columns: Mapping[str, str]) -> None:
-    """Add those of `columns` that the table does not have yet.
+    """Add the missing `columns` to `table`. `columns` maps each name to its SQL definition.
 
-    A migration can run twice, because release 0.6 may reset `user_version` to 1.
+    Some may exist already: release 0.6 can reset the schema version, so a migration can run twice.
     """
     present = {row[1] for row in database.rows(f"PRAGMA table_info({table})")}
     for column in columns.keys() - present:

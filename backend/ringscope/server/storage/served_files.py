@@ -40,10 +40,10 @@ class FileOffer(NamedTuple):
     """The local files that a server should serve.
 
     Attributes:
-        files: Nodes and scenarios. A scenario without a `NODE` uses the first of these nodes.
+        files: Node and scenario files. A scenario without a `NODE` line uses the first node.
         folders: Folders in which to look for additional nodes.
-        is_public: Whether other machines can reach the server. If so, no other nodes can be run,
-            not even the shipped examples.
+        is_public: Whether other machines can reach the server. A public server runs only the nodes
+            that it serves, and not the shipped examples.
         membership: A built-in membership protocol to use for `files`, or None to use their own.
     """
 
@@ -61,16 +61,16 @@ class SavedFolder(NamedTuple):
 
 
 class ServedFiles:
-    """Keeps the last version of each served file that loaded without an error.
+    """Loads the local files given to `ringscope serve`, and reloads them when they change.
 
-    Copies of the nodes' code are written to `folder`. The constructor raises `ScenarioError` if two
-    nodes have the same name.
+    If a reload fails, the last good version stays in use. Copies of the nodes' code are written to
+    `folder`. The constructor raises `ScenarioError` if two nodes in `offer.files` have the same
+    name.
 
     Attributes:
         scenarios: The scenario of each file, by path.
         listeners: For each client id, a function that is called when the state of a file changes.
-        before_build: Called before a C++ solution is compiled. Compiling leaves a core idle, which
-            this function can use.
+        before_build: Called before a C++ solution is compiled, to start other work on an idle core.
     """
 
     def __init__(self, offer: FileOffer, folder: Path) -> None:
@@ -108,7 +108,7 @@ class ServedFiles:
         return ServedFileList(list(self._files.values()))
 
     def named(self) -> list[ServedFile]:
-        """Return the files that were passed to the server directly, and not found in a folder."""
+        """Return the served files that were given individually, rather than through a folder."""
         return [self._files[path] for path in self._offer.files if path in self._files]
 
     @property
@@ -129,7 +129,8 @@ class ServedFiles:
     def find_folder(self, code: NodeCode) -> SavedFolder | None:
         """Return the folder or zip from which the C++ solution `code` was loaded.
 
-        Returns None if `code` is not a served C++ solution, or is not its latest saved version.
+        Returns None if `code` is not the current version of a served C++ solution, or if the last
+        reload of that solution failed.
         """
         for path, file in self._files.items():
             if file.node == code.reference and not file.error and is_solution(path):
@@ -141,22 +142,28 @@ class ServedFiles:
         return None
 
     def is_loading(self, name: str) -> bool:
-        """Return whether any node is being built, or node `name` was saved but not reloaded."""
+        """Return whether the node `name` has changed on disk and still has to be reloaded.
+
+        This is also True while any served node is being built.
+        """
         paths = (path for path in self._files if _name(path) == name)
         return self._is_building or any(self._stamp(p) != self._stamps.get(p) for p in paths)
 
     def name_of(self, code: NodeCode) -> RunName:
-        """Return the `RunName` that runs a node in its default scenario.
+        """Return a `RunName` that selects the node `code` with its default scenario.
 
-        If the node was passed to the server directly, the server's membership option is applied.
+        The server's choice of membership protocol applies only to nodes that were given
+        individually, and not to those found in a folder.
         """
         is_named = code.name in map(_name, filter(is_node_file, self._offer.files))
         return RunName(code, membership=self._offer.membership if is_named else None)
 
     def renew(self, old: Scenario) -> str:
-        """Return the text of the scenario `old`, updated to the latest version of the files.
+        """Return the text of the scenario `old`, updated with the user's latest edits.
 
-        The text is unchanged if `old` uses neither a served file nor a served node.
+        If `old` came from a served file, this is that file's current scenario. If it only uses a
+        served node, its `NODE` line is set to the latest version. Any other text is returned
+        unchanged.
         """
         self.refresh()
         if path := self._origins.get((old.name, old.text)):
@@ -185,10 +192,10 @@ class ServedFiles:
         return self._files[path]
 
     def refresh(self, may_build: bool = True) -> None:
-        """Reload the files that have changed, and call the listeners if their state changed.
+        """Reload the files that have changed on disk, and notify `listeners` of the result.
 
-        If `may_build` is false and a C++ solution has changed, nothing is reloaded, so that the
-        caller does not wait for the compiler. The background watcher reloads the files instead.
+        Pass `may_build=False` to avoid waiting for the compiler. If a C++ solution has changed, the
+        call then leaves all reloading to the background watcher.
         """
         # Compiling takes seconds. The previous version is used until it has finished.
         if self._is_building:
@@ -215,7 +222,7 @@ class ServedFiles:
                 listener(files)
 
     def _stamp(self, path: Path) -> dict[Path, object]:
-        """Return the stamps of a file and of all files that it depends on, by path."""
+        """Map a file and each of its dependencies to a value that changes when it is saved."""
         return {file: _stamp(file) for file in (path, *self._needed.get(path, ()))}
 
     def _paths(self) -> Iterator[Path]:
@@ -292,14 +299,14 @@ class ServedFiles:
         return scenario
 
     def _load_conf(self, path: Path) -> Scenario:
-        """Load a scenario file with the latest version of its node, even if it names another."""
+        """Load a scenario file. If its node is served, always use that node's latest version."""
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
         code = self.find_code(named[1] if named else first)
         return RunName.parse(path, code, membership=self._offer.membership).scenario
 
     def _free_name(self, path: Path) -> str:
-        """Return a library name for the file that no shipped scenario or other file has."""
+        """Return a scenario name for `path` that no shipped scenario or other served file uses."""
         taken = {*shipped(), *(file.name for other, file in self._files.items() if other != path)}
         name = _name(path).lstrip("_-") or "node"
         while name in taken:
@@ -312,7 +319,7 @@ class ServedFiles:
 
 
 def _tests(of_node: Scenario | None) -> list[str]:
-    """Return the names of the course's scenarios that grade the node of a scenario."""
+    """Return the names of the course's test scenarios for the node that `of_node` runs, if any."""
     with suppress(ScenarioError):
         if of_node and of_node.code:
             return [test.name for test in course_scenarios(of_node.code)]
@@ -337,7 +344,7 @@ def _blamed_line(failure: Exception, path: Path) -> int | None:
 
 
 def _forget_parsed() -> None:
-    """Clear the caches of parsed scenarios and lessons, as their `NODE` may have changed."""
+    """Clear the caches of parsed scenarios and lessons, which may refer to outdated node code."""
     cached_scenario.cache_clear()
     clear_lesson_caches()
 

@@ -15,9 +15,9 @@ class SharedLessons:
         self._database = database
 
     def save(self, name: str, text: str, max_lessons: int) -> str:
-        """Store a lesson file and return its code. The same name and text get the same code.
+        """Store a lesson file and return its short code. An identical lesson keeps its old code.
 
-        Raises `ProblemError` if `max_lessons` lessons are already stored.
+        Raises `ProblemError` if the lesson is new and `max_lessons` lessons are already stored.
         """
         same = "SELECT code FROM lessons WHERE name = ? AND text = ?"
         if known := self._database.value(same, name, text):

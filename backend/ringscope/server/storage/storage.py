@@ -1,8 +1,8 @@
 """Store scenarios, runs and grades in the server's database.
 
 Runs are deterministic, so their states and events are not stored but computed again. Changes are
-flushed to disk before a method returns, except for the progress of a run (`update_run`). A killed
-server loses about the last second of progress, and a power cut may lose more.
+flushed to disk before a method returns, except for votes and the progress of a run (`update_run`).
+A killed server loses about the last second of progress, and a power cut may lose more.
 
 While the disk is full, changes raise `StorageFullError`. The progress of runs is kept in memory
 instead, and is stored when there is space again.
@@ -165,8 +165,9 @@ class Storage:
     def delete_run(self, run: str) -> None:
         """Delete a run with its actions and its grade.
 
-        Its branches become branches of its parent, forking at the earlier of the two fork ticks. If
-        the run has no parent, its branches become independent runs.
+        Runs that branched from it are kept. They become branches of the deleted run's parent, or
+        independent runs if it had none. Their `forked_at` is lowered to the deleted run's if that
+        is earlier.
         """
         deleted = self.run(run)
         if deleted is None:

@@ -23,7 +23,7 @@ class StoredRun(msgspec.Struct, frozen=True):
         parent: The id of the run that this run branched from, if any.
         forked_at: The number of ticks that it shares with its parent.
         label: A name for the run, given by a user or a lesson.
-        owner: The key of the guest who started it, or empty if it was started with the token.
+        owner: The hashed key of the guest who started it, or "" if no guest did.
         of_lesson: Whether a lesson started and labelled it.
     """
 
@@ -75,10 +75,14 @@ def new_run(
 
 
 def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredRun]:
-    """Return the tree of branches that `run` belongs to: the root, then its descendants by age.
+    """Return the first ancestor of `run`, followed by the runs that branched from it, oldest first.
 
-    `runs` must be sorted oldest first. `guest` is the caller's guest key. Branches of other guests
-    are left out, unless `run` is or descends from one of their runs.
+    Branches of branches are included. A guest's branch is included only if that guest is the
+    caller, or owns `run` or one of its ancestors.
+
+    Args:
+        runs: All stored runs, oldest first.
+        guest: The hashed key of the guest who is asking, if any.
     """
     by_id = {stored.id: stored for stored in runs}
     root = by_id[run]

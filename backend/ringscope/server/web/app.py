@@ -210,7 +210,7 @@ def _local_url(host: str, port: int) -> str:
 
 
 def _warm_up() -> None:
-    """Compile any missing kernels at startup, where the user can see the progress.
+    """Compile the simulation's Numba functions at startup, if they are not compiled yet.
 
     Otherwise the first fault that a user injects would have to wait for the compiler.
     """

@@ -191,11 +191,10 @@ class AuthMiddleware:
         return environ.get("HTTP_SEC_FETCH_SITE") in ("cross-site", "same-site")
 
     def is_authorized(self, token: str | None, address: str = "") -> bool:
-        """Return whether `token` is the server's token, or the server needs no token.
+        """Return whether `token` is the server's token. Always True if the server has no token.
 
-        After a wrong token, further tokens from `address` are checked with a delay for a while.
-        Correct tokens are delayed too. Otherwise an attacker could tell from the delay that a guess
-        is wrong, without waiting for the response.
+        To slow down guessing, a wrong token delays the checks for `address` for some seconds.
+        Correct tokens are delayed too, so that the delay does not reveal a wrong guess.
         """
         if self.token is None or token is None:
             return self.token is None
@@ -213,7 +212,8 @@ class AuthMiddleware:
     def reject_reason(self, environ: Environ) -> tuple[int, str] | None:
         """Return the HTTP status and the reason for rejecting a request, or None to accept it.
 
-        For an accepted request, this also sets `environ[IS_TRUSTED]`.
+        For an accepted request, this also records in `environ[IS_TRUSTED]` whether it may change
+        everything.
         """
         if not self.is_allowed_host(environ.get("HTTP_HOST", "")):
             return 421, "This server does not go by that Host name."
@@ -290,7 +290,10 @@ def _apparent_site(environ: Environ) -> Site | None:
 
 
 def _mount(environ: Environ, path: str) -> None:
-    """Set SCRIPT_NAME to `path`, and remove that prefix from PATH_INFO if it is still there."""
+    """Make the application see a request as mounted under the URL prefix `path`.
+
+    The prefix is removed from PATH_INFO if the reverse proxy has not removed it already.
+    """
     environ["SCRIPT_NAME"] = path
     requested = environ.get("PATH_INFO", "")
     prefix = unquote(path, "latin-1")  # WSGI decodes paths as Latin-1.

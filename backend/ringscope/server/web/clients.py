@@ -89,7 +89,7 @@ class RateLimiter:
 
 
 def _weight(environ: Environ) -> float:
-    """Return how many extra requests the body counts as, because reading a body takes time."""
+    """Return the number of extra requests to charge against the rate limit for a request's body."""
     if "HTTP_TRANSFER_ENCODING" in environ:
         return _MAX_COUNTED_BYTES / _BYTES_PER_REQUEST
     length = environ.get("CONTENT_LENGTH", "")

@@ -159,11 +159,10 @@ class EventletServer:
         return tracked
 
     def _yield_while_reading(self, connection: Any) -> None:
-        """Patch a WebSocket's `recv` to yield to other threads while the client floods it.
+        """Patch `connection.recv` so that a flooding WebSocket client cannot block other threads.
 
-        Eventlet does not yield if data is already available, so a client that never stops sending
-        would starve all others. After `_MAX_UNANSWERED` messages without a pause, the client is
-        disconnected.
+        Eventlet does not switch threads while data is available, so the patched method does. A
+        client that sends hundreds of messages without a pause is disconnected.
         """
         receive, reads_in_a_row = connection.recv, 0
 
@@ -190,9 +189,9 @@ class EventletServer:
 
 
 def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections: int) -> Any:
-    """Return a pool that serves each connection in a green thread.
+    """Return a pool that serves each connection in a green thread and tracks it in `connections`.
 
-    The pool yields regularly, so that a client that keeps opening connections cannot starve others.
+    The pool regularly lets other threads run, so that a flood of new connections cannot block them.
     """
 
     class Pool(eventlet.GreenPool):  # type: ignore[misc]

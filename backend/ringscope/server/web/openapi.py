@@ -31,7 +31,7 @@ _TOKEN: list[dict[str, list[Any]]] = [{"token": []}, {}]
 
 
 def _action_schema(kind: type) -> dict[str, Any]:
-    """Return the schema of an `Action`, which is sent as a string with its scenario line."""
+    """Return the JSON schema of an `Action`, which is sent as a string in scenario syntax."""
     assert issubclass(kind, Action)
     return {"type": "string"}
 
@@ -94,10 +94,10 @@ def _released_name(name: str) -> str:
 
 
 def _portable(value: Any) -> Any:
-    """Return a copy of a part of the OpenAPI document, adjusted for client generators.
+    """Return a copy of a part of the OpenAPI document, adjusted for tools that generate clients.
 
-    Renamed schemas get their released names back. `"items": false` is removed from tuples, because
-    some generators reject it, and the length limits already have the same effect.
+    Schemas whose classes were renamed keep their published names. `"items": false` is removed from
+    tuples, because some tools reject it and the length limits have the same effect.
     """
     if isinstance(value, list):
         return [_portable(part) for part in value]
@@ -120,9 +120,9 @@ def _name(reference: dict[str, str]) -> str:
 
 
 def _text_schema(schema: dict[str, Any]) -> dict[str, Any]:
-    """Adapt a field's schema for a value that is sent as text in a URL or a form.
+    """Adapt a field's JSON schema for use as a URL parameter or form field.
 
-    As in `payload.parse_texts`, the field can be omitted but not null, and list items are strings.
+    A nullable type loses its null alternative, and the items of a list become strings.
     """
     kinds = [kind for kind in schema.get("anyOf", ()) if kind != {"type": "null"}]
     schema = kinds[0] if len(kinds) == 1 else schema
@@ -152,7 +152,8 @@ def _parameter(route: Route, name: str, schema: dict[str, Any], required: bool) 
 def _content(route: Route, fields: dict[str, Any], schemas: dict[str, Any]) -> dict[str, Any]:
     """Return the schema of a route's request body for each media type that the route accepts.
 
-    The schema of a JSON body is added to `schemas`, and the result only refers to it.
+    `fields` is the schema of the route's arguments. The schema of a JSON body is added to
+    `schemas`, and the result contains a `$ref` to it.
     """
     of_body = ("application/json",) if route.in_body else ()
     media = route.upload.media if route.upload else of_body

@@ -56,7 +56,10 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
 
 @cache
 def _forms_of(kind: Any) -> set[type]:
-    """Return the `msgspec.inspect` class of the type `kind`, or of each member if it is a union."""
+    """Return the `msgspec.inspect` classes that describe the type `kind`.
+
+    For example, `list[int] | None` gives `{ListType, NoneType}`.
+    """
 
     def forms(info: inspect.Type) -> set[type]:
         if isinstance(info, inspect.Metadata):

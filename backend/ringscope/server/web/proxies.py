@@ -40,7 +40,9 @@ SCRIPT_SOURCE = f"'sha256-{base64.b64encode(hashlib.sha256(_SCRIPT.encode()).dig
 
 
 def address_script(path: str, known: str = "") -> str:
-    """Return a script tag that warns the user if the server refuses the URL in the browser.
+    """Return a script tag that warns the user if the server rejects the page's base URL.
+
+    This happens behind a reverse proxy that the server is not configured for.
 
     Args:
         path: The path of the page, relative to the server's base URL.

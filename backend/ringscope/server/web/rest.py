@@ -203,7 +203,7 @@ def _http_problem(error: HTTPException) -> Response:
 
 
 def _os_error(error: OSError) -> Response:
-    """Report a full disk, which an upload can cause. Any other `OSError` is an internal error."""
+    """Return the error response for an `OSError`: 507 if the disk is full, and otherwise 500."""
     if error.errno in DISK_FULL_ERRNOS:
         return _problem(StorageFullError("the disk is full").problem)
     return _internal_error(error)

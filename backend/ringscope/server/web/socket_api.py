@@ -54,10 +54,7 @@ class Json:
 
 
 class FastPacket(Packet):  # type: ignore[misc]
-    """A Socket.IO packet that saves time by not searching its payload for binary data.
-
-    Socket.IO sets the `json` attribute on this class.
-    """
+    """A Socket.IO packet that saves time by not searching its payload for binary data."""
 
     uses_binary_events = False
 
@@ -145,9 +142,9 @@ class SocketApi:
             socketio.on_event(name, self._handler(command))
 
     def connect(self, auth: object = None) -> None:
-        """Register a new client, with the permissions that the credentials in `auth` give it.
+        """Register a new client. `auth` may be a dict with a "token" or a "guest" key.
 
-        If the server has a token, a client without that token or a guest key may only watch.
+        If the server has a token, a client needs one of these credentials to change anything.
         """
         credentials = auth if isinstance(auth, dict) else {}
         token, key = credentials.get("token"), key_digest(credentials.get("guest"))

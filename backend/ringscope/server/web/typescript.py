@@ -109,7 +109,7 @@ def typescript() -> str:
 
 
 def _operations() -> str:
-    """Return a TypeScript constant with the flags, such as `writes`, of each kind of operation."""
+    """Return TypeScript code for a table of the client operations and their flags."""
     flags = ("needs_key", "writes", "stores", "deletes", "compares")
     rows = (
         f"  {name}: {json.dumps({flag: getattr(kind, flag) for flag in flags})},"
@@ -170,7 +170,7 @@ def _interface(struct: type[msgspec.Struct]) -> str:
 
 
 def _takes_json(route: Route) -> bool:
-    """Return whether a route accepts a JSON body, possibly as an alternative to a single file."""
+    """Return whether a route needs a TypeScript type for its JSON request body."""
     if upload := route.upload:
         return not upload.many and "application/json" in upload.media
     return bool(route.in_body)
