@@ -127,26 +127,28 @@ class SendCount:
         self._counts.update((kind, peer) for peer in {0, *targets})
 
     def of(self, kind: str, to: Sequence[int] | None) -> int:
-        """Return the smallest number of messages of `kind` that were sent to any peer in `to`.
+        """Return how many messages of `kind` have been sent to each of the peers in `to`.
 
-        If `to` is None or empty, return the number of sends of that kind instead.
+        If the peers got different numbers, this is the smallest. If `to` is None or empty, the
+        result is the number of sends of that kind, whoever received them.
         """
         return min(self._counts[kind, peer] for peer in to or (0,))
 
 
 class Countdown:
-    """A `CrashPoint` that counts a peer's sends until `fault` is due to crash the peer.
+    """A callback for each send of a peer, which decides when `fault` crashes that peer.
 
-    At that send it calls `on_strike` with the fault.
+    At the send that triggers the crash, it calls `on_strike` with the fault.
     """
 
     def __init__(self, fault: StepCrash, on_strike: Callable[[StepCrash], None]) -> None:
         self._fault, self._on_strike, self._sent = fault, on_strike, SendCount()
 
     def __call__(self, peer: int, kind: str, targets: Sequence[int]) -> Sequence[int] | None:
-        """Count a send, and return None if the peer does not crash at it.
+        """Count one send of a message, and decide whether `peer` crashes at this send.
 
-        If the peer crashes, return the `targets` that still get the message.
+        Returns None if the peer keeps running. If it crashes, returns the `targets` that still get
+        the message.
         """
         fault, to = self._fault, vars(self._fault).get("to")
         self._sent.add(kind, targets)

@@ -3,9 +3,9 @@
 For example, a peer cannot restart unless it has failed. A random crash may hit any peer, so after
 such a crash a RESTART is accepted for every peer.
 
-A line is only rejected because of lines above it in the file. If a user appends a crash whose tick
-lies before that of an operation further up, the file stays valid, and the operation is rejected
-when the run reaches it. Injected actions count as lines below all others.
+Appending a line never makes a line above it invalid. Suppose that a file has a read through peer 3
+at tick 50, and a user appends a crash of peer 3 at tick 40. The file stays valid, and the read is
+rejected only when the run reaches it. Actions injected into a running simulation count as appended.
 """
 
 from collections.abc import Callable, Hashable, Sequence
@@ -37,20 +37,23 @@ class _Window(NamedTuple):
 
     @property
     def is_fixed(self) -> bool:
-        """Whether the fault has an UNTIL tick, or a specific ending line such as RESUME."""
+        """Whether the fault must end before another fault may replace it.
+
+        This is true if it has an UNTIL tick, or is ended by a line other than HEAL, such as RESUME.
+        """
         return self.end < inf or self.ended_by != "HEAL"
 
 
 class TimelineValidator:
     """Tracks which peers are down and which faults are active, to find contradictory lines.
 
+    The argument `start` maps each of the initial peers to the tick in which it starts.
+
     Attributes:
         peers: The highest peer number so far.
-        random_failures: Whether peers may have crashed that no line names.
+        random_failures: Whether any peer may have crashed by now, for example at random.
         message_kinds: The kinds of messages that the peers can send, or None if any is possible.
         has_steps: Whether the peers can be crashed in the middle of a handler.
-
-    The argument `start` maps each of the initial peers to the tick in which it starts.
     """
 
     message_kinds: Sequence[str] | None = None
@@ -69,10 +72,15 @@ class TimelineValidator:
     def accept(
         self, action: Action, line: int, expect: Callable[["TimelineValidator"], None]
     ) -> None:
-        """Check and record the next action by calling `expect` with this validator.
+        """Validate the next action of the timeline, and record its effect.
 
-        `line` is the action's line number. A `ScenarioError` from `expect` is passed on, unless a
-        line further down in the file has already affected the same peer or verb, or was a HEAL.
+        Args:
+            line: The action's line number in the file.
+            expect: The function that validates and records the action. It gets this validator.
+
+        Raises:
+            ScenarioError: The action contradicts an earlier one. The error is suppressed if a line
+                further down in the file may have caused it.
         """
         self._tick = action.tick
         self._origin = f"line {line}" if line < INJECTED_LINE else "by hand"
@@ -131,7 +139,10 @@ class TimelineValidator:
             )
 
     def mark_joined(self, peer: int) -> None:
-        """Record that `peer` joins. Raises `ScenarioError` unless it is new or has left before."""
+        """Record that `peer` joins.
+
+        Raises `ScenarioError` unless the peer has left before or has the next unused number.
+        """
         state = self._down.pop(peer, (None, ""))[0]
         if state == "failed":
             raise ScenarioError(
@@ -147,16 +158,17 @@ class TimelineValidator:
     # --- faults that last -----------------------------------------------------------------------
 
     def begin_fault(self, fault: Action, slot: Hashable, end: int | None, ended_by: str) -> None:
-        """Record that a lasting fault begins, replacing any active fault in the same slot.
+        """Record that a fault with a duration, such as a pause, begins.
 
         Args:
-            slot: The fault's `exclusion_key`, or None if it excludes no other fault.
+            slot: A key shared by faults that cannot be active together, or None. The new fault
+                replaces an active fault with the same key.
             end: The fault's UNTIL tick, if it has one.
-            ended_by: The line that would end the fault early.
+            ended_by: The line that would end the fault early, such as "RESUME 3".
 
         Raises:
-            ScenarioError: If the fault to be replaced has an UNTIL tick that is still to come, or
-                needs a specific ending line such as RESUME.
+            ScenarioError: The active fault must end first. That is so if it has an UNTIL tick, or
+                needs its own ending line such as RESUME.
         """
         window = self._windows.get(slot)
         if window is not None and window.is_fixed and window.end > self._tick:

@@ -21,7 +21,8 @@ _THREADS = min(4, os.cpu_count() or 1)
 def grade_at_once(scenarios: Sequence[Scenario], seed: int) -> Report:
     """Run the scenarios in parallel threads with `seed`, and return one report for all of them.
 
-    The result equals that of `grade_seed`. Use this only for peers that run in another process.
+    The result is the same as if they ran one after another. Use this only for C++ solutions, whose
+    peers run in a separate process.
     """
     cancelled = Event()
 

@@ -13,7 +13,7 @@ _SYSTEM_FILES = ("thumbs.db", "desktop.ini")
 
 
 class Inventory(msgspec.Struct, frozen=True):
-    """What was found while reading the submissions of a class, apart from the submissions.
+    """Notes for staff from reading a class's submissions, such as stray files or missing work.
 
     Attributes:
         platforms: The learning platforms, such as Canvas, whose downloads were recognised. If this
@@ -21,8 +21,8 @@ class Inventory(msgspec.Struct, frozen=True):
         unassigned: The files that belong to no student. A folder stands for all files in it.
         missing: The students on the roster who submitted nothing.
         unknown: The students who submitted work but could not be matched with the roster.
-        left: The students who submitted work and whose platform id proves that they are not on the
-            roster. They are not listed in `unknown`.
+        left: The students who submitted work but have left the course, as their platform id is not
+            on the roster. They are not listed in `unknown`.
     """
 
     platforms: Sequence[str] = ()
@@ -33,9 +33,10 @@ class Inventory(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, tree: FileTree, rows: Collection[str]) -> "Inventory":
-        """Return the inventory of `tree`, where `rows` are the paths that belong to students.
+        """Return the inventory of the submitted files in `tree`.
 
-        All files outside of these paths are listed as unassigned.
+        `rows` are the paths that belong to students. Files outside them are listed as unassigned,
+        except for system files such as `Thumbs.db`.
         """
         platforms = [*dict.fromkeys(tree.downloads.values())]
         return cls(platforms, [*map(blank_unprintable, _unassigned_paths(tree, {*rows}))])
@@ -61,7 +62,7 @@ class Inventory(msgspec.Struct, frozen=True):
         return replace(self, missing=missing, unknown=unknown, left=left), known
 
     def without(self, settled: Collection[str]) -> "Inventory":
-        """Return a copy whose `unknown` list omits the students that staff have dealt with."""
+        """Return a copy with the names in `settled` removed from the list of `unknown` students."""
         return replace(self, unknown=[name for name in self.unknown if name not in settled])
 
     @property

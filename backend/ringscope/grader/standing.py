@@ -143,12 +143,12 @@ def is_for_the_course(code: NodeCode) -> bool:
 def standing_of(code: NodeCode, membership: str | None = None, remembers: bool = False) -> Standing:
     """Run a student's code in the course's scenarios, and return its grade with advice.
 
-    For C++, the points are provisional, and the advice does not name the branch of the code that
-    causes the defect. `confirm_standing` confirms the points and adds the branch.
+    For C++, the points are provisional. Call `confirm_standing` afterwards to confirm them with the
+    course's own test driver, and to get more precise advice.
 
     Args:
         membership: The name of a built-in membership protocol to use instead of the student's.
-        remembers: Whether to keep the result for C++ in the build cache, for later processes.
+        remembers: Whether to cache the result for C++ on disk, so that later processes reuse it.
 
     Raises:
         ScenarioError: None of the course's scenarios applies to the code.
@@ -176,10 +176,10 @@ def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
 
 
 def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
-    """Return a copy of the grade whose advice names the C++ branch that causes the defect.
+    """Return `standing` with its advice extended by the C++ condition or jump behind the defect.
 
-    This repeats a run and takes a few seconds. If the advice is not about points lost in one of
-    `scenarios`, the grade is returned unchanged.
+    This repeats the run that shows the defect, which takes a few seconds. Other advice, such as on
+    a crash or a build error, is left unchanged.
     """
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
@@ -193,7 +193,7 @@ def _run_and_grade(scenarios: Sequence[Scenario]) -> Standing:
 
 
 def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
-    """Return the result of `_run_and_grade`, from the cache if this program was graded before."""
+    """Grade a student's C++ in `scenarios`, reusing the cached grade of the same program if any."""
     from ringscope.nodes.cpp import cache
 
     program = cast("CppCode", scenarios[0].code).program()
@@ -208,7 +208,7 @@ def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
 
 
 def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
-    """Return a copy of the grade with the build errors and compiler warnings of C++ code."""
+    """Return `standing` with the build errors and compiler warnings of C++ `code` added."""
     if (review := _review(code)) is None:
         return standing
     if review.errors:
@@ -224,9 +224,9 @@ def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
 
 
 def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standing:
-    """Return the points in `report`, with advice on the first error or failed check.
+    """Convert `report` to a grade with advice on the first error or failed check.
 
-    To find the cause, the run with that error or check may be repeated.
+    To find the cause of that failure, its run may be repeated.
     """
     tests = {course_test(scenario): scenario for scenario in scenarios}
     checks = [c for c in (*report.mp1.checks, *report.mp2.checks) if scenario_of_check(c) in tests]
@@ -304,10 +304,9 @@ def _review(code: NodeCode | None) -> "Review | None":
 
 
 def _warnings(review: "Review", standing: Standing) -> list[Cause]:
-    """Return the first few compiler warnings that may explain the lost points.
+    """Return the first few compiler warnings in `review` that may explain the lost points.
 
-    If a store test lost points and the defect is not in MP1Node, warnings about MP1Node are
-    omitted.
+    For a defect in the key-value store, warnings about the membership code (MP1Node) are omitted.
     """
     is_of_store = standing.scenario in STORE_TESTS and not (
         standing.next and _MP1_FILE_PREFIX in standing.next.place

@@ -28,7 +28,7 @@ _DRIVER_FINDS_NO_PEER = (
 
 
 def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect a modified test driver, which logs failures or operations in different words.
+    """Detect that the course's test driver was modified, because its log lines use other words.
 
     Such a log cannot be parsed reliably, so any other diagnosis would be a guess.
     """
@@ -95,7 +95,10 @@ def aborted(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _was_decided(lost: LostCheck, tick: int) -> bool:
-    """Return whether the check had already failed by `tick`, so a later stop is not the cause."""
+    """Return whether a stop of the program at `tick` comes too late to affect this check.
+
+    This holds for the join check once the test has crashed a peer, since joins are due by then.
+    """
     return lost.part == "join" and tick >= lost.log.conditions.crash_tick
 
 

@@ -9,12 +9,12 @@ from ringscope.course.report import Cause, CauseKind, Link, Task
 
 
 class Defect(NamedTuple):
-    """A kind of mistake in a student's solution. Causes with the same defect are listed together.
+    """A kind of mistake in a student's solution, such as "Failed peers are not removed".
 
     Attributes:
         id: A stable name, which is stored in grades.
-        task: The purpose of the student's function that usually contains the mistake, if any.
-        link: The step of a heartbeat or an operation at which the mistake shows, if any.
+        task: The job of the student's function that usually has the mistake, such as "receive".
+        link: The processing step at which the mistake shows, such as "sent" or "stored".
     """
 
     id: str
@@ -23,7 +23,10 @@ class Defect(NamedTuple):
     link: Link | None = None
 
     def cause(self, finding: str, **fields: Any) -> Cause:
-        """Create a `Cause` for this defect from the text `finding` and any other `Cause` fields."""
+        """Create a `Cause` that reports this defect to the student.
+
+        `finding` describes what was observed. `fields` are passed on to `Cause`.
+        """
         return Cause(self.title, finding, id=self.id, task=self.task, link=self.link, **fields)
 
 

@@ -26,10 +26,10 @@ LINES_PER_CAUSE = 6
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
-    """Return a copy of `section` with causes added to each check that lost points.
+    """Return a copy of `section` in which the checks that lost points say why they did.
 
-    The log lines that show the causes are added to the check's evidence. Checks that have no
-    `explanation` are left unchanged.
+    The log lines that show each cause are added to the check's evidence. A check whose
+    `explanation` field is None is left unchanged.
 
     Args:
         live: The recorded run that wrote `log`, if available. It allows a more precise diagnosis,
@@ -42,9 +42,10 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
 
 
 def explain_crash(crash: Cause, live: LiveRun) -> Cause:
-    """Return an earlier membership defect that may have led to `crash`, or else `crash` itself.
+    """Return the cause to report for a run in which the student's program crashed.
 
-    The finding of the earlier defect also mentions the crash.
+    In a membership test, an earlier defect may have led to the crash. If one is found, it is
+    returned with a note about the crash. Otherwise the result is `crash`.
     """
     is_followed = live.is_plain and live.log.test in MEMBERSHIP_TESTS
     if not (earlier := is_followed and diagnose_before_crash(live)):
@@ -121,8 +122,9 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
 def _with_location(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
     """Return `cause` with its location in the student's code added, if that can be found.
 
-    `is_proven` means that the cause was observed directly. Otherwise a single reason is only the
-    usual explanation of such a log, so it is moved into the finding as "Perhaps ...".
+    Args:
+        is_proven: Whether the reason for the lost points was observed directly. If not, and `cause`
+            has just one reason, that reason is reworded as a guess ("Perhaps ...").
     """
     place, origin, reasons = cause.place, "", [*cause.reasons]
     if cause.line and not place:

@@ -124,11 +124,14 @@ class LiveCppRun(LiveRun):
 
     @cached_property
     def with_mp1(self) -> LiveRun:
-        """This run if it recorded the membership messages, or else a repeated run that does."""
+        """A version of this run in which the messages of the membership layer (MP1) are recorded.
+
+        If this run did not record them, it is repeated.
+        """
         return self if self._has_mp1 else LiveCppRun(self.inputs, has_mp1=True)
 
     def turn_of(self, record: Record) -> Turn | None:
-        """Return the turn that logged `record`, or None if the course's driver logged it."""
+        """Return the call into the student's code that logged `record`, or None if none did."""
         return self._logged.get(record.line.number, (None,))[0]
 
     def fields_of(self, message: Sent) -> dict[str, str]:
@@ -146,10 +149,10 @@ class LiveCppRun(LiveRun):
         return {file: without_comments(text) for file, text in self.code.sources.modules.items()}
 
     def function(self, task: Task | str) -> Function:
-        """Find the C++ function that is responsible for `task`, such as "receive".
+        """Find the student's C++ function for `task`, such as `recvCallBack` for "receive".
 
         Students may delete functions of the template, so several names are tried in order. If none
-        is defined, the result has an empty `place`.
+        is defined, the result has no source location.
         """
         for name in self._FUNCTIONS[task]:
             for file, text in self._source_texts.items():
@@ -161,7 +164,10 @@ class LiveCppRun(LiveRun):
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
 
     def handler(self, task: Task | str, message: Sent) -> Function:
-        """Return the function for `task`. In C++, one function handles every kind of message."""
+        """Return the student's function for `task`, such as "receive".
+
+        `message` is ignored, because in C++ one function handles every kind of message.
+        """
         return self.function(task)
 
     def sender(self, message: Sent | Refused) -> str:
@@ -207,9 +213,9 @@ class LiveCppRun(LiveRun):
         return "".join(map(str, places[:1]))
 
     def caller(self, place: str) -> str:
-        """Return the `file:line` of the only caller of the sending code at `place`.
+        """Return the `file:line` that calls the code at `place`, a line that sends messages.
 
-        Returns "" if there are no or several callers, or if the caller is the template's main loop.
+        Returns "" unless the run had exactly one caller. The template's main loop also gives "".
         """
         stacks = map(
             self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.store_messages)}
@@ -223,7 +229,7 @@ class LiveCppRun(LiveRun):
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's source lines that match the regular expression `pattern`.
 
-        A membership test skips the files of `MP2Node`, and a store test skips those of `MP1Node`.
+        The files of the layer that is not being tested (`MP1Node` or `MP2Node`) are skipped.
         """
         other = "MP2Node" if self.log.test in MEMBERSHIP_TESTS else "MP1Node"
         lines = self.code.lines
@@ -247,7 +253,7 @@ class LiveCppRun(LiveRun):
     def origin(self, line: LogEvidence) -> tuple[str, str]:
         """Return the `file:line` that wrote a log line, and a sentence that names its callers.
 
-        Both strings are empty if the location is unknown, or if the template wrote the line.
+        Both strings are empty if the location is unknown, or if the line reports a peer's start.
         """
         if any(record.line.number == line.line for record in self.log.records.of(StartedRecord)):
             return "", ""  # The template logs this line, not the student.

@@ -38,7 +38,7 @@ OBSERVED_TICKS = 260
 
 
 class Entry(NamedTuple):
-    """An entry in a C++ peer's `memberList`. A field is -1 if the student has deleted it."""
+    """An entry in a C++ peer's `memberList`. A field is -1 if the student's class lacks it."""
 
     heartbeat: int
     timestamp: int
@@ -50,8 +50,8 @@ class Entry(NamedTuple):
 class View:
     """A snapshot of a C++ peer's variables `inGroup`, `heartbeat` and `memberList`.
 
-    `numbers` is the driver's `VARIABLES` record: `inGroup`, `heartbeat`, and then the id, heartbeat
-    and timestamp of each list entry.
+    `numbers` holds their values as a flat list: `inGroup`, `heartbeat`, and then the id, heartbeat
+    and timestamp of each entry in `memberList`.
     """
 
     def __init__(self, numbers: Sequence[int] = (0, -1)) -> None:
@@ -73,13 +73,14 @@ UNSEEN = View()
 
 @dataclass(slots=True, eq=False)
 class Sent:
-    """A message that a peer sent. The fields from `payload` on are filled in only for C++.
+    """A message that a peer sent in a recorded run.
 
     Attributes:
         transaction: The number of the client operation that the message belongs to, or 0 if none.
-        stack: The encoded call stack at the time of sending.
-        origin: The turn that sent the message.
-        turn: The turn that handled the message, or None if no turn was seen to handle it.
+        payload: The message's bytes (C++ only).
+        stack: The encoded call stack at the time of sending (C++ only).
+        origin: The call into the sender's code that sent the message (C++ only).
+        turn: The call into the receiver's code that handled it, if one was seen (C++ only).
     """
 
     tick: int
@@ -94,22 +95,22 @@ class Sent:
 
     @property
     def name(self) -> str:
-        """The message's kind for use in a sentence. It is quoted unless it is in upper case."""
+        """The message's kind for use in a sentence, such as `JOINREQ`, `"ping"` or `a message`."""
         if self.kind in ("MP1", "MP2"):  # The kind of this C++ message is unknown.
             return "a message"
         return self.kind if self.kind.isupper() else f'"{self.kind}"'
 
     @property
     def arrival(self) -> int:
-        """The tick in which the message was handled, or else the tick after it was sent.
+        """The tick in which the receiver handled the message. If unknown, the tick after sending.
 
-        A message sent by `updateRing` arrives in the same tick.
+        A message that the C++ function `updateRing` sends is handled in the same tick.
         """
         return self.turn.tick if self.turn else self.tick + 1
 
     @property
     def view(self) -> View:
-        """The sender's variables at the end of the turn that sent this message."""
+        """The sender's membership variables at the end of the call that sent this message."""
         return self.origin.after if self.origin else UNSEEN
 
 
@@ -186,11 +187,11 @@ class LiveRun:
     The constructor runs the scenario to its end, or to the first error.
 
     Attributes:
-        end: The last tick for which messages and turns are recorded.
+        end: The last tick for which messages and calls are recorded.
         gossip: The messages of the membership layer.
         store_messages: The messages of the store layer. A Python node may use either layer for
             either purpose.
-        turns: The turns of each peer. A Python node has none, as its log shows its true members.
+        turns: For each peer, the calls into its C++ code. This is empty for a Python node.
         rings: For each peer, a (tick, peers in the ring) pair for every change of its `ring`.
         has_introducer: Whether peers join with the course's JOINREQ and JOINREP messages and write
             the log themselves. This is true for C++.
@@ -265,11 +266,17 @@ class LiveRun:
 
     @property
     def with_mp1(self) -> "LiveRun":
-        """This run with its membership messages recorded. Only C++ store tests omit them."""
+        """A version of this run in which the membership (MP1) messages are recorded.
+
+        A Python run always records them, so this is the run itself.
+        """
         return self
 
     def view(self, tick: int, peer: int) -> View:
-        """Return the variables of `peer` after `tick`, or `UNSEEN` before its first turn."""
+        """Return the membership variables of a C++ `peer` at the end of `tick`.
+
+        The result is the placeholder `UNSEEN` for a Python node, or if the peer has not started.
+        """
         turns = self.turns[peer]
         taken = bisect_right(turns, tick, key=lambda turn: turn.tick)
         return turns[taken - 1].after if taken else UNSEEN
@@ -281,19 +288,22 @@ class LiveRun:
         return rings[made - 1][1] if made else None
 
     def changes(self, peer: int, member: int) -> list[Turn]:
-        """Return the turns in which `peer` added, changed or erased its list entry for `member`."""
+        """Return the calls in which `peer` added, changed or erased `member` in its member list."""
         turns = (turn for turn in self.turns[peer] if turn.before is not turn.after)
         return [turn for turn in turns if turn.before.entry(member) != turn.after.entry(member)]
 
     @cached_property
     def shows_lists(self) -> bool:
-        """Whether any peer has other members in `memberList`. Some students use their own list."""
+        """Whether the student's C++ keeps other peers in the template's `memberList`.
+
+        Some students use a list of their own instead, which is not recorded.
+        """
         return any(
             {*turn.after.ids} - {peer} for peer, turns in self.turns.items() for turn in turns
         )
 
     def turn_of(self, record: Record) -> Turn | None:
-        """Return the turn that logged `record`. Python nodes have no turns, so this is None."""
+        """Return the call into the student's C++ that logged `record`. For Python, it is None."""
         return None
 
     def fields_of(self, message: Sent) -> dict[str, str]:
@@ -303,9 +313,10 @@ class LiveRun:
     # --- The code ---------------------------------------------------------------------------------
 
     def function(self, task: Task | str) -> Function:
-        """Find the student's method for `task`, such as "join", or else the method of that name.
+        """Find the student's method for `task`, such as `start` for "join".
 
-        If the method is not defined, the result has an empty `place`.
+        `task` may also be a method's name. If the student has not defined the method, the result
+        has no source location.
         """
         name = self._FUNCTIONS.get(task, (task,))[0]
         modules = self.code.sources.modules if self.code.sources else {}
@@ -315,7 +326,7 @@ class LiveRun:
         return Function(name)
 
     def handler(self, task: Task | str, message: Sent) -> Function:
-        """Return the student's `on_<kind>` method that handles `message`."""
+        """Return the student's `on_<kind>` method that handles `message`. Only C++ uses `task`."""
         return self.function(f"on_{message.kind}")
 
     def sender(self, message: Sent | Refused) -> str:

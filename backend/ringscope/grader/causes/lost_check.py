@@ -1,4 +1,4 @@
-"""The input and the output of a detector: `LostCheck` and `LossCause`.
+"""The input (`LostCheck`) and output (`LossCause`) of the functions that diagnose lost points.
 
 The *finding* of a cause states only what the log shows. Its *reasons* list all the usual mistakes
 that produce such a log. So a cause has a single reason only if the log rules out the others.
@@ -121,7 +121,10 @@ class LostCheck(NamedTuple):
 
     @property
     def lines(self) -> Sequence[LogLine]:
-        """The log lines that this check reads. An official check sees only what `grep` prints."""
+        """The log lines that this check reads.
+
+        The official grader uses `grep`, so its checks see only the lines before any binary data.
+        """
         return self.log.printed if self.is_official else self.log.lines
 
     @property
@@ -140,13 +143,17 @@ class LostCheck(NamedTuple):
                 yield request, _describe_request(request)
 
     def must_fail(self, request: LoggedRequest) -> bool:
-        """Return whether `request` is step 3.1, which must fail as two of its replicas are down."""
+        """Return whether the test expects `request` to fail because two of its replicas are down.
+
+        This is step 3.1 of the read and update tests.
+        """
         return self.log.test in ("read", "update") and request is self.log.steps["3.1"]
 
     def wants_outcome(self, request: LoggedRequest, result: ResultRecord) -> bool:
-        """Return whether this check looks at lines with the outcome (success or fail) of `result`.
+        """Return whether `result` has an outcome (success or fail) that this check counts.
 
-        A strict check looks at both outcomes. An official check looks at only one per request.
+        An official check counts either the successes or the fails of `request`. A check of the
+        strict rubric counts both.
         """
         wants_fails = self.must_fail(request) or (request.key == INVALID_KEY and self.part != "1")
         return not self.is_official or result.ok != wants_fails
@@ -202,8 +209,8 @@ def misread_lines(
     """Yield a cause if the official grader miscounts debug output that contains `phrase`.
 
     Args:
-        what: What the grader takes such a line for, such as "join".
-        types: The record types whose lines may rightly contain the phrase.
+        what: The event that the grader mistakes such a line for, such as "join".
+        types: The types of log records that may rightly contain the phrase.
     """
     strays = lost.stray_lines(phrase, *types)
     if lost.is_official and strays:
@@ -226,16 +233,19 @@ def request_cause(
     telling: Evidence = (),
     peers: Iterable[int] | None = None,
 ) -> LossCause:
-    """Create a `LossCause` whose evidence is all log lines of `request`.
+    """Create a diagnosis about `request`, with all its log lines as evidence.
 
-    `peers` defaults to the request's coordinator.
+    The other arguments are those of `LossCause`. `peers` defaults to the request's coordinator.
     """
     involved = [request.coordinator] if peers is None else peers
     return LossCause(defect, finding, reasons, request.lines(), involved, telling=telling)
 
 
 def has_one_address(request: LoggedRequest) -> bool:
-    """Return whether `request` has several replica lines, all with the coordinator's address."""
+    """Return whether the replicas of `request` seem to log with the coordinator's address.
+
+    This is assumed if there are at least two replica lines, and all of them have that address.
+    """
     by_coordinator = [reply for reply in request.replies if reply.peer == request.coordinator]
     return len(by_coordinator) >= MANY_OWN_LINES and len(by_coordinator) == len(request.replies)
 

@@ -93,7 +93,10 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect swapped addresses in removal lines, so that failed peers seem to remove live ones."""
+    """Detect removal lines in which the addresses of the remover and the removed peer are swapped.
+
+    In such a log, failed peers seem to remove live ones.
+    """
     group, removals = lost.log.group, lost.log.records.of(RemovedRecord)
     swapped = [r for r in removals if not group.is_alive(r.peer, r.tick) and r.member != r.peer]
     if nearly_all(swapped, removals):
@@ -172,7 +175,7 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect that a live member is removed before the usual timeout can have expired."""
+    """Detect that a live member is removed so early in the run that the timeout seems too short."""
     false = lost.log.group.false_removals
     if false and false[0].tick < TREMOVE - JITTER_TICKS and counts_false_removals(lost):
         reasons = [
@@ -193,7 +196,10 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
-    """Return whether the peer later adds the member again, which shows that its updates arrive."""
+    """Return whether the peer that logged `removed` later adds the same member again.
+
+    That shows that the member's heartbeats do reach the peer.
+    """
     return any(
         (join.peer, join.member) == (removed.peer, removed.member) and join.line > removed.line
         for join in lost.log.records.of(JoinedRecord)
@@ -201,7 +207,10 @@ def _is_heard_again(lost: LostCheck, removed: RemovedRecord) -> bool:
 
 
 def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect that live members are all removed at about the same age, as if never refreshed."""
+    """Detect that heartbeats seem to have no effect, so that live members time out.
+
+    The sign is that nearly all members are removed about equally long after they were added.
+    """
     group = lost.log.group
     entries = [joined for added in group.joins.values() for joined in added.values()]
     entries = [joined for joined in entries if joined.member != joined.peer]

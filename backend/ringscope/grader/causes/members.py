@@ -90,7 +90,10 @@ def no_joins(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect join lines that lack the logging peer's address, as after reopening the log."""
+    """Detect join lines that lack the address of the peer that logged them.
+
+    This usually happens when the program opens the log file a second time.
+    """
     unnamed = [joined for joined in lost.log.records.of(JoinedRecord) if joined.peer == UNNAMED]
     if unnamed:
         yield LossCause(
@@ -178,7 +181,7 @@ def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
 
 
 def late_joins(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect joins that are logged only after the first failure (strict checks only)."""
+    """Detect joins that are logged only after a peer has failed. Only strict checks mind this."""
     group = lost.log.group
     first = min(
         (failure.tick for failure in group.failures), default=lost.log.conditions.crash_tick
@@ -249,7 +252,10 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
-    """Return the possible reasons for missing removals: `likely`, and others that fit the log."""
+    """Return the possible reasons why a failed peer is not removed, as phrases for the student.
+
+    `likely` are the caller's reasons. General reasons that fit the log are added to them.
+    """
     log = lost.log
     reasons = [*likely, wording.STAYS_FRESH, wording.UNLOGGED_REMOVAL]
     if not any(len(added) > 1 for peer, added in log.group.joins.items() if peer != INTRODUCER):
@@ -262,7 +268,8 @@ def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
 def _kind_of_silence(lost: LostCheck) -> CauseKind:
     """Return "unseen-stop" if the program may have stopped early without a trace, or else "".
 
-    Only the driver's periodic time line, or a later line, proves that the program kept running.
+    A membership log is quiet after the joins. Only a line that is logged late in the run proves
+    that the program kept running.
     """
     records = lost.log.records
     may_have_stopped = not records.of(TimeRecord) and records.last_tick < TIME_LINE_INTERVAL
@@ -270,7 +277,7 @@ def _kind_of_silence(lost: LostCheck) -> CauseKind:
 
 
 def late_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect removals of failed peers that come later than the detection limit allows."""
+    """Detect failed peers that are removed later than the test allows."""
     log = lost.log
     failed = log.group.failed
     late = [
@@ -293,12 +300,12 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def counts_repetitions(lost: LostCheck) -> bool:
-    """Return whether this check takes points for removing a failed peer a second time."""
+    """Return whether this check deducts points if a peer removes a failed member twice."""
     return lost.check.id == "multi.accuracy" or lost.part == "once"
 
 
 def counts_false_removals(lost: LostCheck) -> bool:
-    """Return whether this check can take points for removing a live peer."""
+    """Return whether this check can deduct points if a peer removes a live member."""
     return lost.part == "accuracy" or not lost.is_official
 
 
@@ -392,9 +399,10 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
-    """Return whether the peer logged this member's join twice before removing it.
+    """Return whether the member in `removed` seems to have been in the peer's list twice.
 
-    The result is false if repeated joins are common in the log, as they prove nothing then.
+    The sign is that the peer logged its join twice before the removal. This is ignored if repeated
+    joins are common in the log.
     """
     joins = (join for join in lost.log.records.of(JoinedRecord) if join.line < removed.line)
     times = Counter((join.peer, join.member) for join in joins)
@@ -402,7 +410,7 @@ def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
 
 
 def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
-    """Return a sentence on what the false removals have in common, and their possible reasons.
+    """Return a sentence on what the removals of live members share, and their possible reasons.
 
     `pairs` has a (removing peer, removed member) pair for each removal. The sentence may be empty.
     """
@@ -462,7 +470,10 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def added_twice(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect a repeated join line for a failed member whose removal the peer has not yet logged."""
+    """Detect that a peer logs a member's join again, after that member has failed.
+
+    Joins that come after the peer has logged the member's removal are not reported here.
+    """
     group = lost.log.group
     again = [
         joined
@@ -485,9 +496,10 @@ def added_twice(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
-    """Add a note that missing removals of one failed peer also cost points for the others.
+    """Yield a note on how the official grader counts removals when several peers fail.
 
-    This applies to the official check of the test with multiple failures.
+    If one failed peer is not removed everywhere, the points for the other failed peers are lost
+    too.
     """
     log = lost.log
     removed = {(r.peer, r.member) for r in log.records.of(RemovedRecord)}

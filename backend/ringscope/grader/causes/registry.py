@@ -1,7 +1,7 @@
-"""The list of all detectors, grouped into stages, in the order in which they run.
+"""The list of all detectors (functions that diagnose lost points), in the order in which they run.
 
-Within a stage, the most specific detectors come first. Each detector is mapped to the check parts
-(`LostCheck.part`) that it can explain.
+They are grouped into stages, and within a stage the most specific come first. Each detector is
+mapped to the checks that it can explain, such as "join" or "accuracy".
 """
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS

@@ -70,7 +70,7 @@ _REPLIES_LOST = (
 
 
 def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
-    """Return the requests that lost points, except those cut off by an early stop of the program.
+    """Return the requests that may have lost points and that the program had time to answer.
 
     Each request is paired with its description for messages.
     """
@@ -82,7 +82,7 @@ def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
 
 
 def unfinished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
-    """Return the requests that lost points and whose result was not due when the program stopped.
+    """Return the requests that may have lost points because the program stopped too early.
 
     Each request is paired with its description for messages.
     """
@@ -118,9 +118,10 @@ def _costs_points(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect extra lines for the request's key that have an unknown transaction number.
+    """Detect that copying a key to a new replica is logged like an answer to `request`.
 
-    They come after the replicas have answered, and are usually copies made by stabilisation.
+    The sign is extra lines for the key that come after the real answers, with a transaction number
+    that belongs to no client request.
     """
     answers = request.replies[: lost.log.copies]
     if not answers or not lost.may_have_surplus(request):
@@ -178,7 +179,7 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect a replica that answers so late that its line is counted for a later test step."""
+    """Detect a replica that answers so late that its line is counted for a later request."""
     steps = [step for step in lost.log.steps.values() if step and step.replies]
     if request not in steps:
         return
@@ -203,7 +204,7 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 def success_without_quorum(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
-    """Detect that the coordinator logs success without a quorum in step 3.1, which must fail."""
+    """Detect that the coordinator logs success without a quorum, while two replicas are down."""
     if lost.must_fail(request) and request.successes and _lacks_quorum(lost, request):
         first = request.successes[0]
         accepted = request.accepted_by(first.tick)
@@ -235,9 +236,9 @@ def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
 
 
 def quorum_survives(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that step 3.1 succeeds with a real quorum, although two replicas should be down.
+    """Detect that a quorum answers `request`, although the test crashed two of its three replicas.
 
-    The request must have gone to different peers than the replicas that the driver crashed.
+    The coordinator must have sent the request to other peers than the key's replicas.
     """
     if lost.must_fail(request) and request.successes and len(request.accepted) > 1:
         yield request_cause(
@@ -266,7 +267,10 @@ def _lacks_quorum(lost: LostCheck, request: LoggedRequest) -> bool:
 def wrong_result_of_other_key(
     lost: LostCheck, request: LoggedRequest, name: str
 ) -> Iterator[LossCause]:
-    """Detect a result that seems to be missing, but is logged with the wrong key and outcome."""
+    """Detect that the coordinator logs the result of `request` with the wrong key and outcome.
+
+    Because of the wrong key, the request appears to have no result at all.
+    """
     log = lost.log
     must_fail = lost.must_fail(request) or request.key == INVALID_KEY
     # The search below is slow, so do it only for the few test steps and invalid keys.
@@ -302,7 +306,7 @@ def wrong_result_of_other_key(
 
 
 def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that the coordinator logs no fail in time in step 3.1, where two replicas are down."""
+    """Detect that the coordinator does not log a fail in time when two replicas are down."""
     if not lost.must_fail(request):
         return
     end = _window_end(lost, request)
@@ -435,7 +439,10 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
-    """Return the coordinator's joins of failed peers that it had not removed by the request."""
+    """Return the log lines in which the request's coordinator added a peer that had failed.
+
+    Only peers that are still in its list at the time of `request` count.
+    """
     last = {
         record.member: record
         for record in lost.log.records
@@ -465,7 +472,7 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect replicas that log with the coordinator's address (strict checks only)."""
+    """Detect replicas that log with the coordinator's address. Only strict checks mind this."""
     if has_one_address(request) and not lost.is_official:
         yield request_cause(
             request,
@@ -496,7 +503,7 @@ def replies_after_failure(
 
 
 def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect replicas that log success for the test's invalid key, which was never created."""
+    """Detect replicas that log success for a request whose key was never created."""
     created = lost.log.requests.for_key("create", request.key)
     if request.key == INVALID_KEY and request.accepted and not created:
         lines = [reply for reply in request.replies if reply.ok]
@@ -512,7 +519,7 @@ def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> I
 
 
 def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that the coordinator logs success for the test's invalid key, which does not exist."""
+    """Detect that the coordinator logs success for a request whose key does not exist."""
     if request.key == INVALID_KEY and request.successes:
         first = request.successes[0]
         yield request_cause(
@@ -557,7 +564,10 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
 def _explain_value(
     lost: LostCheck, request: LoggedRequest, wrong: ResultRecord
 ) -> tuple[str, list[str]]:
-    """Return an extra sentence about the wrong value (or ""), and the possible reasons for it."""
+    """Explain why the log line `wrong` has another value than the one that was written.
+
+    Returns a sentence to append to the diagnosis (or ""), and the possible reasons.
+    """
     written, value = request.operation.value or "", wrong.value or ""
     creates = lost.log.requests.for_key("create", request.key)
     if value.startswith((f"{written}:", f"{written}|", f"{written}~")):
@@ -613,7 +623,7 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
 
 
 def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect a late result of an earlier step, which the official grader counts for this step."""
+    """Detect an earlier request's late result, which the official grader counts for `request`."""
     if not lost.is_official or request not in lost.log.steps.values():
         return
     end = _window_end(lost, request) or lost.log.conditions.ticks
@@ -645,9 +655,10 @@ def _window_end(lost: LostCheck, request: LoggedRequest) -> int | None:
 
 
 def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect replicas that log a fail in step 3.1, where the official grader allows only one fail.
+    """Detect that the surviving replica logs a fail after the test has crashed the other two.
 
-    That one fail line must be the coordinator's, so the surviving replica must have the key.
+    The official grader allows only one fail line for this request, which is the coordinator's. So
+    the surviving replica must have the key.
     """
     fails = [result for result in (*request.replies, *request.results) if not result.ok]
     if lost.is_official and lost.must_fail(request) and request.refused and len(fails) > 1:
@@ -665,7 +676,7 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
 
 def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that three replicas succeed in step 2, although the driver has just crashed one.
+    """Detect that three replicas log success, although the test has just crashed one of them.
 
     The official grader expects exactly two.
     """
@@ -706,7 +717,10 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str]]:
-    """Return an extra sentence on why replicas lack the key (or ""), and the possible reasons."""
+    """Explain why some replicas do not have the key of `request`.
+
+    Returns a sentence to append to the diagnosis (or ""), and the possible reasons.
+    """
     log = lost.log
     creators = log.requests.creators(request.key)
     if request.operation.kind == "create":
@@ -796,7 +810,8 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
 def _needs_all_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
     """Return whether the coordinator seems to require success from all replicas, not a quorum.
 
-    That is assumed if all replicas succeeded in every successful step, but not in `request`.
+    The sign is that its successful requests all had success from every replica, while `request` had
+    fewer.
     """
     log = lost.log
     steps = [step for step in log.steps.values() if step and step.successes]
@@ -805,7 +820,10 @@ def _needs_all_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect a coordinator line from a peer that did not get the request (strict checks only)."""
+    """Detect that a peer logs as the coordinator of a request that the client sent elsewhere.
+
+    Only strict checks mind this.
+    """
     others = [
         result
         for result in request.results
@@ -827,7 +845,10 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
 
 
 def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect successes from peers that did not log the key's create, or from too many replicas."""
+    """Detect that the wrong peers, or too many peers, log success as replicas of the key.
+
+    A peer is wrong if it did not log the creation of the key.
+    """
     creators = lost.log.requests.creators(request.key)
     others = request.accepted - creators
     most = lost.log.copies
@@ -924,7 +945,7 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that too few replicas log a fail for the test's invalid key, which does not exist."""
+    """Detect that too few replicas log a fail for a request whose key does not exist."""
     if request.key == INVALID_KEY and not request.accepted and _lacks_replicas(lost, request):
         replicas = f"Only {peer_set(request.refused)}" if request.refused else "No replica"
         yield request_cause(

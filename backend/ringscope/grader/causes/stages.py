@@ -37,14 +37,15 @@ def id_of(detector: Callable[..., Iterator[LossCause]]) -> str:
 
 @dataclass(frozen=True)
 class Stage(Generic[D]):
-    """A group of detectors that run in order on a check that lost points.
+    """A group of detectors (functions that diagnose lost points) that run in order on a check.
 
     Attributes:
         applies: Returns whether the stage should run for a check.
-        detectors: Maps each detector to the check parts that it explains. Empty means all parts.
-        settles: Whether the search ends at the stage's first cause, because later causes would only
-            be consequences or guesses.
-        besides: A stage that still runs after this stage has ended the search.
+        detectors: Maps each detector to the checks that it explains, such as "join". An empty
+            sequence means all checks.
+        settles: Whether to stop diagnosing as soon as this stage finds a cause. Further causes
+            would only be consequences or guesses.
+        besides: One more stage to run after `settles` has stopped the diagnosis.
     """
 
     applies: Callable[[LostCheck], bool]
@@ -77,7 +78,10 @@ class LiveStage(Stage[LiveDetector]):
     """A stage whose detectors examine the recorded run that wrote the log."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes found in `live`, unless it is None or the user added faults to it."""
+        """Yield the causes that the detectors find in the recorded run `live`.
+
+        Nothing is yielded without such a run, or if the user added faults to it.
+        """
         if live is not None and live.is_plain:
             for detector in self._select_detectors(lost):
                 yield from (Found(id_of(detector), cause) for cause in detector(lost, live))
@@ -87,16 +91,17 @@ class LiveStage(Stage[LiveDetector]):
 class RequestStage(Stage[RequestDetector]):
     """A stage whose detectors examine one client request at a time.
 
-    `requests` selects the requests to examine. For an official check, all detectors run, whatever
-    check parts they are listed with.
+    `requests` selects the requests to examine. For a check of the official rubric, every detector
+    of the stage runs, even if it is registered only for other checks.
     """
 
     requests: Callable[[LostCheck], list[tuple[LoggedRequest, str]]]
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield at most one cause per detector, which describes the first request that it matched.
+        """Yield the causes that the detectors find in single requests, at most one per detector.
 
-        Later detectors skip a request that is explained, since they would only find consequences.
+        If a detector matches several requests, their causes are merged. Later detectors skip those
+        requests, since they would only find consequences.
         """
         detectors = self._select_detectors(lost, of_any_part=lost.is_official)
         left = self.requests(lost) if detectors else []

@@ -44,13 +44,19 @@ _NO_MEMBERSHIP = (
 
 
 def _tested(log: CourseLog) -> list[LoggedRequest]:
-    """Return the requests of the tested kind that the program had time to answer."""
+    """Return the requests that the log's test is about, such as the reads in a read test.
+
+    Requests that the program had no time to answer before it stopped are left out.
+    """
     requests = log.requests.of(log.operation_kind or "create")
     return [request for request in requests if not log.stopped_before(request.tick + 2)]
 
 
 def _undisturbed(log: CourseLog) -> list[LoggedRequest]:
-    """Return the tested requests for valid keys that precede every failure and false removal."""
+    """Return the test's requests for existing keys from the time when all rings should be equal.
+
+    That time ends when a peer fails or a live peer is removed.
+    """
     changes = [*log.group.failures, *log.group.false_removals]
     end = min((change.tick for change in changes), default=log.conditions.ticks)
     return [
@@ -147,9 +153,9 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect a read that succeeds on the replicas, but is logged as a fail with the wrong key.
+    """Detect a read that succeeds on the replicas, but that the coordinator logs as a fail.
 
-    The wrong outcome is reported, because it matters more than the wrong key.
+    The fail line also has a wrong key. Only the wrong outcome is reported, as it matters more.
     """
     fails = {
         (result.peer, result.tick, result.transaction): result
@@ -240,9 +246,10 @@ def _is_missing_line(lost: LostCheck, result: ResultRecord, request: LoggedReque
 
 
 def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -> LossCause:
-    """Create the cause for result `lines` that belong to no client request.
+    """Create the diagnosis for log `lines` that look like results but belong to no client request.
 
-    Usually, stabilisation has logged its copies as if they were client operations.
+    Usually, the program has logged the copying of keys to new replicas as client operations.
+    `finding` describes the lines to the student.
     """
     reasons = ["stabilisation sends ordinary requests, which must not be logged like a client's"]
     removals = [
@@ -261,8 +268,8 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
 def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
     """Return the result lines that are logged as "server" instead of "coordinator", or vice versa.
 
-    If all lines of a kind of operation have the same role, the real coordinator line is recognised
-    by its address, and by coming in a later tick than the request's first line.
+    The true role is inferred from a line's address and tick, since a coordinator logs its result
+    after the replicas have logged theirs.
     """
     wrong = []
     for kind in dict.fromkeys(request.operation.kind for request in log.requests.all):
@@ -292,9 +299,10 @@ def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
 
 
 def _is_own_reply(request: LoggedRequest, result: ResultRecord) -> bool:
-    """Return whether `result` is really the coordinator's reply as a replica, in the wrong role.
+    """Return whether `result` is marked "coordinator" but is really a replica's line.
 
-    That is assumed if it is no later than the other replies, and the coordinator logged no reply.
+    A coordinator can be a replica too. The mistake is assumed if it has logged no replica line, and
+    `result` is as early as the lines of the other replicas.
     """
     others = [reply.tick for reply in request.replies] or [request.tick + 1]
     is_missing = request.coordinator not in request.accepted | request.refused
@@ -302,9 +310,9 @@ def _is_own_reply(request: LoggedRequest, result: ResultRecord) -> bool:
 
 
 def with_right_roles(log: CourseLog) -> CourseLog:
-    """Return `log` with wrong "server" and "coordinator" roles corrected in its parsed requests.
+    """Return `log` with the role ("server" or "coordinator") of mislabelled result lines corrected.
 
-    The official rules ignore roles, so a wrong role must not distort the diagnosis of their checks.
+    The official grader ignores roles, so a wrong role must not distort the diagnosis of its checks.
     """
     wrong = set(_in_wrong_role(log))
     if not wrong:
@@ -335,7 +343,7 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect that replicas log no operations of the tested kind, or only those that fail."""
+    """Detect that replicas never log success for the operation under test, such as a read."""
     requests, test = _tested(lost.log), lost.log.test
     valid = [request for request in requests if request.key != INVALID_KEY]
     if not requests or any(request.accepted for request in requests):
@@ -381,7 +389,7 @@ def _only_coordinators_answer(log: CourseLog) -> bool:
 def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
     """Detect a coordinator that seems to send requests only to itself, and so misses keys.
 
-    All replies then have its address, and it has only the keys whose create it coordinated.
+    The sign is that all replica lines have the coordinator's address, and some key is not found.
     """
     log = lost.log
     if not _only_coordinators_answer(log):
@@ -550,7 +558,7 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
 def ring_defects(log: CourseLog) -> list[str]:
     """Return the possible reasons why peers have different rings.
 
-    The list is empty if the logged creates do not prove that the rings differ.
+    The list is empty if the replicas in the logged creates are consistent with a single ring.
     """
     creates = log.requests.of("create")
     first_replies = ({reply.peer for reply in create.replies[: log.copies]} for create in creates)

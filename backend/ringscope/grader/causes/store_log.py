@@ -19,7 +19,7 @@ from ringscope.phrasing import capitalize, join_words, peer_set, pluralize, verb
 
 
 def no_operations(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect a log that has no operations of the tested kind."""
+    """Detect a log that lacks the operations under test, such as a read test without reads."""
     log = lost.log
     if log.stopped_at is not None:
         return  # The early stop of the program is the cause.
@@ -60,7 +60,7 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
 def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
     """Detect a read or update test whose log has fewer than the six expected operations.
 
-    The official grader needs all six to know which ticks belong to each step.
+    The official grader needs all six to know which log lines belong to which operation.
     """
     log = lost.log
     requests = [request for request in log.requests.all if request.operation.kind == log.test]
@@ -83,9 +83,9 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect more than six lines that look like operations in a read or update test.
+    """Detect a read or update test whose log seems to have more than the six expected operations.
 
-    Extra lines, such as debug output, make the official grader use the wrong ticks for its steps.
+    The official grader takes debug output for operations, and then searches the wrong ticks.
     """
     lines = lost.lines_containing(f"{lost.log.test} operation")
     if lost.is_official and len(lines) > len(STEPS):
@@ -168,7 +168,7 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect copies or reads that have a key's old value after a successful update."""
+    """Detect that a key's old value is stored or read after the key was successfully updated."""
     found = lost.log.requests.stale_results()
     if found:
         update, first = found[0]
@@ -189,9 +189,9 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect creates whose replicas all log the coordinator's address (strict checks only).
+    """Detect creates whose replicas all log the coordinator's address instead of their own.
 
-    The log then does not show which peers stored the key.
+    The log then does not show which peers stored the key. Only strict checks mind this.
     """
     log = lost.log
     if lost.is_official or log.test == "create":
@@ -220,7 +220,10 @@ def debug_lines(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect create or delete results that belong to no client request, as from stabilisation."""
+    """Detect logged results of creates or deletes that no client requested.
+
+    They usually come from stabilisation, which copies keys to new replicas.
+    """
     log = lost.log
     unmatched = [result for result in log.requests.unmatched if result.kind == log.test]
     # The official grader counts successes in its first check, and fails of the invalid key in its

@@ -28,11 +28,11 @@ class ToMend(msgspec.Struct, frozen=True):
     """One defect that a student has to fix, merged over all checks that it affects.
 
     Attributes:
-        cause: The cause from the first affected check, with the reasons from all of them.
-        scenario: The scenario whose log the finding cites. Empty if it is not a course scenario.
+        cause: The diagnosis from the first affected check, with the reasons from all of them.
+        scenario: The course scenario of that check, or "" if it has none.
         checks: The ids of the affected checks.
         points: The total points that these checks lost.
-        shared: How many of these points also have another cause, so that both must be fixed.
+        shared: How many of these points are regained only if another defect is fixed too.
     """
 
     cause: Cause
@@ -117,9 +117,10 @@ def _causes(check: Check) -> Sequence[Cause]:
 
 
 def with_crash(check: Check, ended: str, site: str) -> Check:
-    """Return `check` with the program's crash as its first cause, if that may have cost points.
+    """Return `check` with the program's crash as the first cause of its lost points.
 
-    A crash after the run, such as in a destructor, costs no points.
+    The check is unchanged if its log gives no sign of an early stop. For example, a crash in a
+    destructor after the run costs no points.
 
     Args:
         ended: How the program ended, as text.

@@ -53,11 +53,14 @@ PYTHON_NAMES = Names(
 
 
 class OfCpp(str):
-    """A reason that mentions the course's C++ code. It is left out of advice for Python nodes."""
+    """A possible reason for lost points that applies only to C++. Python students never see it."""
 
 
 class OfLog(str):
-    """A reason that is shown only if there is no live run, because a run would have revealed it."""
+    """A possible reason for lost points that is shown only when the log is the sole evidence.
+
+    If the code itself was run and recorded, that run would have revealed this problem.
+    """
 
 
 def wrong_targets_reason(names: Names) -> str:

@@ -1,7 +1,7 @@
-"""Extend a cause with a description of the C++ branch that explains it.
+"""Extend the advice for a student with the C++ condition or jump that explains a defect.
 
-Every sentence states only what a trace has recorded. The student has to decide whether the branch
-itself is wrong, or only gets wrong values.
+The advice states only what was recorded in a traced run. The student has to decide whether the
+condition itself is wrong, or only gets wrong values.
 """
 
 import re
@@ -38,7 +38,7 @@ _CALLED_BY_DRIVER = re.compile(
 
 
 def with_branch(cause: Cause, live: LiveRun) -> Cause:
-    """Return `cause` with the branch that explains it, or unchanged if none is found.
+    """Return `cause` extended by the C++ condition or jump that explains it, if one is found.
 
     This compiles the student's files once more and repeats the run, which takes some seconds.
     """
@@ -141,9 +141,10 @@ def _find_relevant_blockers(
     targets: Sequence[Statement],
     functions: set[str],
 ) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
-    """Yield the branches that kept the `targets` from running, ignoring message dispatch.
+    """Yield the branches that kept the statements in `targets` from running.
 
-    Each item is (branching statement, (branch, skipped statement)).
+    Branches that only select the handler for a message are left out. Each item is (branching
+    statement, (branch, skipped statement)).
     """
     for target in targets:
         found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
@@ -165,7 +166,10 @@ def _find_relevant_blockers(
 def _explain_uncalled(
     cause: Cause, code: Instrumented, calls: CallGraph, step: MissingStep
 ) -> Cause:
-    """If exactly one uncalled function would perform the missing step, name it in `cause`."""
+    """Extend `cause` if the code for `step` exists, but in a function that nothing calls.
+
+    `cause` is returned unchanged unless there is exactly one such function.
+    """
     with_step = {s.function for s in code.statements if re.search(step.pattern, s.code)}
     uncalled = [
         body
@@ -196,9 +200,10 @@ def _is_threshold(branch: Branch) -> bool:
 
 
 def _shows_mistake(branch: Branch) -> bool:
-    """Return whether `branch` itself is to blame, because it jumps or its operands do change.
+    """Return whether the student's mistake is probably in `branch` itself.
 
-    If an operand is constant, the real mistake may be that nothing updates it.
+    This is assumed if the branch jumps, or if a compared value changes during the run. If all
+    values are constant, the real mistake may be that nothing updates them.
     """
     return branch.jump is not None or any(
         low < high for low, high in _operand_ranges(branch).values()

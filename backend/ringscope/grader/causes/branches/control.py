@@ -54,11 +54,13 @@ class ControlFlow:
     def find_blockers(
         self, target: Statement, functions: set[str], depth: int = _MAX_DEPTH
     ) -> Iterator[Branch]:
-        """Yield each branch that kept `target` from running.
+        """Yield the branches that kept `target` from running.
+
+        If the function of `target` was never entered, the search continues in its callers.
 
         Args:
-            functions: Only calls from the functions with these names are followed.
-            depth: The maximum number of calls to follow outwards.
+            functions: The names of the callers that may be searched.
+            depth: The maximum number of levels of callers to search.
         """
         for skipped in (target, *target.ancestors()):
             if (parent := skipped.parent) is None:
@@ -78,7 +80,7 @@ class ControlFlow:
                     yield from self.find_blockers(caller, functions, depth - 1)
 
     def find_early_exit(self, guard: Statement) -> Branch | None:
-        """Return the branch whose jump left the loop around `guard` early, or None."""
+        """Return the branch that ended the loop around the statement `guard` early, or None."""
         loop = next((outer for outer in guard.ancestors() if outer.kind == "loop"), None)
         if loop is None:
             return None
@@ -98,10 +100,10 @@ class ControlFlow:
         return None
 
     def find_assignment(self, guard: Statement) -> Statement | None:
-        """Return the nearest earlier statement that sets the first variable tested by `guard`.
+        """Return the statement that computes the value which the `if` statement `guard` tests.
 
-        For a test such as `found != list.end()`, the decision was really made in that assignment.
-        Returns None if the same block has no such statement.
+        For `if (found != list.end())`, this is the nearest earlier assignment to `found`. Returns
+        None if the same block has no such statement.
         """
         if variable := re.match(r"if\s*\([\s!(]*(\w+)\s*[!=)]", guard.code):
             assigns = re.compile(rf"\b{variable[1]}\s*=(?!=)(?!\s*(?:true|false)\b)").search
@@ -153,7 +155,10 @@ class ControlFlow:
                 yield jump
 
     def _behind_flag(self, branch: Branch, functions: set[str], depth: int) -> list[Branch]:
-        """If `branch` is a false `if (flag)`, return the branches that skipped `flag = true`."""
+        """Explain a false `if (flag)` by the branches that kept `flag = true` from running.
+
+        The list is empty if `branch` is another kind of condition, or if the flag was set.
+        """
         flag = re.fullmatch(r"if\s*\(\s*(\w+)\s*(?:==\s*true\s*)?\)", branch.statement.code)
         if flag is None or branch.outcome or not depth:
             return []
@@ -168,7 +173,10 @@ class ControlFlow:
         return [found for setter in setters for found in self.find_blockers(setter, functions, 0)]
 
     def _last_evaluations(self, guard: Statement, before: int) -> list[Evaluation]:
-        """Return the evaluations from the last time that `guard` ran before the index `before`."""
+        """Return how the condition of `guard` was evaluated the last time that it ran.
+
+        Only the part of the trace up to the position `before` is considered.
+        """
         starts = (index for index, ran in self._trace.order if ran is guard and index < before)
         start, evaluations = max(starts, default=before), self._trace.evaluations[guard]
         first, end = (

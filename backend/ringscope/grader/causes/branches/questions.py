@@ -1,4 +1,4 @@
-"""Map each defect to the C++ lines that should or should not have run, and to the ticks."""
+"""Decide which C++ statements, peer and ticks to trace in order to explain each kind of defect."""
 
 from typing import NamedTuple
 
@@ -27,11 +27,10 @@ class MissingStep(NamedTuple):
 
     Attributes:
         pattern: A regular expression that matches the statements which should have run.
-        task: Only the function for this task and its callees are searched. If it is empty, all
-            functions are searched.
+        task: The job of the function to search, such as "receive". Its callees are searched too. If
+            this is empty, all functions are searched.
         does: What the statement does, as a phrase for messages, such as "logs a join".
-        is_timeout: Whether a timeout should trigger the step, or None if unknown. It is used to
-            choose between several branches.
+        is_timeout: Whether a timeout should trigger the code, or None if unknown.
     """
 
     peer: int
@@ -98,7 +97,10 @@ _UNWANTED = {
 
 
 def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None:
-    """Return the missing or wrong step to trace for `cause`, or None if tracing cannot help."""
+    """Return the code that should have run, or should not have run, according to `cause`.
+
+    Returns None if tracing the student's C++ cannot help to explain this cause.
+    """
     if cause.peer is None or cause.tick is None or cause.kind:
         return None
     peer, tick, kind = cause.peer, cause.tick, live.log.test

@@ -92,10 +92,9 @@ class CallGraph:
 
 
 def instrument(live: LiveRun, file: str) -> Instrumented:
-    """Return a copy of the student's source code with probes added.
+    """Return a copy of the student's C++ that records which statements and conditions run.
 
-    If `file` belongs to `MP2Node`, the files of `MP1Node` get no probes. Otherwise, those of
-    `MP2Node` get none.
+    `file` is the file under suspicion. The other layer (`MP1Node` or `MP2Node`) is not traced.
     """
     code = cast(CppCode, live.code)
     sources = code.sources
@@ -109,10 +108,12 @@ def instrument(live: LiveRun, file: str) -> Instrumented:
 def record_trace(
     live: LiveRun, code: Instrumented, peer: int, ticks: range, *, only_messages: bool = False
 ) -> Trace | None:
-    """Build `code`, repeat the run with it, and return what `peer` did in `ticks`.
+    """Build the instrumented `code`, repeat the run with it, and return what `peer` did in `ticks`.
 
-    Returns None if the copy does not build, or if its run differs from the original one. Probes
-    move variables in memory, so that can happen to a program with a memory error.
+    With `only_messages`, the peer is traced only while it handles a message.
+
+    Returns None if the build fails, nothing is recorded, or the log differs from the original
+    run's. The log can differ if the program has a memory error, as tracing moves its variables.
     """
     solution = cast(CppCode, live.code)
     had_run_away = solution.has_run_away

@@ -19,7 +19,10 @@ def has_correct_result(trace: OperationTrace) -> bool:
 
 
 def find_counting_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if the coordinator's result is missing, wrong, repeated or late."""
+    """Diagnose a coordinator whose logged result is missing, wrong, repeated or late.
+
+    Returns None if the result of the traced operation is correct.
+    """
     if (fault := _find_wrong_result(trace)) is None:
         return None
     run, (defect, logs, line) = trace.live, fault

@@ -33,9 +33,10 @@ def own_heartbeats(view: View, peer: int) -> list[int]:
 
 
 def is_refresh(turn: Turn, member: int) -> bool:
-    """Return whether `turn` adds the entry for `member` or gives it a new timestamp.
+    """Return whether the call `turn` adds `member` to the peer's list or renews its timestamp.
 
-    A lower timestamp counts only if the turn handled a message. Otherwise it is taken for a marker.
+    A decreased timestamp counts only while the peer handles a message. At other times, it is
+    assumed to be the student's way of marking the entry, for example as failed.
     """
     old, new = turn.before.entry(member), turn.after.entry(member)
     if old is None or new is None:
@@ -46,9 +47,11 @@ def is_refresh(turn: Turn, member: int) -> bool:
 def locate_heartbeat_store(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
     """Guess the `file:line` at which the student's code stores heartbeats.
 
-    Returns the location, and a sentence that names the lines which compare heartbeats. The sentence
-    is empty if there are no or many such lines, or if `is_handling` is false. Pass false if the
-    peer was not handling a message.
+    Args:
+        is_handling: Whether the heartbeat was stored while the peer handled a message.
+
+    Returns:
+        The location, and a sentence for the student on where heartbeats are compared (or "").
     """
     lines = next(filter(None, map(run.lines_with, _COMPARES)), ())
     if is_handling and 0 < len(lines) <= _MAX_NAMED_LINES:
@@ -58,9 +61,9 @@ def locate_heartbeat_store(run: LiveRun, is_handling: bool = True) -> tuple[str,
 
 
 def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause | None:
-    """Return the cause if a peer stores a higher heartbeat for `member` than the member has.
+    """Diagnose a peer that stores a higher heartbeat for `member` than the member itself has.
 
-    Only ticks up to and including `until` are examined.
+    Returns None if this does not happen by tick `until`.
     """
     earlier = (turn for turn in _inflating_turns(run, member) if turn.tick <= until)
     if not (turns := sorted(earlier, key=lambda turn: turn.tick)):
@@ -87,7 +90,10 @@ def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause 
 
 
 def _inflating_turns(run: LiveRun, member: int) -> Iterator[Turn]:
-    """Yield the turns that store a heartbeat of `member` that neither it nor the sender had."""
+    """Yield the calls in which a peer invents a heartbeat for `member`.
+
+    Such a heartbeat is higher than the member's own, and than any that the peer or the sender knew.
+    """
     for peer in (peer for peer in run.log.group.members if peer != member):
         for turn in run.changes(peer, member):
             actual = own_heartbeats(run.view(turn.tick, member), member)

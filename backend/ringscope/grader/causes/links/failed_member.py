@@ -34,10 +34,10 @@ def diagnose_missing_removal(run: LiveRun) -> LossCause | None:
 
 
 def diagnose_repeated_removal(run: LiveRun, until: int) -> LossCause | None:
-    """Return why a peer logs the removal of a failed member again before tick `until`.
+    """Return why a peer logs the removal of a failed member again before tick `until`, or None.
 
-    Returns None if no cause is found. It also does if only one peer fails, because the course
-    counts repeated removals only in the test with several failures.
+    Only runs in which several peers fail are examined, because the course counts repeated removals
+    only there.
     """
     group = run.log.group
     for record in run.log.records.of(RemovedRecord) if len(group.failed) > 1 else ():
@@ -106,9 +106,11 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
 def _diagnose_late_refresh(
     run: LiveRun, late: Sequence[Turn], member: int, about: str
 ) -> LossCause | None:
-    """Return the cause for the turns `late`, which update an entry long after `member` failed.
+    """Diagnose why a peer keeps updating its list entry for `member` long after the member failed.
 
-    `about` describes the failed member, for use in the finding.
+    Args:
+        late: The calls in which the peer updated the entry.
+        about: A description of the member for messages, such as "peer 3, which fails at tick 100".
     """
     turn = late[0]
     old, new = turn.before.entry(member), turn.after.entry(member)

@@ -19,7 +19,7 @@ class Moment(NamedTuple):
 
     Attributes:
         does: The peer's action as a verb for messages: "removes", "erases" or "stops sending to".
-        turn: The turn in which it happened, if known.
+        turn: The call into the peer's code in which it happened, if known.
         removal: The logged removal, if there is one.
     """
 
@@ -56,10 +56,10 @@ def find_first_given_up(run: LiveRun, until: int) -> Moment | None:
 
 
 def find_last_send(run: LiveRun, peer: int, until: int) -> Moment | None:
-    """Return the moment just after the last message that `peer` sent before tick `until`.
+    """Return the moment at which `peer` falls silent, just after its last send before tick `until`.
 
-    The moment's member is the one with the oldest entry in the peer's list. Returns None if the
-    list has no other member.
+    The peer may have taken its members for failed. The result names the one with the oldest
+    timestamp in the peer's list. It is None if the list has no other member.
     """
     sent = sent_to_others(run, range(until), peer)
     tick = sent[-1].tick + 1 if sent else 0
@@ -74,13 +74,13 @@ def find_last_send(run: LiveRun, peer: int, until: int) -> Moment | None:
 
 
 class GivenUp:
-    """The history of a live member's entry, up to the `Moment` when a peer treated it as failed.
+    """The history of a live member's entry in a peer's list, until the peer treated it as failed.
 
     Attributes:
-        changes: The peer's earlier turns that added or changed the entry.
-        renewal: The last of these turns that gave the entry a new timestamp, if any.
+        changes: The earlier calls into the peer's code that added or changed the entry.
+        renewal: The last of these calls that gave the entry a new timestamp, if any.
         entry: The entry as `renewal` stored it.
-        gap: The ticks from `renewal`, or else from the logged join, to the moment.
+        gap: The ticks without an update, counted from `renewal` or else from the logged join.
     """
 
     def __init__(self, run: LiveRun, moment: Moment) -> None:
@@ -100,7 +100,10 @@ class GivenUp:
 
     @property
     def place(self) -> str:
-        """The `file:line` that logged the removal, or else that of the responsible function."""
+        """The `file:line` in the student's code that logged the wrong removal.
+
+        If that is unknown, this is the location of the function that probably made the removal.
+        """
         removal, is_handling = self.moment.removal, self.turn and self.turn.handled
         logger = self.live.logger(removal) if removal else ""
         return logger or self.live.function("receive" if is_handling else "tick").place
@@ -108,7 +111,7 @@ class GivenUp:
     def cause(
         self, defect: Defect, finding: str, reasons: Sequence[str] = (), *, place: str, tick: int
     ) -> LossCause:
-        """Create a cause whose text describes the wrong removal, followed by `finding`."""
+        """Create a diagnosis that says which live member was removed, and then gives `finding`."""
         cause = LossCause(defect, finding, reasons, peers=[self.peer], place=place, tick=tick)
         return self.with_moment(cause)
 

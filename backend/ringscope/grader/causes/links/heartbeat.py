@@ -24,9 +24,10 @@ def heartbeat(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
 
 
 def diagnose_before_crash(run: LiveRun) -> LossCause | None:
-    """Return the cause of a bogus join or a false removal before the program crashed, if any.
+    """Diagnose a membership defect that occurred before the program crashed, or return None.
 
-    Either would cost points even without the crash.
+    This looks for the join of a nonexistent peer and for the removal of a live one. Either would
+    cost points even without the crash.
     """
     joins, members = run.log.records.of(JoinedRecord), run.log.group.members
     strangers = [join for join in joins if join.member not in members and join.tick < run.end]
@@ -41,7 +42,8 @@ def _diagnose_joins(lost: LostCheck, run: LiveRun) -> LossCause | None:
 def _diagnose_removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
     """Return the cause of wrong or missing removals, or None if none is found.
 
-    Only the accuracy check counts false and repeated removals. The earlier of the two is diagnosed.
+    The accuracy check also counts repeated removals and removals of live peers. If both occur, the
+    one that happens first is diagnosed.
     """
     log, is_accuracy = lost.log, lost.part == "accuracy"
     until = run.end if is_accuracy else log.conditions.crash_tick

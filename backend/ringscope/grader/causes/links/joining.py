@@ -44,7 +44,7 @@ def diagnose_joining(run: LiveRun) -> LossCause | None:
 
 
 def find_group_exit(run: LiveRun) -> LossCause | None:
-    """Return the cause if a live peer sets `inGroup` back to false and never rejoins."""
+    """Diagnose a live peer that sets `inGroup` back to false and never rejoins, or return None."""
     for peer in run.log.group.survivors:
         if _was_in_group(run, peer) and not run.view(run.end, peer).in_group:
             turn = next(turn for turn in reversed(run.turns[peer]) if turn.before.in_group)

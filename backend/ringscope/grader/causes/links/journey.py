@@ -58,12 +58,12 @@ class OperationTrace:
 
     @property
     def should_succeed(self) -> bool:
-        """Whether replicas should report success, which is true except for the invalid key."""
+        """Whether replicas should report success. It is false for the test's nonexistent key."""
         return self.key != INVALID_KEY
 
     @cached_property
     def creation(self) -> "OperationTrace | None":
-        """The trace of the create of this key, or None if it is unknown or is this operation."""
+        """The trace of the earlier operation that created this key, or None if there is none."""
         creates = self.live.log.requests.for_key("create", self.key)
         return (
             OperationTrace.of(self.live, creates[0]) if creates and self.kind != "create" else None
@@ -118,9 +118,9 @@ class OperationTrace:
 
     @cached_property
     def _all_results(self) -> list[ResultRecord]:
-        """The coordinators' result lines of all operations.
+        """The lines in which coordinators log the result of any operation in the run.
 
-        A peer may log these while it handles an unrelated request, so they are not replica lines.
+        A replica may log one while it handles a request, so `lines_of` must leave these out.
         """
         requests = self.live.log.requests.all
         return [line for request in requests for line in request.results]

@@ -1,4 +1,4 @@
-"""Compare each logged join or removal with what the peer did to its list in the same turn."""
+"""Check that each logged join or removal matches what the peer did to its member list."""
 
 from collections.abc import Sequence
 from functools import partial
@@ -27,10 +27,10 @@ _MISREAD = (
 
 
 def find_wrong_line(run: LiveRun, records: Sequence[AboutMember]) -> LossCause | None:
-    """Return the cause of the first join or removal line in `records` with a wrong address.
+    """Diagnose the first join or removal line in `records` that has a wrong address.
 
-    An address is wrong if no peer has it, or if it does not fit what the logging peer did in that
-    turn. Returns None if no line is found to be wrong.
+    An address is wrong if no peer has it, or if it does not match the change that the logging peer
+    made to its member list. Returns None if no line is found to be wrong.
     """
     found = (_check_line(run, record, turn) for record in records if (turn := run.turn_of(record)))
     return next(filter(None, found), None)
@@ -75,7 +75,10 @@ def _check_line(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | No
 
 
 def find_wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
-    """Return the cause if a peer erases a live member instead of a failed one by tick `until`."""
+    """Diagnose a peer that erases a live member from its list instead of a failed one.
+
+    Returns None if this is not seen by tick `until`.
+    """
     group, start = run.log.group, run.log.group.first_failure or until
     turns = (
         turn for history in run.turns.values() for turn in history if start < turn.tick <= until
@@ -110,7 +113,10 @@ def find_wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
 
 
 def find_bogus_target(run: LiveRun, until: int) -> LossCause | None:
-    """Return the cause if a peer lists a nonexistent address and sends to it by tick `until`."""
+    """Diagnose a peer that has a nonexistent address in its member list and sends to it.
+
+    Returns None if this does not happen by tick `until`.
+    """
     refused = (
         message for message in run.refused if message.tick <= until and not message.is_too_large
     )
@@ -138,7 +144,10 @@ def _unsigned(numbers: Sequence[int]) -> list[int]:
 
 
 def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
-    """Trace the nonexistent `member` in the list of `peer` back to the turn that first added it."""
+    """Diagnose how the nonexistent `member` got into the member list of `peer`.
+
+    The entry is followed back through the messages to the peer that first added it.
+    """
     turn = next(turn for turn in run.turns[peer] if member in _unsigned(turn.after.ids))
     while (message := turn.handled) and member in _unsigned(message.view.ids):
         turn = next(
@@ -179,7 +188,7 @@ def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
 
 
 def _left_out(run: LiveRun, message: Sent) -> set[int]:
-    """Return the members that the sender already knew, but whose ids are not in `message`."""
+    """Return the members that were in the sender's list, but whose ids are not in `message`."""
     before = message.origin.before.ids if message.origin and is_readable(message) else ()
     known = {*before} & {*run.log.group.members} - {message.target}
     return {listed for listed in known if not has_number(message, listed)}
