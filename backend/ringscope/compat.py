@@ -160,11 +160,14 @@ def _find_spec(name: str) -> ModuleSpec | None:
 
 
 class ReleaseError(RuntimeError):
-    """A worker runs a different release of Ringscope than its client."""
+    """A remote worker has a different Ringscope release than the process that sent it the work."""
 
 
 def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
-    """Wrap `work` so that it raises `ReleaseError` on a worker with another Ringscope release."""
+    """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
+
+    The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
+    """
     return partial(_call_in_release, ringscope.__version__, work)
 
 

@@ -36,8 +36,8 @@ class RunStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     Attributes:
         scenario: The text of the `.conf` file.
         engine: The version of the simulation's rules.
-        peers_log: Whether the peers write their own lines of dbg.log about members and results. See
-            `PeerLogged`.
+        peers_log: Whether the peers' own code writes the dbg.log lines about members and results.
+            These lines arrive as `PeerLogged` events.
     """
 
     name: str
@@ -50,10 +50,10 @@ class RunStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
 
 class ActionApplied(Event, frozen=True, gc=False, tag=True):
-    """An action took effect. In JSON it is its scenario `line`, such as `AT 120 FAIL 3`.
+    """An action, such as a client operation or a crash, took effect.
 
     `injected` is true if a user added the action during the run, and false if it is in the
-    scenario.
+    scenario. In JSON, the field `line` has the action as text, such as `AT 120 FAIL 3`.
     """
 
     action: Action = msgspec.field(name="line")
@@ -74,9 +74,9 @@ class PeerStarted(Event, frozen=True, gc=False, tag=True):
     """A peer started.
 
     Attributes:
-        starts_group: Whether it is the first member, and so sends no join request.
-        keeps_store: Whether it restarted with the copies on its disk. `CopyStored` events list
-            them.
+        starts_group: Whether the peer is the first member, and so sends no join request.
+        keeps_store: Whether the peer restarted with the keys on its disk. `CopyStored` events list
+            these keys.
     """
 
     peer: int
@@ -92,8 +92,8 @@ class Interruption(msgspec.Struct, frozen=True, gc=False):
         place: The location of that send or reply in the code.
         kind: The kind of that message, or "" for a reply to a client.
         told: The peers to which the handler had already sent this kind of message.
-        unsent: The first kind of message that the handler would have sent next.
-        untold: The peers that would have received `unsent`.
+        unsent: The kind of the first message that the crash prevented.
+        untold: The peers that would have received the prevented message.
         unwritten: The disk entries that the handler would have changed.
     """
 
@@ -122,9 +122,9 @@ class PeerFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A peer crashed and lost its memory.
 
     Attributes:
-        group_failure: Whether this is part of the course's crash of half the group, whose log line
-            is spelt differently.
-        within: Where the crash interrupted the peer's turn, or None if it came between two turns.
+        group_failure: Whether the crash belongs to the course's test in which half of the peers
+            crash at once. dbg.log spells such crashes differently.
+        within: Where the crash interrupted the peer's code, or None if no code was running.
     """
 
     peer: int
@@ -155,7 +155,10 @@ class MembersJoined(Event, frozen=True, gc=False, tag=True):
 
 
 class MembersSuspected(Event, frozen=True, gc=False, tag=True):
-    """`observers[i]` began to suspect `members[i]`, after over T_FAIL ticks without a heartbeat."""
+    """Peers began to suspect that members have failed: `observers[i]` suspects `members[i]`.
+
+    With the built-in protocols, this happens after more than T_FAIL ticks without a heartbeat.
+    """
 
     observers: Sequence[int]
     members: Sequence[int]
@@ -169,7 +172,10 @@ class MembersTrusted(Event, frozen=True, gc=False, tag=True):
 
 
 class MembersRemoved(Event, frozen=True, gc=False, tag=True):
-    """`observers[i]` removed `members[i]`, which left or was silent for over T_CLEANUP ticks."""
+    """Peers removed members from their member lists: `observers[i]` removed `members[i]`.
+
+    With the built-in protocols, the member has left or was silent for more than T_CLEANUP ticks.
+    """
 
     observers: Sequence[int]
     members: Sequence[int]
@@ -183,9 +189,10 @@ MembershipEvent = MembersJoined | MembersTrusted | MembersSuspected | MembersRem
 
 
 class FaultBegan(Event, frozen=True, gc=False, tag=True):
-    """A fault is active from this tick on. In JSON it is its scenario `line`.
+    """A fault is active from this tick on.
 
-    `live` lists the live members at that moment. Random partitions choose their sides from them.
+    `live` lists the members that are running at that moment. A random partition splits these peers.
+    In JSON, the field `line` has the fault as a line of a scenario.
     """
 
     fault: Action = msgspec.field(name="line")
@@ -208,18 +215,20 @@ class FaultStruck(Event, frozen=True, gc=False, tag=True):
 
 
 class MessagesSent(Event, frozen=True, gc=False, tag=True):
-    """All messages that one layer sent in this tick, as parallel lists in sending order.
+    """The messages that one layer (membership or store) sent in this tick, in sending order.
+
+    Item i of each list, except `copies`, describes message i.
 
     Attributes:
-        fates: The delivery outcome of each message. It arrives in the next tick (0), is lost by
-            chance (1), is cut off (2), or is held back (3).
-        arrivals: The tick in which each message arrives, or 0 for never. It is -1 if the tick is
-            not known yet, and `MessagesReleased` then reports the arrival.
-        keys: The keys that each store message is about. Empty in the membership layer.
-        transactions: The client operation of each store message, or 0 if it has none. Empty in the
+        fates: The delivery outcome: 0 arrives in the next tick, 1 is lost by chance, 2 is cut off,
+            and 3 is held back.
+        arrivals: The tick of arrival, or 0 for never. If it is -1, the tick is not known yet, and a
+            later `MessagesReleased` reports the arrival.
+        keys: The keys that the message is about. Empty in the membership layer.
+        transactions: The number of the message's client operation, or 0 for none. Empty in the
             membership layer.
-        copies: The last `len(copies)` messages are duplicates made by faults. This list has the
-            index of each one's original.
+        copies: For each duplicate that a fault made, the index of the original message. The
+            duplicates are the last messages in the other lists.
     """
 
     layer: Layer
@@ -234,16 +243,16 @@ class MessagesSent(Event, frozen=True, gc=False, tag=True):
 
 
 class BytesSent(Event, frozen=True, gc=False, tag=True):
-    """Programs sent `count` bytes of packet data in this tick, including lost packets."""
+    """Peers that run a `Program` sent `count` bytes in this tick, including lost packets."""
 
     count: int
 
 
 class MessagesHeld(Event, frozen=True, gc=False, tag=True):
-    """Messages reached peers that skip their turn, and wait there.
+    """Messages reached peers that do not run in this tick, such as paused peers, and wait there.
 
     Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
-    `MessagesSent`. If its target crashes meanwhile, it is dropped without an event.
+    `MessagesSent`. If the receiver crashes meanwhile, the message is dropped without an event.
     """
 
     layer: Layer
@@ -252,7 +261,7 @@ class MessagesHeld(Event, frozen=True, gc=False, tag=True):
 
 
 class MessagesReleased(Event, frozen=True, gc=False, tag=True):
-    """Held messages arrived whose arrival tick was not known in advance.
+    """Messages that were held back for an unknown time have arrived.
 
     Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
     `MessagesSent`.
@@ -264,9 +273,9 @@ class MessagesReleased(Event, frozen=True, gc=False, tag=True):
 
 
 class MessagesCounted(Event, frozen=True, gc=False, tag=True):
-    """How many messages of one layer each peer sent and received in this tick.
+    """How many messages each peer sent and received in this tick, in one layer.
 
-    Index i belongs to peer i + 1.
+    The `layer` is membership or store. `sent[i]` and `received[i]` belong to peer i + 1.
     """
 
     layer: Layer
@@ -275,9 +284,10 @@ class MessagesCounted(Event, frozen=True, gc=False, tag=True):
 
 
 class TickEnded(Event, frozen=True, gc=False, tag=True):
-    """A tick ended. This is its last event, with message counts over all peers and both layers.
+    """A tick ended. This is the tick's last event, and has its total message counts.
 
-    As in the course's program, `sent` does not include the `lost` messages.
+    The counts cover both membership and store messages. As in the course's C++ program, `sent` does
+    not include the `lost` messages.
     """
 
     sent: int
@@ -289,16 +299,16 @@ class TickEnded(Event, frozen=True, gc=False, tag=True):
 
 
 class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """A client sent an operation to `coordinator`.
+    """A client sent an operation to the peer `coordinator`.
 
     Attributes:
         transaction: The number of the operation, counted from 1 over the whole run.
-        value: The value to write. For a read or delete by the course's driver, the expected value.
+        value: The value to write. For a read or delete of a course test, the expected value. It is
+            None for an operation that a user's `Workload` defines.
         operands: Any further arguments on the operation's scenario line.
-        request: For a node with a workload, the operation's line in lower case, such as
-            `write x 3`. Such an operation has no `value` here. Its `OperationEnded` has the answer
-            as JSON.
-        reads: Whether this is an operation of a workload that changes nothing.
+        request: For an operation of a `Workload`, its text, such as `write x 3`. The answer will be
+            in `OperationEnded`, as JSON.
+        reads: Whether this is a read-only operation of a `Workload`.
     """
 
     transaction: int
@@ -326,8 +336,8 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
 class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
     """A replica carried out its part of a client operation (`ok` is true), or refused it.
 
-    A replica may report both for one write, if its own copy did not allow the write but the newest
-    copy did.
+    A replica may first refuse a write and later carry it out. This happens if its own copy of the
+    key forbids the write, but a newer copy on another replica allows it.
     """
 
     transaction: int
@@ -339,20 +349,22 @@ class ReplicaAnswered(Event, frozen=True, gc=False, tag=True):
 
 
 class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """A client operation ended. An operation that is still pending when the run ends has no end.
+    """A client operation ended. Operations that are still pending at the end of a run get no event.
 
-    The `outcome` is one of these:
+    For the built-in store, the `outcome` means:
 
     - success: A quorum holds the copy that was written or read.
-    - failure: The newest copy does not allow the operation, and the client's value was not written.
+    - failure: The key's state forbids the operation, as in a create of an existing key. The
+      client's value was not written.
     - timeout: Too few replicas answered in time, so a write may or may not take effect.
     - lost: The coordinator went down, so the client gets no answer.
 
     Attributes:
         accepted: The number of replicas that confirmed the write, or allowed the operation.
-        answered: The number of replicas that replied in the last round.
-        logged: For a timeout of a student's C++, what the code logged instead of an answer. It is
-            `fail` if a success was due, and `unclear` if the logged result may be right.
+        answered: The number of replicas that replied in the last round of messages.
+        logged: Set only for a timeout in a student's C++. `fail` means that the code logged a
+            failure where a success was expected. `unclear` means that its logged result may be
+            right.
     """
 
     transaction: int
@@ -369,7 +381,8 @@ class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True)
 class CopyStored(Event, frozen=True, gc=False, tag=True):
     """`peer` stored a version of `key`. A `value` of None marks the key as deleted (a tombstone).
 
-    The `cause` is a client's `write`, a `repair`, `stabilisation`, or a restart with a `disk`.
+    `cause` says why the version was stored. For example, "write" is a client's write, and "disk"
+    means that the peer restarted with this version on its disk.
     """
 
     peer: int
@@ -387,15 +400,16 @@ class CopyDropped(Event, frozen=True, gc=False, tag=True):
 
 
 class WaitChanged(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
-    """The set of peers that `peer` must hear from before it serves some of its keys has changed.
+    """`peer` began or stopped waiting for other peers, or waits for different peers than before.
 
-    Waits that end by themselves within T_CLEANUP ticks are not reported.
+    While it waits, the peer cannot serve some of its keys. Waits that end by themselves within
+    T_CLEANUP ticks are not reported.
 
     Attributes:
         awaited: The peers that it waits for. If this is empty, the wait is over.
-        reason: `outage` if the whole group was down and they may have newer copies, or `hand-over`
-            if their copies have not arrived.
-        wiped: The members that are back without their disks, and so cannot replace the awaited.
+        reason: `outage` if the whole group was down, so the awaited peers may have newer data.
+            `hand-over` if the awaited peers have yet to send their copies of the keys.
+        wiped: The members that restarted with empty disks, and so cannot supply the missing data.
     """
 
     peer: int
@@ -422,10 +436,10 @@ class NodeChanged(Event, frozen=True, gc=False, tag=True):
 class NodeSaid(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
     """A user's node called `say` to describe what it is doing.
 
-    The virtual operating system of a `Program` also reports its observations with this event.
+    For a `Program`, Ringscope also uses this event to report notable things that it has observed.
 
     Attributes:
-        observed: The kind of such an observation, for example `cut`. It is empty for `say`.
+        observed: The kind of observation, such as `cut` for a truncated datagram. Empty for `say`.
         place: The `file:line` of the observation, if any.
     """
 
@@ -475,8 +489,8 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
         handled: The message or client operation that the handler was called for, if any.
         callers: For a student's C++, the calls that led to `line`, innermost first.
         is_endless: Whether the C++ was stopped in an endless loop.
-        peer_goes_on: Whether the error ended only the thread `handler` of a program, so that the
-            peer need not crash.
+        peer_goes_on: Whether the error ended only one thread of a `Program`. In that case,
+            `handler` names the thread.
         limit: The resource limit that the code exceeded, if any. The run is then stopped, and each
             running peer gets this event.
     """
@@ -545,18 +559,19 @@ class EventuallyChanged(Event, frozen=True, gc=False, tag=True):
 
 
 class InvariantsUnchanged(Event, frozen=True, gc=False, tag=True):
-    """Lists the invariants that have not been exercised so far, because nothing they read changed.
+    """Lists the invariants that prove nothing so far, because the state they read never changed.
 
-    `numbers` are their indexes, from 0. Recordings omit this event.
+    `numbers` are the indexes of these invariants, from 0. Recordings omit this event.
     """
 
     numbers: tuple[int, ...]
 
 
 class OperationAnsweredLate(Event, frozen=True, gc=False, tag=True):
-    """A node answered a blocking request after its timeout, so the client did not get the answer.
+    """A node answered an operation after its client had timed out, so the answer was not delivered.
 
-    Recordings omit this event.
+    This is reported for blocking operations, which may wait, such as acquiring a lock. Recordings
+    omit this event.
     """
 
     transaction: int
@@ -565,9 +580,9 @@ class OperationAnsweredLate(Event, frozen=True, gc=False, tag=True):
 
 
 class OperationForwarded(Event, frozen=True, gc=False, tag=True):
-    """A node with a `RingLayout` sent a message on behalf of a pending client operation.
+    """Peer `source` sent a message to `target` while working on a pending client operation.
 
-    Recordings omit this event.
+    Only users' nodes with a `RingLayout` report this. Recordings omit this event.
     """
 
     transaction: int
@@ -576,9 +591,10 @@ class OperationForwarded(Event, frozen=True, gc=False, tag=True):
 
 
 class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
-    """Messages were sent for client operations. Only hosts with `reports_replies` emit this.
+    """Peers sent messages that belong to client operations.
 
-    Each of the `messages` is (transaction, kind, source, target). The target 0 is the client.
+    Each of the `messages` is (transaction, kind, source, target). The target 0 is the client. The
+    event is emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
     """
 
     messages: Sequence[tuple[int, str, int, int]]

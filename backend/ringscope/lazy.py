@@ -34,8 +34,8 @@ def lazy_names(
 ) -> Callable[[str], object]:
     """Return a module `__getattr__` for `package` that imports each of `names` on first use.
 
-    The submodules in `modules` are imported in order until one has the name, so list the cheap ones
-    first.
+    To find a name, it imports the submodules listed in `modules` one by one, until one has the
+    name. So list the submodules that load fastest first.
     """
 
     def find(name: str) -> object:

@@ -1,7 +1,7 @@
-"""Write output files without ever replacing a file that Ringscope did not write.
+"""Helpers that protect users' files from being overwritten by Ringscope's output.
 
-Ringscope recognises most of its outputs by their first or last bytes. Its logs look like those of a
-student's program, so it keeps their digests in a hidden folder next to them.
+Ringscope recognises most of its own output files by their first or last bytes. Its logs look like
+those of a student's program, so it keeps their checksums in a hidden folder next to them.
 """
 
 import errno
@@ -69,9 +69,9 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
     A missing file, an empty file and a special file such as /dev/stdout may always be written.
 
     Args:
-        kind: The output format, such as "csv" or "log". An existing file must be of the same kind.
-        text: The content of the `.conf` to be written, if any. It may also replace a file that
-            differs only in its seed and rules.
+        kind: The output format, such as "csv" or "log". An existing file must have this format.
+        text: If the output is a scenario, its text. An existing file may then also be replaced if
+            it has the same lines, apart from `SEED` and `RULES`.
     """
     file = Path(path)
     if not file.is_file() or (kind == "log" and _is_own_log(file)):
@@ -91,7 +91,10 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
 
 @contextmanager
 def writing_log(file: Path) -> Iterator[None]:
-    """Record that Ringscope writes the log `file` in this context, so later runs may replace it."""
+    """Mark the log `file`, which the `with` block writes, as Ringscope's own output.
+
+    This saves a checksum of the log, so that later runs are allowed to overwrite it.
+    """
     record = _record_of(file, "mmh3")
     record.parent.mkdir(parents=True, exist_ok=True)
     # If the process is killed, the record stays empty, and then matches any log.

@@ -28,12 +28,12 @@ def join_words(things: Iterable[object], most: int | None = None, last: str = "a
 
 
 def quoted(sentences: Iterable[str]) -> str:
-    """Put each sentence in quotation marks, without its full stop, and join them into a list."""
+    """Join sentences into an English list such as `“A” and “B”`, dropping their full stops."""
     return join_words([f"“{sentence.removesuffix('.')}”" for sentence in sentences])
 
 
 def quote_names(*names: str | None) -> str:
-    """Put each key or value in backticks, and join them into an English list."""
+    """Put each of `names` in backticks, and join them into an English list like "a, b and c"."""
     return join_words([f"`{name}`" for name in names])
 
 
@@ -42,7 +42,10 @@ _NUMBERS = ("no", "one", "two", "three", "four", "five", "six", "seven", "eight"
 
 
 def number_word(n: int) -> str:
-    """Return a word such as `two` for 0 (`no`) to 10, and otherwise digits such as `1,000`."""
+    """Return `n` as a word if it is from 0 to 10, and otherwise in digits, as in `1,000`.
+
+    The word for 0 is `no`.
+    """
     return _NUMBERS[n] if 0 <= n < len(_NUMBERS) else f"{n:,}"
 
 
@@ -65,7 +68,7 @@ def verb(n: int, singular: str = "has", plural: str = "have") -> str:
 
 
 def were_checked(n: int, noun: str) -> str:
-    """Return the sentence `1 answer was checked.` or `1,200 answers were checked.`"""
+    """Return a sentence such as `1,200 answers were checked.`, where `noun` is "answer"."""
     return f"1 {noun} was checked." if n == 1 else f"{n:,} {noun}s were checked."
 
 
@@ -78,7 +81,7 @@ def capitalize(text: str) -> str:
 
 
 class OutcomeWords(NamedTuple):
-    """The verb forms for an operation's outcome, such as `fail`, `fails`, `failed`, `failed`."""
+    """The forms of the verb that describes an operation's outcome, such as "to time out"."""
 
     infinitive: str
     present: str
@@ -116,22 +119,31 @@ def peer_list(numbers: Sequence[int], most: int | None = None) -> str:
 
 
 def peer_set(numbers: Iterable[int], most: int = 6) -> str:
-    """Return a phrase such as `peers 1 and 2`, sorted, without duplicates, and cut after `most`."""
+    """Return a phrase such as `peers 1 and 2`, with the numbers sorted and without duplicates.
+
+    A list of more than `most` peers is shortened, as in `peers 1, 2 and 7 more`.
+    """
     return peer_list(sorted(set(numbers)), most)
 
 
 def name_peers(peers: Sequence[int]) -> str:
-    """Return a phrase such as `peers 1 and 2`, or only a count such as `seven peers` for many."""
+    """Return a phrase such as `peers 1 and 2`. Above five peers, give a count: `seven peers`."""
     return peer_list(sorted(peers)) if len(peers) <= NAMED else count(len(peers), "peer")
 
 
 def name_peers_again(peers: Sequence[int]) -> str:
-    """Refer to peers that the text has already mentioned: `peers 1 and 2`, or `the seven peers`."""
+    """Return a phrase for peers that a text has already mentioned, such as `peers 1 and 2`.
+
+    Above five peers, the phrase has only their count, as in `the seven peers`.
+    """
     return name_peers(peers) if len(peers) <= NAMED else f"the {name_peers(peers)}"
 
 
 def name_span(peers: Sequence[int]) -> str:
-    """Return `peers 3 to 7` for three or more consecutive peers, and otherwise use `name_peers`."""
+    """Return a phrase such as `peers 3 to 7` for three or more consecutive peers.
+
+    Other peers are listed or counted, as in `peers 1 and 4` or `seven peers`.
+    """
     if len(peers) > 2 and [*peers] == [*range(peers[0], peers[-1] + 1)]:
         return f"peers {peers[0]} to {peers[-1]}"
     return name_peers(peers)
@@ -146,10 +158,10 @@ def pronoun(peers: Sequence[int]) -> str:
 
 
 def escape_undecoded(text: str) -> str:
-    r"""Replace undecodable bytes in `text` with escapes like `\x9d`, and limit it to `MAX_TEXT`.
+    r"""Replace undecodable bytes in `text` with escapes like `\x9d`, and shorten a long result.
 
-    Such bytes come from decoding with "surrogateescape". The result can be encoded as UTF-8, but
-    may still contain control characters.
+    Such bytes come from decoding with "surrogateescape". The result is cut after `MAX_TEXT`
+    characters. It can be encoded as UTF-8, but may still contain control characters.
     """
     raw = text.encode(errors="surrogateescape") if not text.isascii() else b""
     shown = raw.decode(errors="backslashreplace") if raw else text

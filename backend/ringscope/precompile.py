@@ -1,6 +1,7 @@
-"""The list of kernels that are compiled ahead of time, so that no run waits for the compiler.
+"""List the simulation's inner loops (kernels) that are compiled to machine code ahead of time.
 
-`python -m ringscope.precompile FOLDER` builds the extension module for a wheel.
+Ordinary runs then need not wait for the compiler. `python -m ringscope.precompile FOLDER` builds
+the extension module for a wheel.
 """
 
 import sys
@@ -22,9 +23,9 @@ _EFFECTS = f"{_TABLE}, i4[:, :, ::1]"
 
 
 def usual_calls() -> list[KernelCall]:
-    """Return the kernels to precompile, with their argument types.
+    """Return the inner loops (kernels) to compile ahead of time, each with its argument types.
 
-    These are the calls that Python makes in runs of fewer than 32,000 ticks.
+    The list covers runs of fewer than 32,000 ticks.
     """
     return [
         KernelCall(function, signature)

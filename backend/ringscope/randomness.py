@@ -1,9 +1,9 @@
-"""A stateless random number generator that gives the same results in kernels and in Python.
+"""A stateless random number generator that gives the same results in compiled code and Python.
 
-`draw(key, a, b, c)` is the 32-bit MurmurHash3 (x86) of three words, with `key` as the seed. The key
-identifies a *stream*, and the words identify one draw, for example by tick, peer and attempt. So
-adding a draw in one place changes no other draw, and the results are the same on every machine and
-with every library version.
+`draw(key, a, b, c)` is the 32-bit MurmurHash3 (x86) of three integers, with `key` as the seed. The
+key identifies a *stream* of random numbers. The integers identify one draw, for example by tick,
+peer and attempt. So adding a draw in one place changes no other draw, and the results are the same
+on every machine and with every library version.
 """
 
 from struct import Struct
@@ -21,7 +21,10 @@ _pack_words = Struct("<3I").pack
 
 
 def stream_key(seed: int, name: str) -> int:
-    """Return the key for `draw` that identifies the random stream `name` in a run with `seed`."""
+    """Return the 32-bit key of the random number stream called `name`, in a run with `seed`.
+
+    Pass the key to `draw` to get numbers from that stream.
+    """
     return mmh3.hash(f"{seed}/{name}".encode(), signed=False)
 
 
@@ -36,7 +39,11 @@ def _absorb(state: int, word: int) -> int:
 
 @kernel
 def draw(key: int, a: int, b: int, c: int) -> int:
-    """Return 32 random bits that depend only on the stream `key` and the 32-bit words a, b, c."""
+    """Return 32 random bits that depend only on the arguments.
+
+    `key` selects a stream of random numbers. The 32-bit integers `a`, `b` and `c` select one number
+    in that stream, for example by tick, peer and attempt.
+    """
     state = _absorb(_absorb(_absorb(key, a), b), c) ^ 12
     state = ((state ^ (state >> 16)) * 0x85EBCA6B) & WORD
     state = ((state ^ (state >> 13)) * 0xC2B2AE35) & WORD
@@ -44,7 +51,7 @@ def draw(key: int, a: int, b: int, c: int) -> int:
 
 
 def draw_in_python(key: int, a: int, b: int, c: int) -> int:
-    """Return the same value as `draw`, but without the overhead of calling a kernel from Python."""
+    """Return the same 32 random bits as the compiled `draw`, but faster for Python callers."""
     return mmh3.hash(_pack_words(a, b, c), key, signed=False)
 
 
@@ -52,7 +59,8 @@ def draw_in_python(key: int, a: int, b: int, c: int) -> int:
 def draw_below(bound: int, key: int, a: int, b: int, c: int) -> int:
     """Return a random integer in `range(bound)` that depends only on the arguments.
 
-    `bound` must be at most 2**31. The other arguments are those of `draw`.
+    `bound` must be at most 2**31. `key` selects a stream of random numbers, and the 32-bit integers
+    `a`, `b` and `c` select one number in that stream.
     """
     return (draw(key, a, b, c) * bound) >> 32
 
@@ -79,7 +87,7 @@ class RandomStream:
         self._drawn: list[int] = []  # Numbers computed in advance, in reverse order.
 
     def state_for_hash(self) -> object:
-        """Return the number of draws so far."""
+        """Return the number of draws so far, which stands for this stream in a state hash."""
         return self._count - len(self._drawn)
 
     def randbelow(self, bound: int) -> int:

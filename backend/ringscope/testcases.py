@@ -79,11 +79,13 @@ def _below(folder: Path, name: str) -> Iterator[Path]:
 
 
 def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[str]]:
-    """Find the folders with students' solutions, given the `paths` of all files.
+    """Find the folders with C++ solutions of the assignments MP1 and MP2, given all file `paths`.
 
-    A folder inside another solution is ignored. A folder with `MP2Node.cpp` but no `MP1Node.cpp`
-    counts only if no folder has both. If `needs_mp1` is true, it counts only if no folder has
-    `MP1Node.cpp` at all.
+    A solution folder has `MP1Node.cpp`, and is not inside another folder with that file. It is an
+    MP2 folder if it also has `MP2Node.cpp`.
+
+    Folders with only `MP2Node.cpp` are a fallback. They count if no folder has `MP1Node.cpp`. With
+    `needs_mp1=False`, they count whenever no solution folder has both files.
 
     Returns:
         Two sorted lists: the MP1 folders and the MP2 folders. Each has only the shallowest matches.
@@ -103,9 +105,10 @@ def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[s
 
 
 def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
-    """Return the MP1 and MP2 folders if `path` contains exactly one of each, or else `[path]`.
+    """Split a student's repository into its two assignments: return `[MP1 folder, MP2 folder]`.
 
-    If `needs_mp1` is true, the MP2 folder must also have its own `MP1Node.cpp`.
+    Returns `[path]` if `path` does not contain exactly one folder of each. If `needs_mp1` is true,
+    an MP2 folder counts only if it has its own `MP1Node.cpp`.
     """
     with suppress(OSError, ValueError):
         files = (file for name in CPP_FILES for file in _below(path, name))
@@ -116,12 +119,12 @@ def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
 
 
 class Named(NamedTuple):
-    """A file or folder that the user has named, as `look_up` has resolved it.
+    """The file or folder that a name or path from the user refers to. `look_up` returns this.
 
-    Pass this on instead of the name, so that the name is resolved only once.
+    Pass this object on instead of the name, so that the name is resolved only once.
 
     Attributes:
-        word: The argument that refers to it on the command line.
+        word: The text that refers to this file on a command line.
         remark: A note for the user on which file was chosen, if the name was ambiguous.
     """
 
@@ -130,9 +133,10 @@ class Named(NamedTuple):
     remark: str = ""
 
     def each_assignment(self, has_mp1: bool = True) -> "list[Named]":
-        """Return the MP1 and MP2 folders if this is a repository with both, or else `[self]`.
+        """Split a student's repository into its assignments: return its MP1 and MP2 folders.
 
-        If `has_mp1` is false, the student's MP1 is not used, so only the MP2 folder is returned.
+        With `has_mp1=False`, the MP1 folder is left out. Returns `[self]` if this is not a
+        repository with both assignments.
         """
         found = assignments_in(self.path, has_mp1)
         if len(found) == 1:
@@ -143,11 +147,11 @@ class Named(NamedTuple):
 
 
 def look_up(given: PathLike[str] | str) -> Named:
-    """Resolve a name or path from the local user to a file of theirs, or to a shipped one.
+    """Resolve a name or path from the local user to the file or folder that it means.
 
-    Only a bare word such as `read` can mean a shipped scenario or example. `Path("read")` counts as
-    such a word too, with a note, if the user has no matching file. A C++ source file resolves to
-    the folder of its solution.
+    - A bare word such as `read` can mean a scenario or example that comes with Ringscope.
+    - So can `Path("read")`, if the user has no such file. The result then has a note about it.
+    - A C++ source file resolves to the folder of the solution that it belongs to.
     """
     path = Path(given)
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):
@@ -165,18 +169,18 @@ def look_up(given: PathLike[str] | str) -> Named:
 
 
 def shipped_scenario(name: str) -> Named:
-    """Return the shipped scenario `name`, even if the user has a file of the same name.
+    """Return the scenario `name` that comes with Ringscope, ignoring the user's own files.
 
-    In that case its `word` is its full path, so that it is unambiguous on the command line.
+    If `name` would mean a user's file on a command line, the result's `word` is the full path.
     """
     path = shipped()[name]
     return Named(path, name if look_up(name).path == path else str(path))
 
 
 def _find_shipped_for_path(path: Path) -> Named | None:
-    """Resolve a path that is just the name of a shipped scenario or example, such as `read`.
+    """Resolve a path such as `Path("read")` to the shipped scenario or example of that name.
 
-    Returns None if no shipped file has that name, or if the path is the user's own.
+    Returns None if there is no such shipped file, or if the path points to the user's own work.
     """
     word = str(path)
     shipped_file = (
@@ -219,7 +223,11 @@ def _prefer_users_file(word: str, shipped_file: Path) -> Named:
 
 
 def _word_for(path: Path) -> str:
-    """Format `path` so that a command mistakes it neither for a shipped name nor for an option."""
+    """Format `path` as an unambiguous command-line argument.
+
+    For example, `read` becomes `./read`, so that it is not taken for the shipped scenario. A path
+    that looks like an option gets the same prefix.
+    """
     word = f"{path}/" if os.path.isdir(path) else str(path)
     return f"./{word}" if word.startswith("-") or word == path.stem else word
 

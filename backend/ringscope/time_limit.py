@@ -20,9 +20,10 @@ def now() -> float:
 
 @contextmanager
 def until(deadline: float) -> Iterator[None]:
-    """Set the `deadline` (in Unix time, or infinity) that `check_time` enforces in this context.
+    """Set a `deadline` (Unix time, or infinity) for the `with` block.
 
-    Raises `OutOfTimeError` at once if the deadline has already passed.
+    After the deadline, calls of `check_time` in the block raise `OutOfTimeError`. Entering the
+    block also raises this error if the deadline has already passed.
     """
     token = _DEADLINE.set(deadline if deadline < inf else None)
     try:
@@ -33,6 +34,6 @@ def until(deadline: float) -> Iterator[None]:
 
 
 def check_time() -> None:
-    """Raise `OutOfTimeError` if a deadline has passed."""
+    """Raise `OutOfTimeError` if the deadline of the current `until` block has passed."""
     if (deadline := _DEADLINE.get()) is not None and now() >= deadline:
         raise OutOfTimeError

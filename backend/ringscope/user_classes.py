@@ -19,10 +19,10 @@ def own_members(cls: type, *library_bases: type) -> dict[str, Any]:
 
 
 def own_copies(members: Mapping[str, Any]) -> dict[str, Any]:
-    """Return deep copies of the mutable class attributes in `members`, such as lists and dicts.
+    """Return deep copies of the mutable values in `members`, which are a class's attributes.
 
-    All instances would otherwise share these values. Objects that are compared by identity are left
-    out, because a copy would not equal the original. So are values that cannot be copied.
+    This gives each instance its own lists and dicts. A value counts as mutable if it is unhashable,
+    or is a tuple with such an item. Values that cannot be copied are left out.
     """
     copies = {}
     for name, value in members.items():
@@ -33,9 +33,10 @@ def own_copies(members: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _is_state(value: object) -> bool:
-    """Return whether `value` is unhashable, which we take to mean mutable and compared by content.
+    """Return whether `value` is mutable data, such as a list, or is a tuple that contains any.
 
-    A tuple counts if any of its items does.
+    We treat unhashable values as mutable. Objects that are compared by identity are hashable and
+    must not count, because a copy would not equal the original.
     """
     if isinstance(value, tuple):
         return any(map(_is_state, value))
@@ -54,7 +55,7 @@ def never_runs(name: str) -> str:
 
 
 def closure_values(function: FunctionType) -> list[Any]:
-    """Return the values that `function` closes over, without variables that have no value yet."""
+    """Return the values of the variables in the closure of `function`, skipping unassigned ones."""
     values = []
     for cell in function.__closure__ or ():
         with suppress(ValueError):

@@ -18,7 +18,7 @@ _REQUIRED = object()
 
 
 class Parameter(NamedTuple):
-    """One parameter on the timeline line of an action.
+    """One parameter of an action's line in a scenario, such as `UNTIL 300`.
 
     Attributes:
         kind: The type, which parses and formats the value.
@@ -128,7 +128,7 @@ class Action(FrozenValue):
     @classmethod
     @cache
     def parameters(cls) -> tuple[Parameter, ...]:
-        """Return the parameters of this kind of action, in the order in which a line has them."""
+        """Return the parameters of this kind of action, in their order on a line of a scenario."""
         hints = {
             name: hint for base in reversed(cls.__mro__) for name, hint in _hints(base).items()
         }
@@ -136,9 +136,9 @@ class Action(FrozenValue):
 
     @classmethod
     def usage(cls) -> tuple[str, ...]:
-        """Return two example lines without a tick: a minimal line, and a line with all keywords.
+        """Return examples of how to write this action in a scenario, without `AT` and the tick.
 
-        There is only one example if the two are the same.
+        The first example is short. A second one adds the optional keywords, if there are any.
         """
         needed = [f.format(f.kind.example) for f in cls.parameters() if not f.is_optional]
         short = cls.example or " ".join((cls.verb(), *needed))
@@ -187,12 +187,15 @@ class Action(FrozenValue):
 
     @property
     def peers(self) -> tuple[int, ...]:
-        """The peers that this action names and that must already exist."""
+        """The numbers of the peers that this action names, except for a peer that it makes join."""
         values = ((field.kind, vars(self)[field.name]) for field in self.parameters())
         return tuple(peer for kind, value in values if value for peer in kind.peers_in(value))
 
     def format_sentence(self, sentence: str) -> str:
-        """Replace each `{parameter}` in `sentence` with a description of that parameter's value."""
+        """Fill the placeholders in `sentence` with this action's parameter values, in words.
+
+        For example, `{every}` becomes "4 ticks" if the parameter `every` is 4.
+        """
         texts = {
             field.name: field.kind.describe(vars(self)[field.name])
             for field in self.parameters()
@@ -202,7 +205,10 @@ class Action(FrozenValue):
 
 
 def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
-    """Build the `Parameter` for an annotation that has a `ParamType` and an optional meaning."""
+    """Build the `Parameter` for the field `name` of `cls`, from the field's type `hint`.
+
+    The hint must be annotated with a `ParamType`. A string annotation explains the keyword.
+    """
     extras = list(_extras(hint))
     kind = next((extra for extra in extras if isinstance(extra, ParamType)), None)
     if kind is None:

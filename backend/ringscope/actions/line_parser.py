@@ -56,7 +56,10 @@ class ScenarioError(ValueError):
 
     @classmethod
     def in_code(cls, where: tuple[str, int] | None, reason: str) -> Self:
-        """Create an error whose message starts with `where`, a (file, line) in the user's code."""
+        """Create an error about the user's code. `where` is a (file, line), or None if unknown.
+
+        The message is `file:line: reason`, or only `reason`.
+        """
         return cls(f"{where[0]}:{where[1]}: {reason}" if where else reason, raised_at=where)
 
     def with_location(self, source: str, line: int | None = None) -> "ScenarioError":
@@ -79,10 +82,12 @@ class Token(NamedTuple):
 
 
 class LineParser:
-    """Consumes the `words` that follow the `verb` of a timeline line, from left to right.
+    """Parses the arguments of a scenario line such as `AT 120 FAIL 3`, from left to right.
 
     Args:
+        verb: The name of the action, such as `FAIL`.
         usage_of: Takes a verb and returns example lines, for error messages.
+        words: The words after the verb.
         tick: The tick of the line.
         peers: The highest valid peer number.
         ticks: The length of the run, or None if it is not limited.
@@ -103,18 +108,19 @@ class LineParser:
         self._usage_of = usage_of
 
     def error(self, expected: str, found: str | None = None, advice: str = "") -> ScenarioError:
-        """Return an error which says that the verb needs `expected`, but the line has `found`.
+        """Return a syntax error such as "FAIL needs `expected`, found `found`; `advice`".
 
-        The message ends with `advice`, which defaults to an example of a valid line.
+        If `found` is None, the message says "found nothing". `advice` defaults to a valid example.
         """
         seen = "nothing" if found is None else shown(found)
         advice = advice or f"write {self._usage_of(self.verb)}"
         return ScenarioError(f"{self.verb} needs {expected}, found {seen}; {advice}")
 
     def read(self, text: str, expected: str, reader: Callable[..., T], *bounds: int) -> T:
-        """Return ``reader(text, *bounds)``, turning an `UnreadableError` into a `ScenarioError`.
+        """Parse `text` by calling `reader(text, *bounds)`, and return the value.
 
-        `expected` describes a valid value for the error message.
+        Raises `ScenarioError` if the reader rejects the text. `expected` describes a valid value
+        for the error message.
         """
         try:
             return reader(text, *bounds)
@@ -141,7 +147,10 @@ class LineParser:
         self._after = f" after {self.words.pop(0).text.upper()}"
 
     def take_until(self, *keywords: str) -> str:
-        """Consume the words before the first of `keywords`, or all, and join them with spaces."""
+        """Consume words up to the first of `keywords`, and return them joined by spaces.
+
+        The keyword is not consumed. If there is none, the rest of the line is taken.
+        """
         ends = (n for n, word in enumerate(self.words) if any(map(word.is_keyword, keywords)))
         end = next(ends, len(self.words))
         taken, self.words = self.words[:end], self.words[end:]
@@ -163,10 +172,9 @@ class LineParser:
         return self.read(self.take_token(expected).text, expected, read_whole, low, high)
 
     def take_text(self, what: str) -> str:
-        """Consume a key or value. `what` describes it in errors.
+        """Consume and return the next word as a key or value. `what` describes it in errors.
 
-        Raises `ScenarioError` if it is missing, is too long, or has characters that a log cannot
-        show.
+        Raises `ScenarioError` if the word is missing, is too long, or has control characters.
         """
         word = self.take_token(what)
         if word.is_keyword("VIA"):
@@ -213,10 +221,10 @@ def tokenize(line: str) -> list[Token]:
 
 @lru_cache(maxsize=1024)
 def quote_word(text: str, is_key: bool = False) -> str:
-    """Return a key or value as one word of a timeline line, quoted if it could be misread.
+    """Format a key or value as one word of a scenario line, in quotes if it could be misread.
 
-    If Unicode normalisation would change the text, non-ASCII characters are escaped with a
-    backslash, so that parsing gives back exactly the same text.
+    With `is_key`, a final `:` or `.` also needs quotes. If Unicode normalisation would change the
+    text, its non-ASCII characters are escaped, so that parsing returns exactly the same text.
     """
     if normalize(text) != text:
         return '"' + re.sub(r'["\\]|[^ -~]', r"\\\g<0>", text) + '"'

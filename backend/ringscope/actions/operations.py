@@ -1,8 +1,8 @@
 """The store's client operations: create, read, update and delete.
 
-Each class defines both the timeline line of an operation and its meaning. The store, explanations,
-stories, exports and the dashboard all read the meaning from `OPERATIONS`. Only the linearizability
-checker has its own definition, so that it can catch a mistake made here.
+Each class defines how an operation is written in a scenario, and what the operation does. The rest
+of Ringscope looks these classes up in `OPERATIONS`. Only the linearizability checker has its own
+definition of the operations, so that it can catch a mistake made here.
 """
 
 from collections.abc import Sequence
@@ -28,14 +28,14 @@ _OTHERS: list[type["ClientOperation"]] = []
 
 @dataclass_transform(frozen_default=True, kw_only_default=True)
 class ClientOperation(Action):
-    """A client operation on one key. Subclasses override the class attributes that differ.
+    """The base class of client operations on one key, such as `Create` and `Read`.
 
-    Any fields that a subclass adds are its *operands*. They are written between the key and the
-    value.
+    A subclass describes its behaviour by overriding class attributes such as `writes`. It may add
+    fields, called *operands*, which a scenario line has between the key and the value.
 
     Attributes:
-        value: The value to store. For a read or delete, it only appears in the log, as with the
-            course's driver.
+        value: The value to store. A read or delete only shows it in the log, as the course's C++
+            program does.
         via: The peer that coordinates the operation, or None for a random live member.
     """
 
@@ -97,7 +97,8 @@ class ClientOperation(Action):
     def allows(cls, current: str | None, operands: Sequence[str]) -> bool:
         """Return whether the operation can succeed on a key whose value is `current`.
 
-        `current` is None if the key does not exist.
+        `current` is None if the key does not exist. `operands` are any extra arguments of the
+        operation, for subclasses that need them.
         """
         return (current is not None) == cls.needs_key
 
@@ -113,14 +114,17 @@ class ClientOperation(Action):
 
     @property
     def operands(self) -> tuple[str, ...]:
-        """The values of the fields that the subclass adds, in the order of `operand_names`."""
+        """The operation's extra arguments, which are written between the key and the value."""
         return tuple(vars(self)[name] for name in self.operand_names) if self.operand_names else ()
 
     @classmethod
     def of(
         cls, tick: int, key: str, operands: Sequence[str], value: str | None, via: int | None
     ) -> Self:
-        """Create an operation of this class from the separate values that events store."""
+        """Create an operation of this class from its parts, for example from those of an event.
+
+        `operands` are its extra arguments, and `via` is the coordinator, or None for a random one.
+        """
         return cls(*(tick, key, *operands, value, via))  # type: ignore[arg-type]
 
 

@@ -67,12 +67,12 @@ class ParamType:
     """Defines how one type of parameter is parsed, formatted, described and entered in a form.
 
     Attributes:
-        input_kind: The kind of form field for the value, or None for no single field.
+        input_kind: The kind of form field for the value. None if it needs no field, or several.
         expected: A description of the value for error messages, such as "a peer".
         keyword: Whether a keyword precedes the value, as in `UNTIL 300`.
-        word: That keyword, if it is not the parameter's name in upper case.
+        word: That keyword. If empty, the parameter's name in upper case is used.
         meaning: An explanation of that keyword.
-        leading_words: For a type without a keyword, the words with which a value can begin, if any.
+        leading_words: The words with which the value itself can begin, such as `FROM` for links.
         words: Maps the keywords inside a value to their explanations.
     """
 
@@ -102,7 +102,7 @@ class ParamType:
         return ""
 
     def peers_in(self, value: Any) -> Iterable[int]:
-        """Return the peers that `value` names and that must already exist."""
+        """Return the peer numbers in `value`. The number of a peer that is to join is left out."""
         return ()
 
     def rename_peers(self, value: Any, names: Mapping[int, int]) -> Any:
@@ -325,8 +325,9 @@ class FlagType(ParamType):
 class LinkSet(NamedTuple):
     """The network links from `sources` to `targets`, and also the reverse links if `both`.
 
-    A side that is None means all peers. If `others` names that side, it means all peers that are
-    not on the opposite side. These peers are not listed by number, because more may join later.
+    If `sources` or `targets` is None, it stands for all peers, including those that join later.
+    `others` narrows this down: with `others="targets"`, the targets are all peers except the
+    sources, and likewise for "sources".
     """
 
     sources: tuple[int, ...] | None
@@ -353,7 +354,7 @@ class LinkSet(NamedTuple):
 
     @property
     def keywords(self) -> tuple[str, str]:
-        """The keywords before the two sides on a line: FROM and TO, or BETWEEN and AND."""
+        """The two keywords with which a scenario writes these links: FROM/TO or BETWEEN/AND."""
         return ("BETWEEN", "AND") if self.both else ("FROM", "TO")
 
     def format_sides(
@@ -502,9 +503,10 @@ class GroupsType(ParamType):
 
 
 def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> tuple[int, ...]:
-    """Parse a list of peers such as `1,2,5-8`, and add the peers to the set `named`.
+    """Parse `text` as a list of peers such as `1,2,5-8`, and also add them to the set `named`.
 
-    Raises `ScenarioError` if the list is invalid or a peer is already in `named`.
+    Raises `ScenarioError` if the list is invalid or a peer is already in `named`. `line` is the
+    line that `text` came from, and `expected` describes a valid list for the error message.
     """
     if not text:
         raise line.error(expected)
@@ -522,7 +524,10 @@ def _renamed(peers: Iterable[int], names: Mapping[int, int]) -> tuple[int, ...]:
 
 
 def format_ranges(peers: Sequence[int], least: int) -> list[str]:
-    """Return `peers` as strings, writing `least` or more consecutive numbers as a range."""
+    """Return `peers` as strings, with consecutive numbers merged into ranges: `["1-3", "7"]`.
+
+    A range needs at least `least` numbers.
+    """
     found: list[list[int]] = []
     for peer in peers:
         if found and peer == found[-1][-1] + 1:

@@ -1,4 +1,4 @@
-"""`Request`, the single action class for all operations of a user's workload."""
+"""The action class `Request`, which represents any operation that a user's `Workload` defines."""
 
 from functools import lru_cache
 from typing import Any, Self
@@ -9,11 +9,13 @@ from ringscope.actions.operations import ClientOperation
 
 
 class Request(ClientOperation, of_store=False):
-    """A client's request for the workload operation `kind`, with the arguments `words`.
+    """A client operation that a user's `Workload` defines, such as `WRITE x 3`.
 
     Attributes:
+        kind: The name of the operation, such as "write".
+        words: The operation's arguments.
         key: The name of the object that the operation acts on.
-        has_key: Whether the key is written on the timeline line.
+        has_key: Whether the key is written on the scenario line.
         writes: Whether the operation may change the object.
     """
 
@@ -26,7 +28,7 @@ class Request(ClientOperation, of_store=False):
 
     @classmethod
     def parameters(cls) -> tuple[Parameter, ...]:  # type: ignore[override]
-        """Return only the parameter `via`, because the workload defines all others."""
+        """Return only the parameter `via` (the coordinator). The `Workload` defines the rest."""
         return ClientOperation.parameters()[-1:]
 
     @classmethod
@@ -49,7 +51,10 @@ class Request(ClientOperation, of_store=False):
         return via
 
     def replace(self, **values: Any) -> Self:
-        """Return a copy with the given fields replaced. `key` is kept unless `has_key` is True."""
+        """Return a copy with the given fields replaced.
+
+        A new `key` is ignored if this request is written without a key (`has_key` is false).
+        """
         return super().replace(**values if self.has_key else values | {"key": self.key})
 
     @property

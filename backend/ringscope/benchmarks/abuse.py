@@ -138,10 +138,10 @@ def misused(address: str, idle: int, hasty: int = _FLOOD_THREADS) -> Iterator[IO
 
 
 def misuse(address: str, idle: int, hasty: int) -> None:
-    """Hold `idle` connections and flood the server until this process is killed.
+    """Flood the server at `address` with requests until this process is killed.
 
-    `hasty` is the number of threads for each kind of HTTP flood. A line is printed once the flood
-    has started.
+    `idle` is the number of unused connections to hold open, and must be at least 1. `hasty` is the
+    number of threads for each kind of HTTP flood. A line is printed once the flood has started.
     """
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))

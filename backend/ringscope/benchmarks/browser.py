@@ -87,7 +87,8 @@ def serving(instance: Path, *options: str, of: Path | None = None) -> Iterator[s
 def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[tuple[str, int]]:
     """Run a server during the `with` block, and yield its URL and process id.
 
-    The arguments are the same as for `serving`. Raises `CannotMeasureError` if the start fails.
+    `instance` is its data folder, and `options` go to `ringscope serve`. `of` is the `ringscope`
+    command of another installation to use. Raises `CannotMeasureError` if the start fails.
     """
     command = [str(of)] if of else python_command("ringscope.cli")
     process = subprocess.Popen(
@@ -117,7 +118,10 @@ def started(instance: Path, *options: str, of: Path | None = None) -> Iterator[t
 
 
 def _servers(bench: Bench, name: str) -> Iterator[AbstractContextManager[str]]:
-    """Yield a context manager for our server, and another for `bench.other` if it is set."""
+    """Yield a context manager that runs a server, for each Ringscope installation to measure.
+
+    This installation comes first, then `bench.other` if it is set. `name` names the data folders.
+    """
     yield serving(bench.folder(name))
     if bench.other:
         yield serving(bench.folder(f"{name}-other"), of=bench.other)
@@ -135,7 +139,10 @@ def ask(
 
 
 def start_run(address: str, peers: int, ticks: int, **options: Any) -> str:
-    """Start the course's READ test on the server at `address`, and return the id of the run."""
+    """Start the course's READ test on the server at `address`, and return the id of the run.
+
+    `options`, such as `paused=True`, are added to the body of the request.
+    """
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\nCRUD_TEST: READ\nSTARTS_PER_TICK: {peers}\n"
     answer = ask(f"{address}/api/runs", {"text": text, "name": "bench", **options})
     return str(json.loads(answer)["id"])
@@ -144,8 +151,8 @@ def start_run(address: str, peers: int, ticks: int, **options: Any) -> str:
 def rewind(bench: Bench) -> None:
     """Measure how long the server takes to return the state at a random tick of a finished run.
 
-    The random ticks are the same in every call. This also measures the size of the smallest run
-    when it is saved as one HTML file.
+    The random ticks come from a fixed seed. This also measures the size of the HTML export of the
+    run with the fewest peers.
     """
     ticks = bench.scale.ticks
     with ExitStack() as servers:
@@ -165,7 +172,10 @@ def rewind(bench: Bench) -> None:
 
 
 def _seek_timer(bench: Bench, run: str) -> Callable[[], float]:
-    """Return a function that fetches the state at a random tick and returns the time in ms."""
+    """Return a function that times a request for the state at a random tick, in milliseconds.
+
+    `run` is the URL of the run.
+    """
     ticks, order = bench.scale.ticks, random.Random(7)
     ask(f"{run}/snapshot?tick={ticks - 1}")  # The first request may have to start a process.
     return lambda: 1000 * bench.time(partial(ask, f"{run}/snapshot?tick={order.randrange(ticks)}"))
@@ -220,11 +230,10 @@ _decode = msgspec.json.Decoder(tuple[str, _Frame]).decode
 
 
 def viewers(bench: Bench) -> None:
-    """Measure the delay from requesting a tick of a live run until each viewer has its frame.
+    """Measure how long many viewers of a live run wait for the dashboard update of each tick.
 
-    All viewers share one thread. The run is paused and advanced one step at a time, so that the
-    client knows when each tick was requested. Each delay includes that request, so it is an upper
-    bound.
+    The run is paused and advanced one step at a time, so that we know when each tick was requested.
+    Each delay includes that request, so it is an upper bound. All viewers share one thread.
     """
     viewer_count, seconds = bench.scale.viewers, bench.scale.seconds
     with serving(bench.folder("viewers")) as address:
@@ -244,7 +253,11 @@ def viewers(bench: Bench) -> None:
 def _measure_delays(
     clock: Callable[[], float], driver: Viewer, watching: list[Viewer], run: str, seconds: float
 ) -> dict[int, list[float]]:
-    """Step the run at a constant rate, and return each viewer's delay in seconds, by tick."""
+    """Advance `run` tick by tick for about `seconds`, and time the updates that the viewers get.
+
+    `driver` requests the ticks at a constant rate. The result maps each tick to the seconds from
+    its request until each viewer in `watching` received it.
+    """
     by_socket: dict[Any, Viewer] = {viewer.socket.sock: viewer for viewer in (driver, *watching)}
     began: dict[int, float] = {}
     delays: dict[int, list[float]] = defaultdict(list)
@@ -265,7 +278,10 @@ def _measure_delays(
 
 
 def report(bench: Bench, delays: list[float]) -> None:
-    """Report the median and 95th percentile of `delays` (in seconds), and the frame rate."""
+    """Record in `bench` the median and 95th percentile of `delays`, and the viewers' frame rate.
+
+    `delays` has the seconds that a viewer waited, for each frame that a viewer received.
+    """
     if not delays:
         bench.miss("viewers", "no frame arrived")
         return
@@ -368,7 +384,10 @@ _COUNT_FRAMES_JS = """milliseconds => new Promise(done => {
 
 
 def frame_rates(window: Any, seconds: float) -> list[float]:
-    """Watch a Playwright page for `seconds`, and return its frames and ticks shown per second."""
+    """Watch the Playwright page `window` for `seconds`, and return two rates per second.
+
+    They are the frames that the browser drew, and the different ticks that the page showed.
+    """
     return list(window.evaluate(_COUNT_FRAMES_JS, 1000 * seconds))
 
 

@@ -1,7 +1,7 @@
 """Measure how fast the failure search finds bugs, and whether it reports any in correct nodes.
 
 The bugs come from the modules `planted` and `mutants`. The search runs in one process with its
-default options. Times are CPU times until a schedule violates a guarantee, without shrinking.
+default options. We measure the CPU time until it finds the first run that violates a guarantee.
 """
 
 import time
@@ -25,7 +25,10 @@ SEEDS = 5
 
 
 def bugs(bench: Bench) -> None:
-    """Measure the time to find each planted bug, and the percentage found within the time limit."""
+    """Measure how long the failure search takes to find known bugs that we insert into nodes.
+
+    This also reports the percentage of the bugs that it finds within the time limit.
+    """
     scale, seeds = bench.scale, range(1, min(SEEDS, bench.scale.repeats) + 1)
     names, found = [*BUGS][: scale.bugs], dict.fromkeys(seeds, 0)
     for name in names:
@@ -57,9 +60,10 @@ def mutants(bench: Bench) -> None:
 
 
 def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
-    """Yield the mutants of all correct nodes in random order, with the node's name and a scenario.
+    """Yield (node name, mutant, scenario) for mutants of the correct nodes, shuffled by `seed`.
 
-    A mutant that already fails in its node's own scenario is skipped, because it needs no search.
+    A mutant is a copy of a node's code with one small mistake, and the scenario runs it. Mutants
+    that already fail in this scenario are skipped, because they need no search.
     """
     candidates = [(name, mutant) for name in SOUND for mutant in mutants_of(planted_source(name))]
     for name, mutant in Random(seed).sample(candidates, len(candidates)):
@@ -69,7 +73,7 @@ def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
 
 
 def alarms(bench: Bench) -> None:
-    """Count false alarms, which are schedules in which a correct node violates a guarantee."""
+    """Run the failure search on correct nodes, and count the violations, which are false alarms."""
     count, total = bench.scale.sound_schedules, 0
     for name in SOUND:
         began = time.process_time()

@@ -93,7 +93,10 @@ def has_marks(text: str) -> bool:
 
 
 def rewritten(text: str, results: BenchmarkResults) -> str:
-    """Return the document `text` with its marked blocks replaced by these results."""
+    """Return the Markdown `text` with its result blocks updated from `results`.
+
+    A block starts with a marker such as `<!-- figures -->`, and ends with `<!-- end -->`.
+    """
 
     def renew(block: re.Match[str]) -> str:
         new = _WRITERS[block[2]](results)
@@ -103,7 +106,7 @@ def rewritten(text: str, results: BenchmarkResults) -> str:
 
 
 def _figures_table(results: BenchmarkResults) -> str:
-    """Return the Markdown table of `HEADLINES`, plus every measurement that misses its target."""
+    """Return a Markdown table of the main measurements, and of any that miss their targets."""
     shown = {name for row in HEADLINES.values() for name in row}
     missed = [
         figure.name

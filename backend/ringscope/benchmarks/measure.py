@@ -53,17 +53,17 @@ class Scale:
     """The problem sizes and repetition counts of the benchmarks.
 
     Attributes:
-        repeats: The number of samples of a quick benchmark.
+        repeats: The usual number of samples of a measurement.
         turns: The number of samples in a comparison with the course's C++ program.
         versus: The cluster sizes for that comparison.
         groups: The cluster sizes for the membership benchmark.
         huge: An extra cluster size that is measured if memory allows, or 0 for none.
-        drawn: The cluster sizes for the benchmarks of frames and seeking.
+        drawn: The cluster sizes for the benchmarks of dashboard updates and of rewinding a run.
         seconds: The duration of each benchmark with live clients.
         triad: The size in bytes of each of the three arrays that measure memory bandwidth.
-        waits: The number of samples of each whole command.
-        bugs: The number of planted bugs to search for, or None for all.
-        mutant_seed: The seed that selects the mutants, or None for a new seed each time.
+        waits: How often each `ringscope` command is timed.
+        bugs: The number of known bugs that the failure search is tested on, or None for all.
+        mutant_seed: The seed that selects the randomly mutated nodes, or None for a new seed.
     """
 
     repeats: int = 7
@@ -189,10 +189,10 @@ class Bench:
         self.figures.append(figure(name, unit, values, note))
 
     def add_sides(self, name: str, unit: str, sides: Sequence[Sequence[float]], note: str) -> None:
-        """Record a measurement of this installation and, if given, of the one it is compared with.
+        """Record a measurement, together with a comparison to another installation if there is one.
 
-        `sides` has our samples, optionally followed by the other installation's. In that case the
-        ratios are recorded too, and a ratio above 1 means that ours is faster.
+        `sides[0]` has this installation's samples. If there is a `sides[1]`, it has the other
+        installation's. The ratios are then recorded too, and above 1 means that ours is faster.
         """
         self.add(name, unit, sides[0], note)
         for theirs in sides[1:]:
@@ -237,7 +237,10 @@ def in_turns(sides: Sequence[Callable[[], float]], turns: int) -> list[list[floa
 
 
 def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Measurement:
-    """Summarise samples as a `Measurement` with four significant digits, and check its target."""
+    """Summarise the samples `values` as a `Measurement`, rounded to four significant digits.
+
+    If `name` has a performance target, the result also says whether the median meets it.
+    """
     middle, low, high = (float(f"{f(values):.4g}") for f in (median, min, max))
     target, met = None, None
     if name in AT_LEAST:
@@ -248,7 +251,7 @@ def figure(name: str, unit: str, values: Sequence[float], note: str = "") -> Mea
 
 
 def number(value: float, digits: int = 4) -> str:
-    """Format `value` with `digits` significant digits, or, if it is large, in full as in 12,345."""
+    """Format `value` with `digits` significant digits. Large values keep all digits: `12,345`."""
     return f"{value:,.0f}" if abs(value) >= 10 ** (digits - 1) else f"{value:.{digits}g}"
 
 

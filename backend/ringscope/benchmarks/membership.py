@@ -1,19 +1,18 @@
-"""Measure the time and memory of a membership tick for clusters of different sizes.
+"""Measure the time and memory of one tick of gossip, for clusters of different sizes.
 
 The clusters are *settled*: every peer already has a complete member list. Each cluster is measured
 in its own process, so that its peak memory can be read.
 
-The time is also compared with a lower bound from memory bandwidth. Gossip sends whole tables, which
-have a row of N two-byte cells for each of the N peers. In every tick, each peer must:
+The time is also compared with the minimum that memory bandwidth allows. With N peers, a member list
+is a row of N two-byte cells. In every tick, each peer must:
 
 1. Read and write its row of heartbeats and its row of update times (4 rows).
 2. Write the row that it sends (1 row).
 3. Read the row of each message that it receives (`fanout` rows on average).
 
-A peer's own rows stay in the cache during its turn. Other peers' rows come from memory once the
-cluster outgrows the caches. Computation, and work that is linear in N, is not counted. The bound is
-the time to move these bytes at the best speed that all cores reach in a triad, a = b + s * c. As in
-the STREAM benchmark, a triad counts as two reads and one write.
+We count each row once, because a peer's rows stay in the cache during its turn. We do not count
+computation, or work that is linear in N. The bandwidth is the best speed that all cores reach for a
+= b + s * c on large arrays. As in the STREAM benchmark, this counts as two reads and one write.
 """
 
 import os
@@ -64,9 +63,10 @@ class Settled(NamedTuple):
 
 
 def membership(bench: Bench) -> None:
-    """Measure the time per tick for each cluster size, at the default fan-out and at fan-out 1.
+    """Measure the time of one tick of gossip for each cluster size, with fan-outs of 3 and 1.
 
-    This also reports memory use, how the time grows with size, and the bandwidth bound.
+    This also reports the memory use of large clusters, how the time grows with size, and how it
+    compares with the minimum time that memory bandwidth allows.
     """
     settled = []
     for peers in bench.scale.groups:
@@ -103,7 +103,7 @@ def _measure_size(bench: Bench, peers: int, fanout: int, samples: int) -> Settle
 
 
 def _report_growth(bench: Bench, points: list[Settled]) -> None:
-    """Report the exponent with which the time per tick grows with size, from a log-log fit."""
+    """Fit "time per tick = c * peers**k" to `points`, and record the exponent k in `bench`."""
     if len(points) < 2:
         bench.miss("membership.growth", "needs at least two sizes of 100 peers and more")
         return
@@ -172,7 +172,10 @@ def bandwidth(bench: Bench, size: int) -> list[float]:
 
 
 def in_a_process(peers: int, fanout: int, samples: int) -> Settled | None:
-    """Run `measure_settled` in a new process. Return None if that process dies."""
+    """Measure a cluster's time per tick and peak memory in a new process, with `measure_settled`.
+
+    Returns None if that process dies.
+    """
     with ProcessPool(1) as process:
         try:
             settled: Settled = process.submit(measure_settled, peers, fanout, samples).result()
@@ -203,8 +206,8 @@ def measure_settled(
 def settled_cluster(peers: int, fanout: int) -> Cluster:
     """Return a cluster whose member lists are already complete, which skips the slow join phase.
 
-    Gossip needs about log2 N + ln N ticks to reach everyone. T_FAIL is set high enough that no peer
-    is falsely suspected, even in the largest cluster with a fan-out of 1.
+    Its failure timeout (T_FAIL) is 100 ticks, to avoid false suspicions even in large clusters.
+    Gossip needs about log2 N + ln N ticks to reach N peers with a fan-out of 1.
     """
     text = (
         f"MAX_NNB: {peers}\nSTARTS_PER_TICK: {peers}\nFANOUT: {fanout}\n"

@@ -18,9 +18,10 @@ _UNMUTATED_PREFIXES = "invariant", "eventually", "always_eventually", "_look_"
 
 
 class Mutant(NamedTuple):
-    """A node's `source` after one edit, with the `kind` of edit and its `line` number.
+    """A copy of a node's code with one small deliberate mistake.
 
-    All lines have the same numbers as in the original.
+    `source` is the changed code, `kind` is the kind of mistake, such as "off by one", and `line` is
+    its line number. All lines have the same numbers as in the original.
     """
 
     kind: str
@@ -29,7 +30,10 @@ class Mutant(NamedTuple):
 
 
 def mutants_of(source: str) -> Iterator[Mutant]:
-    """Yield every mutant of the classes in `source` that derive from `Node`."""
+    """Yield copies of `source` that each have one small mistake in a method of a `Node` class.
+
+    Methods that only check or draw the protocol, such as invariants, are left unchanged.
+    """
     lines = [line.encode() for line in source.splitlines(keepends=True)]  # AST columns count bytes.
     for method in _methods(ast.parse(source)):
         for kind, old, new in (edit for node in ast.walk(method) for edit in _edits(node, method)):

@@ -214,9 +214,9 @@ BUGS = {
 
 
 def planted_source(name: str) -> str:
-    """Return the source of the correct node `name`, or of the node with the planted bug `name`.
+    """Return the source code of a correct node such as "raft", or with a bug: "raft-old-vote".
 
-    Raises `ValueError` if the code that a bug replaces does not occur exactly once.
+    Raises `ValueError` if the code that the bug replaces does not occur exactly once.
     """
     source = read_source(SOUND[name.partition("-")[0]])
     for right, wrong in BUGS[name].edits.items() if name not in SOUND else ():
@@ -227,5 +227,5 @@ def planted_source(name: str) -> str:
 
 
 def planted_scenario(name: str) -> Scenario:
-    """Return the scenario that runs the correct node `name`, or the node with the bug `name`."""
+    """Return a scenario that runs a correct node such as "raft", or with a bug: "raft-old-vote"."""
     return scenario_of(from_source(name, planted_source(name)))

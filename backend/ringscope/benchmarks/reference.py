@@ -132,10 +132,10 @@ def recognise(program: Path, folder: Path, clock: Callable[[], float]) -> Refere
 
 
 def rebuild(program: Path, inserts: Sequence[int], folder: Path) -> list[Reference]:
-    """Compile the course's program with -O2 in `folder`, once for each create count in `inserts`.
+    """Compile variants of the course's C++ program in `folder`, one for each number in `inserts`.
 
-    The sources are copied from the folder of `program`, as listed in its Makefile. Raises
-    `ReferenceFailedError` if there is no compiler, no suitable sources, or the build fails.
+    The number sets how many creates the variant performs. The sources and their Makefile must be
+    next to `program`. Raises `ReferenceFailedError` if they are missing, or if compiling fails.
     """
     compiler = shutil.which("c++") or shutil.which("g++") or shutil.which("clang++")
     if compiler is None:

@@ -1,8 +1,8 @@
 """Measure the speed of the failure search, and of nodes that are written in Python.
 
-The search uses its default schedules. Most have ten peers, 200 ticks, 50 operations by competing
-clients, and some random faults. Every gossip and store message is simulated, and all properties are
-checked.
+The search generates and runs random scenarios, called schedules. Most have ten peers, 200 ticks, 50
+operations by competing clients, and some random faults. Every gossip and store message is
+simulated, and all properties are checked.
 """
 
 import os
@@ -21,7 +21,7 @@ from ringscope.simulation.inputs import RunInputs
 
 
 def search(bench: Bench) -> None:
-    """Measure how many schedules per second the failure search runs, on one core and on all."""
+    """Measure how many random scenarios the failure search runs per second, on one core and all."""
     count, repeats, cores = bench.scale.schedules, bench.scale.repeats, os.cpu_count() or 1
     sent = _count_messages(count)
     _run_search(count, None)
@@ -37,7 +37,10 @@ def search(bench: Bench) -> None:
 
 
 def nodes(bench: Bench) -> None:
-    """Measure the example Python nodes: ticks per second with ten peers, and the search speed."""
+    """Measure how fast the example Python nodes run, in ticks per second with ten peers.
+
+    For the example `store`, this also measures the speed of the failure search.
+    """
     count, repeats = bench.scale.schedules, range(bench.scale.repeats)
     for name in ("store", "raft", "gossip"):
         scenario = scenario_of(find_node(name)).with_(peers=10, ticks=700)
@@ -56,7 +59,7 @@ def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | N
 
 
 def _count_messages(count: int) -> int:
-    """Return the total number of messages that peers send in the first `count` schedules."""
+    """Return how many messages are sent in the first `count` runs of a default failure search."""
     listener, plan = _MessageCounter(), RandomSchedules(quiet_scenario())
     for number in range(count):
         schedule = plan.schedule(number)

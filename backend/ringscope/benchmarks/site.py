@@ -1,6 +1,7 @@
-"""Measure the static site in Chromium, or compare its results with those of a server.
+"""Measure the static site, which runs Ringscope inside the browser, without a server.
 
-Run `python -m ringscope.benchmarks.site --help` for the options.
+This can also check that the site gives the same results as a server. Run
+`python -m ringscope.benchmarks.site --help` for the options.
 """
 
 import json

@@ -2,7 +2,7 @@
 
 The commands can be compared with another installation, or with the course's C++ program. We measure
 CPU time, including child processes, because other load on the machine hardly affects it.
-Comparisons with the C++ program use wall-clock time instead, as in all other benchmarks.
+Comparisons with the C++ program use wall-clock time instead.
 """
 
 import os
@@ -116,7 +116,7 @@ def _environment() -> dict[str, str]:
 
 
 def waits(bench: Bench) -> None:
-    """Measure the CPU time of each command in `WAITS`.
+    """Measure the CPU time of typical `ringscope` commands and scripts, as listed in `WAITS`.
 
     If `bench` has another installation or the course's C++ program, compare with it too.
     """

@@ -1,9 +1,9 @@
 """Benchmarks of whole runs, the store, grading, start-up, and the time spent in each module.
 
 The *reference* is the course's C++ program. It is timed as a whole process, because the course uses
-it that way. Ringscope is timed in a running process after a warm-up, as campaigns and the server
-use it. `cold` measures its start-up separately. Both programs write their logs to their own
-folders. Their runs alternate, so that a slow period of the machine affects both.
+it that way. Ringscope is mostly timed in a running process after a warm-up, as the server uses it.
+Only `cold` and `campaign` include its start-up. In `scenario` and `store`, runs of the two programs
+alternate, so that a slow period of the machine affects both.
 """
 
 import cProfile
@@ -49,7 +49,10 @@ def create(peers: int, extra: str = "FANOUT: 1\n") -> Scenario:
 
 
 def _ringscope_timer(bench: Bench, scenario: Scenario, folder: str) -> Callable[[], float]:
-    """Return a function that runs `scenario` with the next seed and returns the seconds taken."""
+    """Return a function that runs `scenario` and returns the seconds taken.
+
+    Each call uses a new seed, and writes its logs to the scratch folder named `folder`.
+    """
     log_folder, seeds = bench.folder(folder), count(SEED)
     return lambda: bench.time(partial(write_run, scenario, next(seeds), log_folder, recorded=False))
 
@@ -108,9 +111,9 @@ def store(bench: Bench) -> None:
     """Compare the creates per second of Ringscope's store and of the course's C++ program.
 
     Both run create.conf with 10 peers, once with 100 creates and once with 9,000, all in one tick.
-    The difference in time is the cost of the extra creates, without start-up, gossip and shutdown.
-    The C++ program has its number of creates compiled in, so it is rebuilt, unless
-    `--reference-9000` names a suitable build.
+    The difference in time is the cost of the extra creates. The C++ program is rebuilt for each
+    number of creates, unless `--reference-9000` names a suitable build. If `bench` has no C++
+    program, nothing is measured.
     """
     if bench.reference is None:
         return
@@ -161,8 +164,8 @@ def _time_difference(few_and_many: Sequence[Callable[[], float]]) -> float:
 def campaign(bench: Bench) -> None:
     """Time the command that runs and grades create.conf for many seeds on all cores.
 
-    For comparison, the course's C++ program is run the same number of times. This is done once
-    sequentially, as in a shell loop, and once with one process per core.
+    If `bench` has the course's C++ program, the same number of runs is timed with it. This is done
+    once sequentially, as in a shell loop, and once with one process per core.
     """
     runs, cores = bench.scale.campaign, os.cpu_count() or 1
     ours = bench.time(partial(_run_command, "grade", "create", "--seeds", f"1-{runs}", "--json"))
@@ -205,7 +208,7 @@ COLD = {
 def cold(bench: Bench) -> None:
     """Time `ringscope --help` and `ringscope grade` as new processes.
 
-    Each command runs once beforehand, so that files are cached and kernels are compiled.
+    Each command runs once beforehand, so that reading and compiling files is not measured.
     """
     for name, (argument, note) in COLD.items():
         _run_command(argument)
@@ -309,7 +312,7 @@ def grading(bench: Bench) -> None:
 
 
 def logs(bench: Bench) -> None:
-    """Measure the time to read a submission's seven logs and grade them by the official rubric."""
+    """Measure the time to read and grade the logs of the course's seven scenarios."""
     if not (scenarios := course(bench, "grade.logs")):
         return
     paths = [bench.folder(f"logs/{scenario.name}") / "dbg.log" for scenario in scenarios]

@@ -116,7 +116,10 @@ def bench(
     stderr = console_on(sys.stderr, highlight=False, markup=False)
 
     def announce(about: str) -> None:
-        """Print the name of the current benchmark. An animation would disturb the measurement."""
+        """Print which benchmark is starting, if stderr is a terminal.
+
+        This is a plain line, because an animated progress bar would disturb the measurement.
+        """
         if stderr.is_terminal:
             stderr.print(f"measuring {about} ...", style="dim")
 
@@ -139,11 +142,10 @@ def bench(
 def references(
     program: Path | None, with_9000: Path | None
 ) -> tuple[Reference | None, Reference | None]:
-    """Check the course's C++ programs by running them, and return them as benchmark references.
+    """Check two builds of the course's C++ program with trial runs, and return a `Reference` each.
 
-    `program` is the normal build, and `with_9000` is a build that makes 9,000 inserts. The result
-    has the same order, with None for a path that is None. Raises `ReferenceFailedError` if a
-    program does not work.
+    `program` is the normal build, and `with_9000` is a build that performs 9,000 creates. A path
+    that is None gives None. Raises `ReferenceFailedError` if a build does not work.
     """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         folder = Path(scratch)

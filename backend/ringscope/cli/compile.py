@@ -1,4 +1,4 @@
-"""`ringscope compile`: compile the kernels ahead of time, so that the first runs start quickly."""
+"""`ringscope compile`: compile the simulation's inner loops now, so that runs start quickly."""
 
 import click
 

@@ -114,9 +114,10 @@ def _describe(stop: "Stop") -> str:
 
 
 def _source_folder(sources: "NodeSources", named: Path, out: Path) -> Path:
-    """Return the student's folder that contains `sources`.
+    """Return a folder in which the debugger can find the files of `sources`.
 
-    For a zip file or an older version of the code, the sources are copied into `out` instead.
+    `named` is the path that the user gave, and normally leads to the student's own folder. For a
+    zip file or an older version of the code, the files are copied into `out` instead.
     """
     from ringscope.nodes.cpp.folder import folder_of
 

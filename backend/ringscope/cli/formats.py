@@ -34,10 +34,10 @@ from ringscope.phrasing import escape_unprintable
 
 
 def write_text(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write the grades as text tables.
+    """Write the grades to `out` as text tables.
 
-    Up to three log sets are shown check by check. With more, each set gets one row, followed by a
-    summary of the class.
+    Up to three grades are shown in detail, check by check. With more, each grade gets one row,
+    followed by statistics for the whole class.
     """
     console = console_on(out, width=None if out.isatty() else 120, highlight=False)
     rest = iter(grades)

@@ -105,9 +105,10 @@ def grade(
 def _confirm_with_official_runs(
     runs: "Sequence[RunName]", reports: list[Report], jobs: int | None, explains: bool
 ) -> "tuple[list[Report], list[Standing]]":
-    """Confirm the grades of C++ solutions with official runs, which use the course's own driver.
+    """Confirm the provisional grades of C++ solutions by running the course's own program on them.
 
-    Returns the final reports and the current grade (`Standing`) of each student's solution.
+    Returns the final reports, and the current grade (`Standing`) of each student's solution. If
+    `explains` is true, the likely causes of lost points are worked out too.
     """
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
@@ -186,7 +187,8 @@ def _print_interrupted(
 ) -> None:
     """Print the results of the seeds that were finished before Ctrl-C.
 
-    A C++ solution is not reported as passed, because the official runs have not confirmed it.
+    C++ solutions are not reported as passed, because their points are provisional until runs with
+    the course's own driver confirm them.
     """
     from ringscope.course.campaign import needs_confirmation
 
@@ -237,7 +239,8 @@ def number_range(text: str, option: str = "--seeds") -> range:
 def processes_for(scenarios: "Sequence[Scenario]", seeds: Sequence[int], jobs: int | None) -> int:
     """Return how many processes to use for running every scenario with every seed.
 
-    The result is 1 for small amounts of work, and at most `jobs`. None means one job per core.
+    The result is 1 for small amounts of work. It is at most `jobs`, or at most the number of cores
+    if `jobs` is None.
     """
     if len(seeds) * len(scenarios) < WORTH_PROCESSES:
         return 1
@@ -296,10 +299,10 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
 
 
 def print_standings(names: "Sequence[RunName]", err: bool) -> None:
-    """Print the current grade and advice for each course solution that was given as CONF.
+    """Print the current grade and advice for each solution of a course assignment in `names`.
 
-    Entries of `names` that refer to a scenario file are skipped. If `err` is true, the output goes
-    to stderr.
+    `names` come from the command line. Those that refer to a scenario file are skipped. If `err` is
+    true, the output goes to stderr.
     """
     for name in names:
         if (code := name.scenario.code) and name.scenario.name == code.name:
@@ -314,9 +317,9 @@ def print_standings(names: "Sequence[RunName]", err: bool) -> None:
 
 @contextmanager
 def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
-    """Print a short heading with the first error's location if the block raises a C++ build error.
+    """Print where the first compiler error is, if the `with` block fails to build a student's C++.
 
-    The exception is always re-raised. Nothing is printed unless `is_shown` is true.
+    Nothing is printed if `is_shown` is false. The exception is always re-raised.
     """
     try:
         yield
@@ -376,9 +379,9 @@ def lesson(files: tuple[Path, ...]) -> None:
 
 
 def _describe_search(conf: str, file: str, step: int) -> str:
-    """Run a failure search on `conf`, and return a sentence that says how many schedules it took.
+    """Run a failure search on the scenario text `conf`, and say how soon it finds a failure.
 
-    Raises `BadInput` if no failure is found.
+    Raises `BadInput` if it finds none. `file` and `step` locate the lesson step for that error.
     """
     from ringscope.hunting import RandomSchedules, search
     from ringscope.scenario import parse_scenario

@@ -151,9 +151,10 @@ def _grade_all(
 def _report(
     sheet: "MarkSheet", sets: "Sequence[GradedLogSet]", form: str, save: "Save"
 ) -> list[str]:
-    """Write the final grades with `save`, and return the problems that staff must resolve.
+    """Write the grades `sets` in the format `form` with `save`, and return the problems for staff.
 
-    Raises `IntakeError` if the table for the learning platform cannot be created.
+    Raises `IntakeError` if `form` is the grade table of a learning platform, such as Canvas, and
+    that table cannot be created.
     """
     from ringscope.cli.formats import FORMATS
     from ringscope.grader import IntakeError, platform_tables, write_junit, write_platform_table
@@ -187,7 +188,7 @@ def plan_parallelism(found: "Sequence[LogSet]", jobs: int) -> tuple[int, int]:
 
 
 def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
-    """Check the output path `out`, and return a function that writes grades to it.
+    """Check the output path `out`, and return a function that writes grades in the format `form`.
 
     If `out` is None, the function writes to stdout. `may_be_many` means that there are several
     submissions, for which the Gradescope format needs a folder.

@@ -141,7 +141,10 @@ def _batch_options(
 
 
 def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
-    """Return the assignments that `--kind` or the skeleton selects, or [] if neither does."""
+    """Return the assignments to grade, such as `["mp1"]`, given the option `--kind`.
+
+    For "auto", they are those in `skeleton`, the course's starter code. Without it, this is [].
+    """
     from ringscope.grader import read_skeleton
 
     if kind == "auto":
@@ -315,9 +318,10 @@ def _grade(
     form: str,
     file: TextIO,
 ) -> "GradeBook":
-    """Grade all submissions, write the output, and return the grade book.
+    """Grade the submissions in `found`, write the grades to `file`, and return the grade book.
 
-    Text, and JSON where possible, is written as soon as each grade is known.
+    `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
+    is known. If there is a `folder`, the grade book is also saved there.
     """
     from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, GradeBook, counting_logs
 
@@ -362,7 +366,10 @@ def _grade(
 
 
 def _exposed_secrets(options: "BatchOptions") -> list[Path]:
-    """Return the secret files that students' programs could read, or [] if no test is hidden."""
+    """Return the staff's files, such as hidden tests, that students' programs could read.
+
+    The result is empty if the course has no hidden tests.
+    """
     from ringscope.grader import is_readable_by_programs
 
     has_hidden = any(test.hidden for test in options.tests.test)

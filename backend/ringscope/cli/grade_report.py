@@ -30,9 +30,10 @@ _MAX_REASONS = 2
 
 @contextmanager
 def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
-    """Provide a callback that shows the progress of the official runs that confirm a C++ grade.
+    """Provide a callback that shows progress while runs with the course's driver confirm a grade.
 
-    The callback takes the latest `Standing`. Any progress bar is closed when the block ends.
+    Call it with the solution's current grade (`Standing`) after each step. Any progress bar is
+    closed when the `with` block ends.
     """
     with ExitStack() as bars:
         advance: Callable[[], object] | None = None
@@ -64,8 +65,8 @@ def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
 def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None:
     """Print what the student should fix in the code that `runs` use.
 
-    Compiler warnings come first, because they name exact lines. The likely causes of lost points
-    from `standing` follow.
+    Compiler warnings come first, because they name exact lines. Then come the likely causes of lost
+    points, from the code's current grade `standing`.
     """
     causes = (*standing.warnings, standing.next) if standing else ()
     print_code_warnings(
@@ -87,12 +88,13 @@ def print_scenarios(
     live_report: Report,
     has_advice: bool = False,
 ) -> None:
-    """Print a line for each scenario, followed by the checks that did not pass.
+    """Print a line for each scenario, followed by the checks that failed for its worst seed.
 
     Args:
         reports: One report per seed.
-        live_report: The first report as it was before any official runs changed it.
-        has_advice: Whether advice was printed. If so, the code's first error is not repeated.
+        live_report: The provisional report of the first seed. For C++, runs with the course's
+            driver may have changed the points since.
+        has_advice: Whether advice was printed. If so, errors in the code are not repeated here.
     """
     from ringscope.course.campaign import sections_by_scenario
     from ringscope.scenario.run_id import run_id
@@ -122,9 +124,10 @@ def print_scenarios(
 
 
 def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
-    """Return a report with only the checks of one scenario.
+    """Return the part of `report` that belongs to `scenario`.
 
-    The checks with points are stored in `mp1`, whichever assignment they belong to.
+    `section` has the scenario's checks with points. It becomes the result's `mp1`, even for MP2.
+    The first scenario (`is_first`) also gets the checks that are about the code as a whole.
     """
     prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
@@ -152,7 +155,10 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
-    """Print the final verdict line. For C++, it includes the result of the official runs."""
+    """Print the last line of `ringscope grade`, which says whether the runs passed.
+
+    For C++, the line also says whether runs with the course's own driver confirmed the points.
+    """
     summaries = [
         f"{standing.source}: {found.summary}" if len(standings) > 1 else found.summary
         for standing in standings

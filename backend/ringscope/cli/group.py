@@ -1,6 +1,7 @@
 """The `ringscope` command group, which loads commands lazily and handles their errors.
 
-Every error is reported as a short message and an exit code, without a traceback.
+Errors are reported as a short message and an exit code. Set RINGSCOPE_TRACEBACK=1 to see the
+traceback of an unexpected error.
 """
 
 import errno
@@ -117,11 +118,11 @@ def exit_code_of(outcome: str) -> int:
 
 
 def refuse_options(reason: str, *names: str) -> None:
-    """Raise `BadInput` if the user gave one of the options in `names`, which cannot be honoured.
+    """Raise `BadInput` if one of the options in `names` is on the command line.
 
-    `names` are parameter names, and `reason` starts the error message. Call this only if honouring
-    the option would change the result. Otherwise print a warning, so that scripts which pass the
-    option keep working.
+    `names` are Click parameter names, and `reason` starts the error message. Use this for an
+    unsupported option that would change the result. For a harmless option, print a warning instead,
+    so that existing scripts keep working.
     """
     context = click.get_current_context()
     for param in context.command.params:
@@ -161,7 +162,7 @@ class Command(ReadingCommand):
     """A command whose help lists its most common options first."""
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Write the options in `EVERYDAY` first, and the rest under "More options"."""
+        """Write the help for the command's most common options first, and then "More options"."""
         options = (param for param in self.get_params(ctx) if isinstance(param, click.Option))
         rows = {option.opts[0]: row for option in options if (row := option.get_help_record(ctx))}
         everyday = (

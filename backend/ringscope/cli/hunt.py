@@ -189,7 +189,10 @@ def _plan(
 
 
 def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -> None:
-    """Save a finding as a `.conf` file in the folder `out`, and print it."""
+    """Save a violation that the search found as a `.conf` file in the folder `out`, and print it.
+
+    `searched` is the run that the user named. It is used to suggest follow-up commands.
+    """
     from ringscope.scenario.run_id import run_link
 
     name = f"{finding.broken.property}-{finding.schedule}"
