@@ -157,9 +157,11 @@ def summarize_checks(
 def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> list[str]:
     """Return the properties that keep a search from passing because they were never checked.
 
-    Normally only the `required` properties can do that. But if nothing except *code* (no
-    exceptions) was checked, all unchecked properties are returned. A node that has no other
-    property passes.
+    These are normally the unchecked properties in `required`, with two exceptions:
+
+    - A check of consistency also counts for durability and convergence.
+    - If the search checked at most that the code raises no exception, all unchecked properties
+      are returned.
     """
     never = [check.name for check in checks if not check.checked]
     checked = {check.name for check in checks if check.checked}

@@ -137,7 +137,7 @@ class Clients:
         self._missing: set[str] = set()  # Keys that the peers reported as absent.
 
     def apply_tactic(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
-        """Apply the client settings of `tactic`, and spread its load over the ticks to `until`."""
+        """Use the client settings of `tactic`, and spread random operations up to tick `until`."""
         self._checks, self._eager = tactic.checks, tactic.eager
         self._audits, self._regroups = tactic.audits, tactic.regroups
         self.servers = [self._last_peers[index] for index in triggers.servers]
@@ -161,14 +161,14 @@ class Clients:
         return self.absent.get(peer, 0) <= cluster.tick and cluster.state_of(peer) == "member"
 
     def plan(self, tick: int, peer: int, writes: bool = False) -> None:
-        """Schedule an operation through `peer` for `tick`. If `writes` is true, it is a write."""
+        """Schedule a random operation through `peer` for `tick`. `writes` asks for a write."""
         self._planned[tick].append((peer, writes))
 
     def probe_early(self, peer: int, has_restarted: bool = False) -> None:
-        """Possibly send an operation to a peer that has just restarted or is becoming leader.
+        """Try to reach a new leader or a restarted peer with an operation before it is ready.
 
-        The aim is to reach the peer before it is fully ready. For a new leader, the next attempt of
-        the current errand may be used instead of a new operation.
+        The tactic's `eager` is the probability of sending a new operation. Otherwise a new leader
+        gets the next attempt of the retrying client, if that client may use `peer`.
         """
         now = self._cluster.tick
         if self._eager and self._dice.chance(self._eager):
@@ -179,16 +179,16 @@ class Clients:
     def probe_returning(self, peer: int) -> None:
         """Schedule two operations through a peer that is catching up after being unreachable.
 
-        This does nothing if the tactic's `eager` is 0.
+        This happens only if the tactic enables early operations with `Tactic.eager`.
         """
         for _ in range(2 if self._eager else 0):
             self.plan(self._cluster.tick + 1 + self._dice.randbelow(self._dice.ticks(12)), peer)
 
     def send_errand(self, peers: Sequence[int], writes: int, reads_first: bool) -> None:
-        """Start an errand: a client that retries through `peers` until `writes` are confirmed.
+        """Start a client that retries through `peers` until it has `writes` confirmed writes.
 
-        With `reads_first`, the client first retries a read until it is answered. Any earlier errand
-        is cancelled.
+        With `reads_first`, the client first retries a read until it is answered. It replaces any
+        earlier retrying client.
         """
         reads_first = reads_first and bool(self._keys)
         errand = _Errand(peers, writes, reads_first, self._cluster.tick, self._transaction)
@@ -196,7 +196,7 @@ class Clients:
 
     @property
     def has_errand(self) -> bool:
-        """Whether a retrying client (an errand) is unfinished and has operations left to use."""
+        """Whether a retrying client is still at work, and more operations may be injected."""
         return self._errand is not None and self._left > self._closing
 
     def inject_due(self) -> None:
@@ -238,7 +238,7 @@ class Clients:
                 self.plan(now + later, peer, writes=True)
 
     def observe(self, events: Sequence[AnyEvent]) -> None:
-        """Process the events of the last tick: update the errand, and inject follow-up reads."""
+        """React to the last tick's answers: advance the retrying client, and read keys back."""
         self.asked = []
         for event in events:
             if type(event) is OperationStarted:
@@ -327,10 +327,10 @@ class Clients:
         return drawn
 
     def _draw_change(self, draws: Draws, key: str, peer: int) -> Request | None:
-        """Draw a request that may change the group's membership, or return None if that fails.
+        """Draw a request that may add or remove a group member, or return None if none is found.
 
-        The request usually names a peer on the other side of the current fault. If each side
-        removes the other, two quorums can form.
+        The request is sent through `peer`, and usually names a peer that is cut off from `peer`. If
+        both sides of a cut remove each other, two quorums can form.
         """
         cut_off, group = {*self._cut_off()}, {*self._last_peers}
         other_side = group - cut_off if peer in cut_off else cut_off
@@ -347,10 +347,10 @@ class Clients:
         return [draws.draw(0, self._dice.choose(peers), key) for _ in range(count)] if draws else []
 
     def kinds_that_name_peers(self) -> list[str]:
-        """Return the kinds of workload writes that seem to take peer numbers as arguments.
+        """Guess which kinds of the workload's writes change the group's membership.
 
-        Such writes may change the group's membership. The result is based on a random sample, and
-        is empty if all kinds of writes look like this.
+        A kind is returned if, in a random sample, its arguments always contain peer numbers and no
+        other numbers. If all kinds look like this, the guess is useless and the result is empty.
         """
         writes = [request for request in self._sample(100) if request.writes]
         group = {*self._last_peers}
@@ -358,10 +358,11 @@ class Clients:
         return sorted({request.kind for request in writes} - others) if others else []
 
     def probes(self) -> list[ClientOperation]:
-        """Return one operation of each kind, to check progress in a workload that has no read.
+        """Return sample operations, one of each kind, to check that the peers still answer.
 
-        Run them one at a time, because concurrent writes may legitimately abort each other. The
-        list is empty if the peers support reads, or if too few operations are left.
+        They replace the final reads for a workload that has no read. The list is empty for other
+        peers, or if too few operations are left. Run the operations one at a time, because
+        concurrent writes may legitimately abort each other.
         """
         if self._read("k0", 1) or not self._last_peers:
             return []
@@ -371,11 +372,13 @@ class Clients:
         return probes if len(probes) <= self._left else []
 
     def last_writes(self, most: int) -> list[ClientOperation]:
-        """Return one write through each running peer, all to the same key, to check progress.
+        """Return one write through each running peer, to check that the peers still accept writes.
 
-        The key is either new, which exposes peers that refuse everything, or already used, which
-        exposes a lock that was never released. Perhaps only one peer answers, so all must be tried.
-        The list is therefore empty if there are more than `most` peers, or too few operations left.
+        All writes use the same key. A new key exposes peers that refuse everything, and a used key
+        exposes a lock that was never released.
+
+        In some protocols only one peer answers, so the check needs all peers. The list is therefore
+        empty if more than `most` peers are running, or if too few operations are left.
         """
         dice, peers = self._dice, [*filter(self.is_available, self._last_peers)]
         if not 0 < len(peers) <= min(most, self._left):
@@ -399,12 +402,14 @@ class Clients:
             self._inject(operation.replace(tick=self._cluster.tick))
 
     def close(self, is_due: bool = True) -> None:
-        """Inject the final reads through several peers, or other operations if there is no read.
+        """Inject the final reads of the run through several peers.
+
+        If the peers support no reads, random other operations are injected instead.
 
         Args:
             is_due: Whether the run has been fault-free for so long that the peers must answer. All
-                peers then read the same key, because progress is violated only if no read of it is
-                answered.
+                reads then use one key, because progress is violated only if all reads of a key go
+                unanswered.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
         doubts = self._doubts([*self._confirmed], peers, _MAX_AUDIT_READS)

@@ -1,4 +1,4 @@
-"""Compose a random swarm tactic from two to four phases; `parts` defines these terms.
+"""Compose a random plan of faults (a `Tactic`) from two to four phases, each with one fault.
 
 Replication relies on two facts: any two quorums share a peer, and that peer remembers what it
 stored. The weights here are chosen to test both. Each phase forces a different quorum, either after
@@ -46,19 +46,21 @@ _STEPS = 9
 
 
 def compose_tactic(dice: Dice, triggers: Triggers, *, always_reboots: bool = False) -> Tactic:
-    """Return a random tactic of two to four phases, each of which injects one fault.
+    """Return a random plan of faults with two to four phases, each of which has one fault.
 
     Args:
-        always_reboots: Whether each phase also reboots the peers that two quorums share.
+        triggers: What trial runs have revealed about the protocol, such as whether it has a leader.
+        always_reboots: Whether each lasting fault also reboots peers that it does not target. These
+            are usually the peers that the old and the new quorum share.
     """
     return _Composer(dice, triggers, always_reboots).tactic()
 
 
 class _Composer:
-    """Builds one random tactic.
+    """Builds one random `Tactic`, which is a plan of faults.
 
-    The constructor chooses a few features, and all phases then draw from only those. If each phase
-    could use any feature, nearly every tactic would contain one that cancels the effect of others.
+    The constructor picks a few features, such as a kind of fault, and all phases use only those.
+    With all features available, nearly every tactic would have two that cancel each other.
     """
 
     def __init__(self, dice: Dice, triggers: Triggers, always_reboots: bool) -> None:

@@ -36,10 +36,11 @@ _CLOGS, _CLOG_TICKS = 4, 20
 
 
 class Confinement:
-    """Filters the faults of one run, and weakens or rejects any that the assumptions forbid.
+    """Weakens or rejects the faults of one run that the peers' declared assumptions forbid.
 
-    Faults must be passed in order of time. Without assumptions and limits, all faults are accepted
-    and no random numbers are drawn.
+    For example, if the peers assume that no message is lost, a cut link only holds messages back.
+    Faults must be passed in order of time. If there are no assumptions and no limits on crashes,
+    all faults are accepted and no random numbers are drawn.
 
     Args:
         limits_lost_state: Whether to crash at most `max_lost_peers` different peers. This is meant
@@ -83,11 +84,11 @@ class Confinement:
         return [action for action in admitted if action]
 
     def with_substitutes(self, actions: Iterable[Action]) -> Iterator[Action]:
-        """Yield `actions`, replacing each network fault that cannot be weakened by random clogs.
+        """Yield `actions`, with random `Clog` faults in place of forbidden network faults.
 
-        A clog holds messages back without losing or reordering them, but messages on different
-        links can still overtake each other. Without clogs, a node that assumes reliable channels
-        would get hardly any faults.
+        A fault is replaced only if it has no weaker form that the assumptions allow. A clog holds
+        the messages of a link back without losing or reordering them. Without clogs, a node that
+        assumes reliable channels would get hardly any faults.
         """
         for action in actions:
             if (
@@ -128,7 +129,7 @@ class Confinement:
         return fault
 
     def may_ever_crash(self, peer: int) -> bool:
-        """Return whether `peer` may crash, now or once the peers that are down have restarted."""
+        """Return whether `peer` may crash in this run, ignoring how many peers are down now."""
         count = len(self._ever_crashed | {peer})
         if self.limits_lost_state and count > max_lost_peers(self._scenario, len(self._group)):
             return False
@@ -136,7 +137,10 @@ class Confinement:
         return not is_too_many and peer not in self._assumed.reliable
 
     def _weaken(self, fault: LastingFault) -> LastingFault | None:
-        """Return the closest fault that the assumptions allow, ignoring other faults, or None."""
+        """Return `fault`, weakened as far as the assumptions require, or None if that fails.
+
+        Other faults that are active at the same time are not considered.
+        """
         assumed = self._assumed
         if isinstance(fault, Cut) and not assumed.loss:
             fault = Clog(fault.tick, fault.links, fault.until)
@@ -193,7 +197,7 @@ class Confinement:
 
 
 def _shortened(fault: LastingFault, most: int, run_ticks: int) -> LastingFault:
-    """Return a copy of `fault` that delays nothing by more than `most` ticks."""
+    """Return a copy of `fault` that delays messages and peers by at most `most` ticks."""
     if isinstance(fault, Slow):
         return fault.replace(every=most + 1)
     for name in ("ticks", "by", "after"):

@@ -72,7 +72,10 @@ class Reached:
     def callbacks(
         self,
     ) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
-        """The `on_unjudged`, `on_excused` and `on_unchecked` callbacks for `first_violation`."""
+        """Three functions that count runs with incomplete checks in this object.
+
+        Pass them to `first_violation` as `on_unjudged`, `on_excused` and `on_unchecked`.
+        """
         return self.add_unjudged, self.add_excused, self.unchecked.update
 
     def add_unjudged(self) -> None:
@@ -80,7 +83,7 @@ class Reached:
         self.unjudged += 1
 
     def add_excused(self, violations: Sequence[Violation]) -> None:
-        """Count a run whose `violations` all have an exemption."""
+        """Count a run in which all `violations` are exempt, so that none breaks a guarantee."""
         self.excused += 1
         self.excuses.update({violation.excuse_name: 1 for violation in violations})
 
@@ -102,7 +105,7 @@ class Reached:
 
 
 class _RoleTypes(dict[type, bool]):
-    """Caches whether each type is a string, bool or enum. A lookup is faster than `isinstance`."""
+    """Maps a type to whether it is a string, bool or enum. This is faster than `isinstance`."""
 
     def __missing__(self, kind: type) -> bool:
         found = self[kind] = issubclass(kind, _ROLES)
@@ -155,7 +158,7 @@ class CoverageWatcher:
             self._current_kinds = self._kinds.setdefault(tuple(sorted(roles.values())), set())
 
     def report(self, number: int) -> None:
-        """Add the coverage of the finished run to `Reached`. `number` identifies its schedule."""
+        """Add the coverage of the finished run, which was schedule `number`, to the totals."""
         reached = self._reached
         reached.handlers.update(self._host.called_handlers())
         reached.branches.update(*self._host.taken_branches().values())
@@ -169,7 +172,10 @@ class CoverageWatcher:
 
 @lru_cache(maxsize=4096, typed=True)
 def _role(name: str, value: str | bool | Enum) -> Roles:
-    """Return `("name = value",)` if the attribute is public and its value is a word, else ()."""
+    """Format a node's attribute as a role, such as `("state = leader",)`.
+
+    Returns () if the attribute is private or its value is not a short word.
+    """
     word = value.name if isinstance(value, Enum) else str(value)
     return (f"{name} = {word}",) if name[0].islower() and _WORD.fullmatch(word) else ()
 
@@ -187,7 +193,7 @@ class Covered(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, reached: set[str], possible: Iterable[str]) -> "Covered":
-        """Return the sorted `reached` names, and the sorted `possible` names that are missing."""
+        """Create a record of the `reached` names, and of the `possible` names never reached."""
         return cls(sorted(reached), sorted({*possible} - reached))
 
 

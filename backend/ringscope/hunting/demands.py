@@ -96,7 +96,7 @@ def _is_mixed_up(scenario: Scenario, calls: Sequence[HandlerCall]) -> bool:
 
 
 def _describe_stale_copy(calls: Sequence[HandlerCall]) -> str:
-    """Describe the last time that stabilisation stored an outdated copy, or return ""."""
+    """Describe the last of `calls` in which stabilisation stored an outdated copy, or return ""."""
     stored = [
         (call, event) for call in calls for event in call.events if isinstance(event, CopyStored)
     ]
@@ -115,7 +115,7 @@ def _describe_stale_copy(calls: Sequence[HandlerCall]) -> str:
 
 
 def _describe_answer(calls: Sequence[HandlerCall], tick: int) -> str:
-    """Describe the handler and message that produced the last answer in `tick`, or return ""."""
+    """Describe which handler call gave the last answer to a client in `tick`, or return ""."""
     for call in reversed(calls):
         if call.tick == tick and any(isinstance(event, OperationEnded) for event in call.events):
             text = f"Peer {call.peer} logged its result in {call.name}"

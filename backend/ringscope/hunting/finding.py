@@ -34,9 +34,9 @@ class Finding(msgspec.Struct, frozen=True):
         actions: The lines of the timeline.
         needs: The names of the assumptions that would forbid this run, or that the search dropped.
             An assumption is left out if a short search found the same violation under it.
-        advice: Notes on what the peers may not be designed for, with lines that declare it, or the
-            reason why the run is not fully shrunk.
-        summary: A shorter form of `conf`. It starts with the cause and omits the steps.
+        advice: Notes on what the peers may not be designed for, and how to declare that. If the run
+            is not fully shrunk, the reason is given instead.
+        summary: A shorter form of `conf`. It names the cause without the steps that led to it.
         is_repeatable: False if the violation did not occur again when the run was repeated.
     """
 
@@ -62,14 +62,14 @@ def make_finding(
     needs: Sequence[Need] = (),
     caveat: str = "",
 ) -> Finding:
-    """Build the finding for the run of `scenario` with `seed`, including its explanation.
+    """Build the report of the violation `broken`, which occurs when `scenario` runs with `seed`.
 
     Args:
-        schedule: The number of the original schedule.
+        schedule: The number of the schedule that `scenario` was shrunk from.
         faults: The fault class of that schedule.
-        needs: The result of `tried_needs`.
-        caveat: Why the run is not fully shrunk. If given, it replaces the explanation, and no runs
-            are made.
+        needs: The kinds of faults that the violation needs, from `tried_needs`.
+        caveat: Why the run is not fully shrunk. If given, it replaces the explanation of the
+            violation, and nothing is simulated.
     """
     profile = profile_of(scenario)
     advice = [caveat] if caveat else [*profile.advise(seed, broken)]

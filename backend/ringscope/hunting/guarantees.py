@@ -60,19 +60,24 @@ _PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas
 
 
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
-    """Return a value that is equal for two violations if they seem to show the same bug.
+    """Return a key that is equal for two violations if they seem to show the same bug.
 
-    It consists of the property, the failed condition or the location of the exception, and a flag.
-    The flag keeps "no client was ever answered" apart from an ordinary timeout, or else a finding
-    would shrink to a group that is too small to work. Likewise, it keeps a condition that became
-    false again apart from one that was slow to become true.
+    The key has three parts:
+
+    1. The name of the property.
+    2. The condition that was false, or the location of the exception.
+    3. Whether no client was ever answered, or a condition became false a second time. Without
+       this flag, a timeout could shrink to a group that is simply too small to work.
     """
     is_special = broken.kind in ("never-answered", "relapse")
     return broken.property, broken.claim or broken.place, is_special
 
 
 def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
-    """Parse a list of property names. Raise `ScenarioError` if `scenario` lacks one of them."""
+    """Return the property names in `promise`, which the user requires to hold in any case.
+
+    Raises `ScenarioError` if a name is not a property of `scenario`.
+    """
     names, known = read_names("promise", promise), [prop.name for prop in properties_of(scenario)]
     if unknown := [name for name in names if name not in known]:
         of = f" of {scenario.capabilities.name}" if scenario.node else ""
@@ -99,16 +104,18 @@ def first_violation(
     is_lean: bool = False,
     on_checked: Callable[[Iterable[RunCheck]], object] | None = None,
 ) -> Violation | None:
-    """Run `scenario` and return the earliest violation that counts, or None.
+    """Run `scenario` and return the earliest violation that breaks a guarantee, or None.
+
+    A violation is ignored if it is exempt, for example because all replicas had crashed.
 
     Args:
-        chosen: The properties whose violations count even if they have an exemption.
+        chosen: The properties whose violations count even if they are exempt.
         drive: Advances the cluster to the end of the run.
         on_unjudged: Called if the history was too complex for the consistency checker.
-        on_excused: Called with the violations if there are some and all have an exemption.
+        on_excused: Called with the violations if there are some and all are exempt.
         on_unchecked: Called with the names of the properties that the run did not check.
-        is_lean: Whether to allow the faster network. The caller must confirm a violation without
-            it.
+        is_lean: Whether to allow a faster simulation of the network. If it finds a violation, the
+            caller must confirm that in a normal run.
         on_checked: Called with a `RunCheck` for each property.
     """
     with deferred_gc():
@@ -214,10 +221,10 @@ def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
 def _with_hidden_violations(
     broken: Violation, run: Evidence, excuses: Collection[str]
 ) -> Iterator[Violation]:
-    """Yield `broken` with its exemption, if any, and then the later violations that it hides.
+    """Yield `broken` with any exemption filled in, then later violations of the same property.
 
-    A verdict contains only the first violation of a property. If that one is exempted, we check the
-    run again without the exempted key or removals, to find the next one.
+    A property reports only its first violation, so an exempt violation could hide a real one. We
+    therefore remove the events that the exemption covers, and check the run again.
     """
     name, events = broken.property, run.events
     for _ in range(_MAX_EXCUSED_KEYS):
@@ -247,10 +254,10 @@ def _with_hidden_violations(
 def _check_again(
     scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
 ) -> list[Violation]:
-    """Check the properties again on edited events, and return the violations.
+    """Return the violations that the properties find in `shown`, an edited copy of `events`.
 
-    The properties receive `shown`, and the trackers that they rely on receive the original
-    `events`. Both sequences must have the same length.
+    The helper observers, which track facts for the properties, still receive `events`. Both
+    sequences must have the same length.
     """
     monitor, observers = new_monitor(scenario)
     trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])

@@ -24,8 +24,8 @@ def crash_loses_state(scenario: Scenario) -> bool:
 def max_lost_peers(scenario: Scenario, size: int) -> int:
     """Return how many different peers, in a group of `size`, may lose their state in one run.
 
-    The limit is the node's assumption `crashes` if it declares that, and otherwise its `tolerates`,
-    but at least 1. In either case, at least one peer must keep its state.
+    If the node declares the assumption `crashes`, that is the limit. Otherwise the limit is the
+    number of failures that the node tolerates, but at least 1. It never exceeds `size - 1`.
     """
     assumed = scenario.assumptions
     if assumed.crashes is not None:

@@ -36,10 +36,14 @@ FAULTLESS_SEEDS, FAULTLESS_TICKS = 100, 6_000
 
 
 def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
-    """Try other seeds to reproduce the violation with the same clients but no faults.
+    """Look for a seed with which the violation in `state` occurs without any faults.
 
-    Returns a new state to shrink, or None. The trial runs are twice as long, because a fault often
-    just triggers early what the peers' random timeouts would cause later.
+    Returns a new state to shrink, or None. Seeds are tried only if the peers have random timeouts,
+    because a fault often just triggers early what such a timeout would cause later. For the same
+    reason, the trial runs are twice as long.
+
+    Args:
+        judge: Runs a scenario with a seed, and returns its violation or None.
     """
     clients = [action for action in state.actions if not isinstance(action, Fault)]
     if len(clients) == len(state.actions) or not profile_of(state.scenario).draws_timeouts:
@@ -61,14 +65,16 @@ def tried_needs(
     promise: Collection[str],
     deadline: float,
 ) -> list[Need]:
-    """Test whether the violation still occurs when each of `needs` is forbidden.
+    """For each kind of fault in `needs`, test whether the violation also occurs without it.
 
-    Returns the needs with `tried` and `is_refuted` filled in. If some needs are assumptions that
-    the user dropped, only those are returned, and they are restored together in one test.
+    Returns the needs with the results in `Need.tried` and `Need.is_refuted`. If the user has
+    switched off some of the node's assumptions, only the needs for those are tested and returned.
+    They share one test, with all assumptions switched on again.
 
     Args:
-        found: The shrunk run.
+        found: The shrunk run that has the violation.
         plan: The plan of the search that found the run.
+        promise: The properties whose violations count even if they are exempt.
     """
     declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
     groups = [(declared, [need for need in needs if need.is_dropped])]

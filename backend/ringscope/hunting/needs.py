@@ -37,10 +37,10 @@ class Need(NamedTuple):
 
 
 def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
-    """Run `scenario` and return the kinds of faults that occur, such as loss or restarts.
+    """Run a shrunk `scenario` and return the kinds of faults in it, such as loss or restarts.
 
-    A fault is left out if the node has declared a bound for it and the run stays within that bound.
-    In a shrunk run, all remaining faults are needed for the violation at `tick`.
+    Shrinking has removed unnecessary faults, so the violation at `tick` seems to need these kinds.
+    A kind is left out if it stays within a bound that the node declares, such as a maximum delay.
     """
     size, declared = scenario.peers, scenario.capabilities.assumptions
     perfect = Assumptions(
@@ -90,13 +90,11 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield a paragraph on which faults a run needs, and which assumptions would not help.
+    """Yield a paragraph on which faults a violation needs, or nothing if `needs` is empty.
 
-    The text never recommends an assumption. A few dozen passing schedules do not prove that the
-    node is correct under it, and an author who declares it may hide a real bug.
-
-    Args:
-        needs: The result of `tried_needs`. If it is empty, nothing is yielded.
+    The paragraph names the assumptions under which the violation would still occur. It never
+    recommends an assumption. A few dozen passing schedules do not prove that the node is correct
+    under it, and an author who declares it may hide a real bug.
     """
     if not needs:
         return

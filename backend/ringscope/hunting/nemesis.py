@@ -95,7 +95,10 @@ class Nemesis:
     # --- the start ------------------------------------------------------------------------------
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Look for the current phase's triggers in the last tick, and schedule its fault."""
+        """Schedule the next fault if the last tick had an event that triggers it.
+
+        `roles` contains the current roles of each peer, such as `role = leader`.
+        """
         dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
         watch.observe(events, roles)
         self.replays.observe()
@@ -189,9 +192,13 @@ class Nemesis:
     # --- the target -----------------------------------------------------------------------------
 
     def _choose(self, target: Target, subject: int | None, before: Sequence[int]) -> list[int]:
-        """Return the peers to target, with the main peer first, or [] if that peer is not running.
+        """Return the peers that the next fault should affect, starting with its main victim.
 
-        `before` contains the peers that are still unreachable because of earlier faults.
+        The list is empty if the main victim is not running.
+
+        Args:
+            subject: The peer whose event triggered the fault, if any.
+            before: The peers that are still unreachable because of earlier faults.
         """
         dice, size = self._dice, self._cluster.size
         if target.peer != "subject" or subject is None:
@@ -271,16 +278,20 @@ class Nemesis:
         return LinkSet(here, None, fault not in ("mute", "hush"), "targets")
 
     def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
-        """Randomly set the clocks of `struck` back by `bound`, and the other clocks forward.
+        """Skew clocks so that a lease seems to last longer on the peers `struck` than on others.
 
-        A lease then seems to last longer on the targeted peers than on the others.
+        With a probability of one half, their clocks go back by `bound` ticks. Independently, the
+        other clocks may go forward by the same amount.
         """
         for peers, by in ((struck, -bound), (self._others(struck), bound)):
             for peer in filter(self._clients.is_available, peers if self._dice.chance(50) else ()):
                 self.inject(Skew(self._cluster.tick, peer, by, until))
 
     def reboot(self, peers: Sequence[int]) -> None:
-        """Crash and restart `peers` so quickly that most messages in flight still reach them."""
+        """Crash and restart `peers` so quickly that most messages in flight still reach them.
+
+        A peer is skipped if it is down or paused, or if it is not allowed to crash.
+        """
         if self._confinement.limits_lost_state:  # Only the first few will be admitted.
             peers = self._watch.busiest_first(peers)
         for peer in filter(self._clients.is_available, peers):
@@ -296,9 +307,9 @@ class Nemesis:
         return crashed
 
     def admit_crash(self, fault: StepCrash, back: int) -> bool:
-        """Record a crash within a step if the assumptions allow it, and return whether they do.
+        """Return whether `fault`, a crash in the middle of a peer's turn, is allowed.
 
-        The peer is then restarted at tick `back`.
+        If it is, record the crash and schedule the peer's restart for tick `back`.
         """
         if is_allowed := bool(self._confinement.admit(fault)):
             self._actions.append(fault)
@@ -327,7 +338,7 @@ class Nemesis:
     # --- the end --------------------------------------------------------------------------------
 
     def _end_early(self) -> None:
-        """End the previous phase's faults now, and record the earlier end in `actions`."""
+        """End the previous phase's faults now, and correct their recorded end ticks."""
         now, clients = self._cluster.tick, self._clients
         for index in self._endable:
             fault = self._actions[index]
@@ -378,9 +389,9 @@ class Nemesis:
             self._clients.give_up_on(peer)
 
     def withdraw(self, count: int) -> None:
-        """Restart the crashed peers at the end of the faults, but leave up to `count` peers down.
+        """End the period of faults by restarting the crashed peers.
 
-        The peers that stay down are chosen now, and are crashed if they are still running.
+        Up to `count` peers are chosen to stay down instead. They are crashed now if necessary.
         """
         lost = self._choose_lost(count) if count else []
         # Restart first, so that the new crashes stay within the limit on peers that are down.

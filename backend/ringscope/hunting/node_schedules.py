@@ -19,7 +19,10 @@ SWARM = "swarm"
 
 
 def unfit_classes(scenario: Scenario) -> set[str]:
-    """Return the fault classes that do not suit these peers, and are tried only on request."""
+    """Return the fault classes that a search skips by default for the peers of `scenario`.
+
+    For example, peers without a disk do not get the class "disk".
+    """
     capabilities = scenario.capabilities
     unfit = {"churn", "rejoin"} if capabilities.relies_on_disk else {REBOOT}
     unfit.update(profile_of(scenario).unfit_classes)
@@ -63,8 +66,8 @@ def fit_operations(
 ) -> Iterator[Action]:
     """Yield `actions`, adapting or dropping the client operations that the peers cannot handle.
 
-    If `writes_numbers` is true, a value such as "v7" becomes "7". If the node has a workload, the
-    store's operations are replaced by requests that are drawn from the workload with `seed`.
+    For peers that need numbers as values, "v7" becomes "7". If the node has a workload, the store's
+    operations are replaced by requests that are drawn from the workload with `seed`.
     """
     capabilities = scenario.capabilities
     if capabilities.workload:
@@ -81,9 +84,9 @@ def fit_operations(
 
 
 def writes_numbers(scenario: Scenario) -> bool:
-    """Return whether generated values must be numbers.
+    """Return whether the search must write numbers instead of values such as "v7".
 
-    That is the case if the peers may interpret values, and the scenario writes only integers.
+    It must if the peers may compute with values, and `scenario` itself writes only integers.
     """
     operations = (action for action in scenario.timeline if isinstance(action, ClientOperation))
     values = [operation.value or "" for operation in operations if operation.stores]
@@ -92,7 +95,7 @@ def writes_numbers(scenario: Scenario) -> bool:
 
 
 def reboots(scenario: Scenario, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
-    """Yield a delay of all messages, and many crashes that each last one tick.
+    """Yield faults that expose unsaved state: a delay of all messages, and many quick reboots.
 
     The faults usually begin as soon as all peers have started. The delay is needed because lost
     state, such as an unsaved vote, only matters when a message from before the crash arrives.

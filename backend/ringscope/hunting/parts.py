@@ -61,9 +61,10 @@ class Triggers(NamedTuple):
     """What fault-free trial runs have revealed about a protocol, for use in timing faults.
 
     Attributes:
-        every: The triggers for answers and disks, and for each role and kind of message.
+        every: The events that can start a fault: an answer, a disk write, a role or a message.
         prominent: The triggers that only a minority of the peers shows, such as the leader role.
         rare: The kinds of messages that a stable group does not send, such as those of an election.
+            If there are none, it contains all kinds.
         servers: The positions (0 for the first, -1 for the last) of peers with a job that no other
             peer takes over, such as a configuration master.
         idle: The kinds of messages that a stable group sends without clients, such as heartbeats.
@@ -84,22 +85,22 @@ class Triggers(NamedTuple):
 
     @property
     def is_led(self) -> bool:
-        """Whether the protocol has a leader or a server, so that a new quorum needs a timeout."""
+        """Whether the protocol seems to have a leader, or a peer with a fixed special job."""
         return bool(self.prominent or self.servers)
 
 
 class Start(NamedTuple):
-    """The condition under which a phase injects its fault.
+    """The condition under which a phase of a fault plan injects its fault.
 
     Attributes:
         triggers: The events that can start the phase.
-        chance: The probability, in percent, that a trigger with a subject starts the phase.
-        delay: The maximum number of ticks from the trigger to the fault.
+        chance: The probability, in percent, that an event of a particular peer starts the phase.
+        delay: The maximum number of ticks from the event to the fault.
         silence: How many quiet ticks must precede a `sends`, `gets` or `settled` trigger.
         patience: The phase starts without a trigger this many ticks after the previous phase. If 0,
             it waits forever.
-        steps: A `step` trigger fires on a random one of the first `steps` steps. The choice is made
-            again each time the phase comes round.
+        steps: A `step` trigger (any progress of the protocol) is first ignored a random number of
+            times, which is less than `steps`.
     """
 
     triggers: Sequence[Trigger] = ()
@@ -114,14 +115,14 @@ class Target(NamedTuple):
     """Describes which peers a fault affects: one main peer, and possibly some others.
 
     Attributes:
-        peer: The main peer: the `subject` of the trigger, a `leader` (or else the busiest peer), a
-            `follower`, or `any` peer. Only a subject can be a peer that is already unreachable.
-        company: The size of the whole target: the main peer `alone`, up to a `minority`, `half` of
-            the group, a `majority`, or `all`. `witnesses` is a minority drawn from the main peer
-            and the senders of the messages that it has just received.
-        reboots: Which peers outside the target reboot in the same tick: all the `rest`, or only the
-            `pivots`. The pivots were outside the previous target too, so they are the overlap
-            between the old quorum and the new one.
+        peer: How to choose the main peer. `subject` is the peer that triggered the fault. The other
+            values choose among the reachable peers. If there is no leader, the busiest peer counts
+            as `leader`.
+        company: How many peers are affected in total, from the main peer `alone` to `all`.
+            `witnesses` is a minority, drawn from the main peer and the peers that it has just
+            received messages from.
+        reboots: Which unaffected peers reboot when the fault begins. `rest` means all of them.
+            `pivots` means those that the previous fault did not affect either.
     """
 
     peer: Literal["subject", "leader", "follower", "any"] = "subject"
@@ -133,10 +134,10 @@ class End(NamedTuple):
     """How long the fault of a phase lasts.
 
     Attributes:
-        ticks: The fault lasts between half of this duration and all of it, unless it ends early.
-        early: With `next`, the fault ends when the next lasting fault begins. With `trigger`, it
-            already ends at the trigger of that fault. An old leader then meets the new leader
-            briefly, before the new one is cut off in turn.
+        ticks: The approximate maximum duration. The actual one is random, from half of this up.
+        early: Whether the next lasting fault ends this one. With `next`, this fault ends when the
+            next one begins. With `trigger`, it ends as soon as the next one is triggered, so that
+            an old and a new leader can meet briefly.
     """
 
     ticks: int = 30
@@ -144,10 +145,10 @@ class End(NamedTuple):
 
 
 class Sides(NamedTuple):
-    """The client operations that are sent to the two sides of a fault.
+    """The client operations that accompany a fault, on the affected peers and on the others.
 
     Attributes:
-        inside: The number of operations that are sent to the main targeted peer.
+        inside: The number of operations that are sent to the main affected peer.
         burst: Whether those operations are writes in consecutive ticks.
         outside: The number of writes that a client retries on the other peers until they succeed.
         reads_first: Whether that client first retries a read until it is answered. A write would
@@ -210,22 +211,21 @@ class Weather(NamedTuple):
 
 
 class Tactic(NamedTuple):
-    """The plan for one swarm schedule: its phases, background faults and client behaviour.
+    """The plan for one swarm schedule: its faults, when they happen, and what the clients do.
 
     Attributes:
         length: The number of ticks during which faults are injected.
-        most: The maximum number of times that a phase injects a fault.
-        load: The share of the operations that is spread randomly over those ticks, in eighths.
+        weather: The background faults, which last through all phases.
+        most: The maximum number of faults that the phases inject in total.
+        load: The share of the operations that is sent at random times, in eighths.
         checks: The percentage of confirmed writes that are read back at once through other peers.
         eager: The probability, in percent, that a peer gets an operation as soon as it restarts or
             becomes leader.
-        own_group: The probability, in percent, of keeping the scenario's group size instead of
-            drawing one.
-        spares_servers: Whether faults avoid the servers, without which the others may just stall.
-        audits: Whether clients also read where `audit` suspects a lost write. The final reads then
-            wait for a leader.
+        own_group: The probability, in percent, of keeping the scenario's group size.
+        spares_servers: Whether faults avoid peers with a fixed job, such as a configuration master.
+        audits: Whether clients also read keys that seem to be missing from a peer's state.
         fresh_keys: Whether each write uses a new key, so that no later write can hide its loss.
-        regroups: The percentage of writes that name a peer, usually one across the fault.
+        regroups: The percentage of writes that try to change the group's membership.
         rush: The probability, in percent, that clients contact a peer in the same tick in which it
             wins an election.
     """

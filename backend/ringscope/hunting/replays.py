@@ -25,8 +25,8 @@ _MAX_REPLAYS = 150
 class Replays:
     """Records delivered messages, and delivers some of them a second time on request.
 
-    About `share` percent of the message kinds are replayed. Nothing is replayed unless the network
-    is a `SmallNet` and the assumptions allow duplication, reordering and unbounded delay.
+    About `share` percent of the message kinds are replayed. This works only with a `SmallNet`, and
+    only if the peers' assumptions allow duplication, reordering and unbounded delay.
     """
 
     def __init__(

@@ -171,7 +171,7 @@ def prerequisite_fault(fault: Fault) -> type[Fault] | None:
 def randomized_fault(fault: Fault, randbelow: RandBelow, at: GenerationContext) -> Fault:
     """Return a copy of `fault` that starts at `at.tick` and has random parameter values.
 
-    Parameters that have their default value are kept, except `until`, which is always drawn.
+    A parameter that is at its default stays unchanged. The end tick, if any, is always random.
     """
     values = {
         field.name: random_value(field.kind, randbelow, at)
@@ -192,12 +192,12 @@ _OPERATIONS: Sequence[type[ClientOperation]] = (
 class RandomSchedules(msgspec.Struct, frozen=True):
     """A plan whose schedules add random faults and competing clients to `scenario`.
 
-    Faults and writes end early enough for the peers to recover before the run ends, while reads
+    Faults and writes normally end early, so that the peers can recover before the run ends. Reads
     continue. Some fault classes also vary the number of peers and replicas.
 
     Attributes:
         seed: The seed from which all schedules are generated.
-        faults: The fault classes, which are used in rotation.
+        faults: The fault classes, such as "loss" or "crash", which are used in rotation.
         operations: The maximum number of client operations in a schedule.
         count: The number of schedules, or None for no limit.
 
@@ -221,7 +221,8 @@ class RandomSchedules(msgspec.Struct, frozen=True):
     def schedule(self, number: int) -> Schedule:
         """Return schedule `number`, which uses `number` as the seed of its run.
 
-        A swarm schedule has to be simulated to determine its actions, which takes longer.
+        This is slow for the fault class "swarm", which has to simulate the run to choose its
+        faults.
         """
         drawn = self.draw(number)
         if isinstance(drawn, Schedule):
@@ -302,10 +303,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         return Schedule(scenario.with_actions(actions), number, faults)
 
     def _limits_lost_state(self, number: int) -> bool:
-        """Return whether this schedule should crash so few peers that consistency stays checked.
+        """Return whether schedule `number` limits how many different peers may crash.
 
-        Some schedules have no limit, because the other properties must survive any number of
-        crashes.
+        Consistency is checked only until too many peers have lost their state. Some schedules have
+        no limit, because the other properties must survive any number of crashes.
         """
         if not profile_of(self.scenario).may_limit_lost_state():
             return False
@@ -314,9 +315,9 @@ class RandomSchedules(msgspec.Struct, frozen=True):
 
 @lru_cache(maxsize=256)
 def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
-    """If every fault of the class `faults` is forbidden, name an assumption that forbids one.
+    """Return the name of an assumption that rules out the fault class `faults`, or "".
 
-    Otherwise return "".
+    A class is ruled out only if all its example faults are forbidden.
     """
     if not assumed.declared or faults in (*AIMED, REBOOT, SWARM):
         return ""
@@ -332,9 +333,9 @@ def _without_crashes(scenario: Scenario) -> Scenario:
 
 
 def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
-    """Return the default rotation of fault classes, in which `SWARM` is repeated many times.
+    """Return `classes` in the order of use, with the class "swarm" repeated many times.
 
-    The swarm finds most bugs in users' nodes, except those that need peers to join and leave.
+    That class finds most bugs in users' nodes, except those that need peers to join and leave.
     """
     if SWARM not in classes:
         return classes
@@ -347,8 +348,9 @@ def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
 def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenario:
     """Return `scenario` with a random group size, no larger than before, and 1 to 5 replicas.
 
-    Replicas are kept if the scenario sets them or a quorum. The class "haste" also gets a short
-    timeout. A scenario with actions is returned unchanged, because they were written for its group.
+    The number of replicas stays if the scenario sets it or a quorum. If `faults` is "haste", the
+    operation timeout is shortened too. Nothing changes if the scenario's actions or its kind of
+    peer need the original group.
     """
     has_actions = scenario.timeline or scenario.has_course_schedule
     if has_actions or not profile_of(scenario).runs_in_any_group:
@@ -377,9 +379,10 @@ def _keys(scenario: Scenario, seed: int, randbelow: RandBelow) -> Sequence[str]:
 
 
 def _random_faults(faults: str, randbelow: RandBelow, at: GenerationContext) -> Iterator[Action]:
-    """Yield up to three consecutive faults of the class `faults`, each with any prerequisite.
+    """Yield up to three random faults of the class `faults`, one after the other.
 
-    The class `MIXED` gets up to five faults, which may overlap.
+    A fault such as a restart comes with the crash that it needs. The class "mixed" gets up to five
+    faults, which may overlap.
     """
     known, now, peers = examples(faults), at.tick, at.peers
     for _ in range(1 + randbelow(5 if faults == MIXED else 3) if known else 0):
@@ -487,7 +490,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def _variants(self) -> Sequence[Fault]:
-        """The distinct faults that result from substituting all peers into the example."""
+        """The faults to try: the example `fault`, once for each possible choice of peers."""
         fault = example(self.fault)
         named = [*dict.fromkeys(fault.peers)]
         # These faults name only the peer that they stop or start.
@@ -526,10 +529,11 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
 
 
 def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
-    """Return `scenario` with the node's assumptions named in `allow` dropped.
+    """Return `scenario` with the node's assumptions in `allow` switched off.
 
-    `allow` replaces the scenario's own `ALLOW` setting, unless it is None. Raises `ScenarioError`
-    if it names an assumption that the node does not declare.
+    For example, `allow="loss"` permits lost messages although the node assumes none. `allow`
+    replaces the scenario's `ALLOW` setting, and None keeps that setting. Raises `ScenarioError` for
+    an assumption that the node does not declare.
     """
     if allow is None:
         return scenario
@@ -545,9 +549,10 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
 
 
 def check_assumptions(plan: SchedulePlan) -> None:
-    """Raise `ScenarioError` if the peers' assumptions forbid the group or the faults of `plan`.
+    """Raise `ScenarioError` if the peers' assumptions forbid the group size or faults of `plan`.
 
-    The default fault classes are not checked, because they adapt to the assumptions.
+    It is also raised for a crash within a step that can never take effect. The default fault
+    classes always pass, because they adapt to the assumptions.
     """
     if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
         return

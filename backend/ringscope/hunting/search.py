@@ -236,7 +236,8 @@ def _deadline_after(seconds: float | None) -> float:
 def _sample(plan: SchedulePlan, first: int) -> Scenario:
     """Return a representative scenario of `plan`, normally that of schedule `first`.
 
-    For slow peers we use the base scenario, because generating a swarm schedule takes a whole run.
+    For peers that are slow to run, we use `plan.scenario`, because generating a schedule can take a
+    whole run.
     """
     if isinstance(plan, RandomSchedules) and profile_of(plan.scenario).run_cost > 1:
         return plan.scenario
@@ -260,12 +261,15 @@ class _Job(NamedTuple):
 
     @property
     def judge(self) -> FindViolation:
-        """The function that runs a variant during shrinking and returns its violation."""
+        """A function that runs a scenario with a seed, and returns its violation or None."""
         return partial(find_violation, promise=self.promise, is_lean=True)
 
     @contextmanager
     def playing(self, grace: float = GRACE_SECONDS) -> Iterator[None]:
-        """Set up the runs that shrink or explain a finding, with `grace` seconds of extra time."""
+        """Return the context for runs that shrink or explain a finding.
+
+        They may continue for `grace` seconds after the deadline of the search.
+        """
         with until(self.deadline + grace), exclusively(self.sample.code), self.within():
             yield
 
@@ -388,7 +392,7 @@ def _examine(
 def _shrinking(
     job: _Job, state: ShrinkState, violated: Violated, executor: Executor | None
 ) -> Iterator[ShrinkState]:
-    """Yield the smallest run so far, before the first step of shrinking and after each."""
+    """Shrink `state` step by step. Yield it at the start and again after each step."""
     yield state
     _call(executor, _check_repeats, job, violated, "again")
     while True:
@@ -414,9 +418,9 @@ def _call(executor: Executor | None, work: Callable[..., T], *arguments: object)
 
 
 def _batches(job: _Job, end: int | None) -> Iterator[range]:
-    """Yield batches of schedule numbers until `end` or the deadline, but always the first batch.
+    """Yield ranges of schedule numbers, until number `end` or the deadline is reached.
 
-    If `end` is None, only the deadline applies.
+    If `end` is None, only the deadline applies. The first range is yielded even after the deadline.
     """
     size = max(1, BATCH // profile_of(job.sample).run_cost)
     starts = count(job.first, size) if end is None else range(job.first, end, size)
@@ -484,7 +488,7 @@ def _without_faults(job: _Job, state: ShrinkState) -> ShrinkState | None:
 
 
 def _cut_short(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
-    """Return the smallest run so far as a finding."""
+    """Return a finding for the smallest run in `state`, with a note that shrinking was stopped."""
     with job.playing(grace=inf), suppress(ScenarioError):
         state = state.cut_short()
     return _unexplained(_shrunk(violated, state), CUT_SHORT)
@@ -504,11 +508,11 @@ def _finish(job: _Job, violated: Violated, state: ShrinkState) -> Finding:
 
 
 def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None = None) -> None:
-    """Repeat `run` without shortcuts, and raise `_NotRepeatedError` if its violation differs.
+    """Simulate `run` again, and raise `_NotRepeatedError` unless the same violation occurs.
 
     Args:
         how: Words for the error message that describe the repetition, such as "again".
-        instead: The run to report in the error, if that is not `run`.
+        instead: The run to report in the error. The default is `run`.
     """
     with job.playing():
         again = find_violation(run.scenario, run.seed, job.promise)

@@ -88,9 +88,9 @@ class ShrinkState:
         self.steps.pop(0)(self)
 
     def cut_short(self) -> "ShrinkState":
-        """Return a copy with no remaining steps, ready to be reported as a finding.
+        """Return a copy with no remaining steps, so that unfinished shrinking can be reported.
 
-        The scenario is normalised, which may take one more run. This object is not changed.
+        Comments and default settings are removed from its scenario, which may take one more run.
         """
         state = copy(self)  # Another thread may still be taking a step.
         # The copy gets its own cache, so that it cannot affect further shrinking.
@@ -100,7 +100,7 @@ class ShrinkState:
 
     @property
     def spent(self) -> int:
-        """The budget used so far: the number of runs, times the relative cost of one run."""
+        """The work done so far: the number of runs, weighted by how slow the peers are to run."""
         return self.runs * profile_of(self.scenario).run_cost
 
     @property
@@ -114,10 +114,10 @@ class ShrinkState:
         seed: int | None = None,
         rules: Mapping[str, object] = MappingProxyType({}),
     ) -> bool:
-        """Run a variant, and adopt it if it has the same kind of violation.
+        """Run a changed scenario, and keep it if it still has the same kind of violation.
 
-        Returns whether the variant was adopted. It is rejected without a run if it is invalid or
-        unchanged, or if the budget is used up.
+        Returns whether the change was kept. Once the limit on runs is reached, all changes are
+        rejected.
 
         Args:
             actions: The new timeline, or None to keep the current one.
@@ -188,7 +188,7 @@ def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolatio
 
 
 def _begin(state: ShrinkState) -> None:
-    """Drop the comments, replace random actions by what they did, and queue the other steps."""
+    """Start shrinking: remove comments, make random actions explicit, and queue the other steps."""
     state.try_change([*state.actions])
     no_course_test = {"crud_test": None, "single_failure": None}
     state.try_change(_as_it_happened(state.scenario, state.seed), rules=no_course_test)
@@ -205,9 +205,9 @@ def _begin(state: ShrinkState) -> None:
 
 
 def _queue_round(state: ShrinkState, before: str) -> None:
-    """Queue another round of steps, if the scenario's text differs from `before`.
+    """Queue another round of shrinking steps if the last round changed the scenario.
 
-    Nothing is queued once `ENOUGH_RUNS` have been spent.
+    `before` is the scenario's text before that round. Nothing is queued after `ENOUGH_RUNS` runs.
     """
     if before != state.scenario.text and state.spent < ENOUGH_RUNS:
         state.steps[:0] = [
@@ -305,7 +305,10 @@ def _try_until(state: ShrinkState, ticks: int, actions: Sequence[Action], seed: 
 
 
 def _leave_out(state: ShrinkState) -> None:
-    """Remove as many actions as possible: first all uses of a key, then ever smaller chunks."""
+    """Remove the actions that the violation does not need.
+
+    We first try all actions on one key together, and then ever smaller chunks of the timeline.
+    """
     for key in dict.fromkeys(
         action.key for action in state.actions if isinstance(action, ClientOperation)
     ):
@@ -318,9 +321,9 @@ def _leave_out(state: ShrinkState) -> None:
 def _leave_out_among(
     state: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
 ) -> None:
-    """Try to remove the actions for which `may_go` is true, in chunks of halving size.
+    """Try to remove the actions for which `may_go` is true, in ever smaller chunks.
 
-    `hoped` is the number of these actions that may remain. We give up if far more are needed.
+    The caller wants at most `hoped` of them to remain. We stop early if that is out of reach.
     """
 
     def candidates() -> list[int]:
@@ -337,7 +340,7 @@ def _leave_out_among(
 
 
 def _single_out(state: ShrinkState) -> None:
-    """Try to replace each random message fault by faults on the few messages that matter."""
+    """Try to replace each fault that hits messages at random by faults on specific messages."""
     for fault in [action for action in state.actions if isinstance(action, MessageFault)]:
         if fault not in state.actions or "chance" not in vars(fault):
             continue
@@ -350,7 +353,7 @@ def _single_out(state: ShrinkState) -> None:
 
 
 def _single_message_faults(state: ShrinkState, fault: MessageFault) -> list[Action]:
-    """Return one single-message fault for each message that `fault` drops, delays or duplicates."""
+    """Return a separate fault for each message that `fault` drops, delays or duplicates."""
     singles: list[Action] = []
     cluster = RunInputs.of(state.scenario, state.seed).cluster(trace=True)
     while not cluster.finished:
@@ -424,7 +427,7 @@ def _simplify_clients(state: ShrinkState) -> None:
 
 
 def _cut_links(state: ShrinkState) -> None:
-    """Try to replace each lossy network fault by one-tick cuts of the links that matter."""
+    """Try to replace random message loss by one-tick cuts of the links that the violation needs."""
     index = 0
     while index < len(state.actions):
         fault = state.actions[index]
@@ -462,7 +465,7 @@ def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
 
 
 def _restore_assumptions(state: ShrinkState) -> None:
-    """Try to restore each assumption that the scenario drops with `ALLOW`."""
+    """Try to remove each name from the `ALLOW` setting, which switches off a node's assumptions."""
     for name in (state.scenario.allow or "").replace(",", " ").split():
         others = [other for other in (state.scenario.allow or "").split(",") if other != name]
         state.try_change(rules={"allow": ",".join(others) or None})
@@ -486,9 +489,10 @@ def _drop_settings(state: ShrinkState) -> None:
 
 
 def _drop_peers(state: ShrinkState) -> None:
-    """Try smaller groups, smallest first, and renumber the peers that the actions name to fit.
+    """Try to reproduce the violation with fewer peers, starting with the smallest group.
 
-    A smaller ring gives a key other replicas, so we also try a few other names for the first key.
+    The peers in the actions are renumbered to fit. A smaller ring gives a key other replicas, so we
+    also try a few other names for the first key.
     """
     if not profile_of(state.scenario).shrinks_group or _depends_on_size(state):
         return
@@ -504,9 +508,10 @@ def _drop_peers(state: ShrinkState) -> None:
 
 
 def _depends_on_size(state: ShrinkState) -> bool:
-    """Return whether a liveness violation depends on the current group size.
+    """Return whether the violation would be meaningless in a smaller group.
 
-    That is so if a peer stays down, and the node's `tolerates` applies only to this size.
+    That applies to a liveness violation in which a peer stays down, if the node has declared how
+    many failures it tolerates for only one group size.
     """
     crashes = sum(isinstance(action, Fail | StepCrash) for action in state.actions)
     return (
@@ -537,7 +542,10 @@ def _drop_bystanders(state: ShrinkState) -> None:
 
 
 def _without_peer(action: Action, peer: int) -> Action:
-    """Return `action` with `peer` removed from its links, unless that would empty one side."""
+    """Return `action` with `peer` removed from the sources and targets of its links.
+
+    The peer stays where it is the only source or the only target.
+    """
     if not (links := vars(action).get("links")):
         return action
     here, there = (
@@ -557,7 +565,7 @@ def _with_key(actions: Iterable[Action], word: str) -> list[Action]:
 
 
 def _close_gaps(state: ShrinkState) -> None:
-    """Try to shorten the gaps between actions, without moving any before the group has formed."""
+    """Try to shorten the idle time between actions, and before the first action."""
     index = 0
     while index < len(state.actions):
         before = state.actions[index - 1].tick if index else settle_tick(state.scenario)
@@ -573,7 +581,7 @@ def _close_gaps(state: ShrinkState) -> None:
 
 
 def _sooner(action: Action, after: int, ticks: int) -> Action:
-    """Return `action` with its start and end each moved `ticks` earlier if later than `after`."""
+    """Return `action` moved `ticks` earlier. A start or end up to tick `after` does not move."""
     values = {}
     if action.tick > after:
         values["tick"] = action.tick - ticks

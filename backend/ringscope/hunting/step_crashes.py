@@ -30,9 +30,10 @@ _SHARE_IF_RELIABLE, _SHARE_IF_LOSSY = 50, 15
 
 
 def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
-    """Decide at random whether a schedule gets crashes within a step.
+    """Decide at random whether a schedule crashes peers in the middle of their turns.
 
-    The result is always False if the kind of peer or its assumptions rule them out.
+    The result is always False if the peers do not support such crashes or assume that none happen.
+    It is also False if `scenario` already has one.
     """
     assumed = scenario.assumptions
     if not (
@@ -75,20 +76,21 @@ class RandomCrashPoint:
         self._skipped = 0  # The number of matching sends to skip before the crash.
 
     def begin(self) -> None:
-        """Install this crash point for all peers, starting with the next tick."""
+        """Start crashing peers at random sends, from the next tick on."""
         if self._left:
             peers = range(1, self._cluster.size + 1)
             self._cluster.active_faults.crash_points.update(dict.fromkeys(peers, self))
             self._aim(())
 
     def end(self) -> None:
-        """Remove all crash points from the cluster."""
+        """Stop crashing peers, by removing all `CrashPoint` callbacks from the cluster."""
         self._cluster.active_faults.crash_points.clear()
 
     def _aim(self, told: Sequence[int]) -> None:
-        """Choose the send at which the next crash happens.
+        """Choose at random which send causes the next crash.
 
-        It is a send by any peer, or by one of `told`, who received the last victim's final message.
+        `told` are the peers that received the final message of the peer that crashed last. They are
+        preferred as the next victim.
         """
         dice, size = self._dice, self._cluster.size
         if told and (self._is_chain or dice.chance(40)):
@@ -139,7 +141,7 @@ class RandomCrashPoint:
 
 
 def with_step_crashes(scenario: Scenario, seed: int, dice: Dice, calm: int) -> Scenario:
-    """Return `scenario` with random crashes within a step, and the matching restarts.
+    """Return `scenario` with random crashes in the middle of peers' turns, and later restarts.
 
     The scenario is run with `seed` to choose the crashes, which all happen before tick `calm`.
     """

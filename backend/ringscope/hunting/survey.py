@@ -45,10 +45,10 @@ class Survey(NamedTuple):
 
 @lru_cache(maxsize=16)
 def survey(scenario: Scenario) -> Survey:
-    """Determine the group sizes and the fault triggers for swarm schedules in `scenario`.
+    """Find out which group sizes to test for `scenario`, and which events can trigger faults.
 
     Small groups are preferred: they run quickly, and among three peers every message can decide a
-    majority. But a node may be written for one size. A smaller size is therefore used only if it
+    majority. But a user's node may be written for one size. It gets a smaller size only if that
     passes a fault-free trial run, or if the node's assumptions declare it.
     """
     may_resize, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
@@ -72,15 +72,15 @@ def survey(scenario: Scenario) -> Survey:
 
 @lru_cache(maxsize=16)
 def failing_sizes(scenario: Scenario) -> Sequence[int]:
-    """Return the smaller group sizes that the swarm skips because they fail even without faults."""
+    """Return the small group sizes that the search skips because they fail even without faults."""
     return [size for size in _smaller_sizes(scenario) if size not in survey(scenario).sizes]
 
 
 def _declared_sizes(scenario: Scenario) -> range:
-    """Return the group sizes that the assumption `peers` allows, up to `_LARGEST_DECLARED`.
+    """Return the group sizes that the node declares as a range in its assumption `peers`.
 
-    The range is empty unless the assumption is a range. If that has no upper bound, the size of the
-    scenario is the limit.
+    The result is empty if it declares no range. An open range ends at the size of `scenario`. Sizes
+    above `_LARGEST_DECLARED` are left out.
     """
     assumed = scenario.assumptions
     if not isinstance(assumed.peers, tuple):
@@ -108,7 +108,10 @@ def bare_scenario(scenario: Scenario, peers: int, ticks: int) -> Scenario:
 
 @lru_cache(maxsize=16)
 def has_only_demo_lines(scenario: Scenario) -> bool:
-    """Return whether `scenario` has no actions, or exactly those of its node's demo `SCENARIO`."""
+    """Return whether the user has written no actions of their own in `scenario`.
+
+    That is true for an empty timeline, and for the demo timeline in the node's `SCENARIO`.
+    """
     if scenario.has_course_schedule or not scenario.timeline:
         return not scenario.has_course_schedule
     try:
@@ -179,9 +182,9 @@ class _Trial:
             self._shown[trigger].append(peers)
 
     def triggers(self) -> Triggers:
-        """Classify the observed roles and messages as triggers for faults.
+        """Return the roles and messages seen in this trial, as events that can trigger faults.
 
-        A trigger is *prominent*, or a sign of a leader, if it occurs repeatedly but only on a
+        A role or message counts as a sign of a leader if it occurs repeatedly, but only on a
         minority of the peers.
         """
         kinds = profile_of(self._scenario).message_kinds() or sorted(self._reached.messages)
@@ -206,7 +209,7 @@ class _Trial:
         )
 
     def _jobs(self, peer: int) -> set[Trigger]:
-        """Return the message triggers that occurred repeatedly, and only ever on `peer`."""
+        """Return triggers for the message kinds that only `peer` repeatedly sent or received."""
         return {
             trigger
             for trigger, ticks in self._shown.items()
@@ -214,10 +217,10 @@ class _Trial:
         }
 
     def _servers(self) -> list[int]:
-        """Return the positions of the servers: 0 for the first peer, and -1 for the last.
+        """Return which peers have a fixed special job: 0 for the first peer, and -1 for the last.
 
-        A server is the only peer to send or receive some kind of message, and keeps that job in a
-        second trial in which it is cut off. A leader would be replaced instead.
+        Such a peer is the only one to send or receive some kind of message. It keeps that job in a
+        second trial in which it is cut off, whereas a leader would be replaced.
         """
         size = self._peers
         return [

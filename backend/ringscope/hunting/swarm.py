@@ -140,9 +140,9 @@ class Swarm:
 
     @property
     def replayed(self) -> list[Action]:
-        """The duplication faults that reproduce the old messages that were delivered again.
+        """A duplication fault for each old message that the run delivered a second time.
 
-        They are created afterwards, so the properties did not see them during the swarm's own run.
+        These faults are created after the run, so that an ordinary scenario can reproduce it.
         """
         return [*self._replays.faults()] if self._replays else []
 
@@ -281,9 +281,9 @@ def _probe(
     clients: Clients,
     operations: Iterable[ClientOperation],
 ) -> None:
-    """Inject `operations` one at a time, and stop as soon as one is answered.
+    """Check that the peers respond: inject `operations` one at a time until one is answered.
 
-    A single answer is enough, because some kinds may block, and perhaps only one peer answers.
+    Some may rightly get no answer, because they block or are sent to a peer that is not the leader.
     """
     for operation in operations:
         # There is no valid reason to refuse a new key, so after a refusal we try the next peer.
@@ -301,6 +301,6 @@ def _probe(
 
 
 def _recovery(scenario: Scenario, faults: Sequence[Action]) -> int:
-    """Return the number of ticks from the end of `faults` until liveness is due."""
+    """Return how many ticks the peers get to recover after `faults` end."""
     spans = [span for fault in faults for span in vars(fault).values() if type(span) is tuple]
     return recovery_ticks(scenario) + max((most for _, most in spans), default=0) + 1

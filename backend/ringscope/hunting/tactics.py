@@ -29,7 +29,7 @@ _ALONE = Target(company="alone")
 
 
 def _now_and_then(ticks: int) -> Start:
-    """Return a start condition that fires at a random peer, on average once in `ticks` ticks."""
+    """Return a condition that starts a fault at a random peer, about once in `ticks` ticks."""
     return Start([Trigger("tick")], max(1, 100 // ticks))
 
 
@@ -207,10 +207,9 @@ def _outage(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a random tactic for a schedule in which only a few peers may lose their state.
+    """Return a random plan of faults for a run in which only a few peers may lose their state.
 
-    The tactic spends these few crashes on the peers that matter most: those that two quorums share,
-    or else the busiest.
+    The plan crashes the peers that matter most: those that two quorums share, or else the busiest.
     """
     if dice.chance(70 if triggers.servers else 20):
         return _outage(dice, triggers)  # `Nemesis.reboot` begins with the busiest peer.
@@ -218,10 +217,10 @@ def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
-    """Return a random tactic that suits a protocol with these `triggers`.
+    """Return a random plan of faults for schedule `number`, suited to the protocol's `triggers`.
 
-    The fixed patterns run quickly and find most of their bugs early. So the higher the schedule's
-    `number`, the more often a randomly composed tactic is used instead.
+    The plan is either a fixed pattern or composed of random parts. Fixed patterns find most of
+    their bugs early, so later schedules use composed plans more often.
     """
     tactics: list[Callable[[Dice, Triggers], Tactic]] = [
         _outage,

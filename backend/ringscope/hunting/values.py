@@ -63,7 +63,7 @@ class Dice:
         return self.randbelow(100) < percent
 
     def ticks(self, *durations: int) -> int:
-        """Return a random one of `durations`, multiplied by this schedule's time scale."""
+        """Return a random one of `durations`, scaled up if the protocol has long timeouts."""
         return self.choose(durations) * self._scale
 
     def span(self) -> tuple[int, int]:
@@ -193,7 +193,10 @@ def _(param: ReceiversType, randbelow: RandBelow, at: GenerationContext) -> tupl
 
 @singledispatch
 def smaller_values(param: ParamType, value: Any, at: GenerationContext) -> Iterable[Any]:
-    """Return alternatives to `value` that weaken an action, with the weakest first."""
+    """Return values to try in place of `value` when shrinking, which make an action weaker.
+
+    For example, the values for a probability are lower probabilities, starting with the lowest.
+    """
     return ()
 
 
@@ -268,19 +271,22 @@ def _(
 
 @smaller_values.register
 def _(param: ReceiversType, value: Any, at: GenerationContext) -> Iterable[tuple[int, ...] | None]:
-    """Return None, which means a complete send, followed by subsets of the receivers."""
+    """Return simpler receivers for a crashing peer's last send: all (None), then subsets."""
     return (None, *(_subsets(value) if len(value) > 1 else ())) if value else ()
 
 
 def _between(least: int, value: int) -> Iterator[int]:
-    """Yield increasing numbers from `least` to `value - 1`, halving the remaining gap each time."""
+    """Yield numbers from `least` up to `value - 1` in halving steps: 1, 5, 7, 8 for (1, 9)."""
     while least < value:
         yield least
         least += max(1, (value - least) // 2)
 
 
 def _subsets(items: Sequence[Any]) -> Iterator[tuple[Any, ...]]:
-    """Yield the two halves of `items` if there are at least four, then `items` minus each item."""
+    """Yield smaller versions of `items`: its two halves, then `items` without each single item.
+
+    The halves are skipped if there are fewer than four items.
+    """
     half = len(items) // 2
     if half > 1:
         yield tuple(items[:half])

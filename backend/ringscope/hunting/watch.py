@@ -1,4 +1,4 @@
-"""Observe a run for the nemesis: detect the triggers of faults, and identify the leaders."""
+"""Watch a run to identify its leaders and to detect the events that trigger faults."""
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
@@ -95,9 +95,10 @@ class Watch:
             self._clients.leaders = [peer for peer, kind in recent if kind in self._leader_kinds]
 
     def note_steps(self, apart: Collection[int]) -> None:
-        """Detect a `step` trigger: a new role, a disk write or a new kind of message.
+        """Record whether the protocol made progress in the last tick, for the trigger `step`.
 
-        The unreachable peers in `apart` are ignored.
+        Progress is a new role, a disk write or a new kind of message. The peers in `apart` are
+        unreachable, so they are ignored.
         """
         peers = [
             peer
@@ -121,7 +122,7 @@ class Watch:
                 yield peer
 
     def forget(self) -> None:
-        """Reset the detection of `step` triggers, because a new phase begins."""
+        """Start a new phase: treat all kinds of messages as unseen, and restart the idle timer."""
         self._kinds.clear()
         self._last_step = self._cluster.tick
 
@@ -187,7 +188,7 @@ class Watch:
         return self._peers_taking_role(self._prominent)
 
     def leaders(self, peers: Sequence[int]) -> list[int]:
-        """Return the leaders among `peers`, or else the peer with the most recent traffic."""
+        """Return the leaders among `peers`. If there is none, return the recently busiest peer."""
         leading = [peer for peer in peers if peer in (self._clients.leaders or ())]
         return leading or self.busiest_first(peers, self._dice.ticks(8))[:1]
 

@@ -68,7 +68,10 @@ class CourseLimits:
                 pass
 
     def racing(self) -> list[OperationStarted]:
-        """Return the operations that began within a few ticks of a removal or restored copy."""
+        """Return the operations that may have raced with re-replication.
+
+        They began within a few ticks of the removal of a member, or of a copy being restored.
+        """
         near = {
             tick + apart for tick in self._repairs for apart in range(-_NEAR_TICKS, _NEAR_TICKS + 1)
         }
@@ -77,8 +80,8 @@ class CourseLimits:
     def missed_write(self, key: str | None) -> int | None:
         """Return the first tick at which a replica may have missed a write of `key`, or None.
 
-        This includes a missed copy during re-replication. The assignment's design never repairs
-        either. If `key` is None, the writes of all keys count.
+        A copy that is missed during re-replication counts too. The assignment's design never
+        repairs such a replica. If `key` is None, the writes of all keys count.
         """
         writes = [
             operation
@@ -95,9 +98,9 @@ class CourseLimits:
         return min(ticks, default=None)
 
     def disturbed_operation(self, transaction: int | None) -> int | None:
-        """Return the start tick of an operation that coincided with a fault or re-replication.
+        """Return the tick at which the operation `transaction` began, if it was disturbed.
 
-        Returns None if the operation `transaction` was undisturbed.
+        It was disturbed if it coincided with a fault or with re-replication. Otherwise return None.
         """
         matching = [
             operation for operation in self._operations if operation.transaction == transaction

@@ -56,7 +56,7 @@ class Evidence:
 
     @cached_property
     def excess_loss(self) -> int | None:
-        """The first tick at which too many peers had lost their state, or None."""
+        """The first tick at which more peers had lost their state than is allowed, or None."""
         return find_excess_loss(self.scenario, self.events)
 
     @cached_property
@@ -65,11 +65,11 @@ class Evidence:
         return self.show(Group(self.scenario))
 
     def critical_ticks(self, broken: Violation) -> tuple[int, int]:
-        """Return the first and last tick in which an event could excuse the violation `broken`.
+        """Return the first and last tick of the period in which the violation `broken` arose.
 
-        For a wrong answer, this is the time during which the client waited. For a lost write, it
-        lasts from when no running peer had the write until no disk had it, even if the loss was
-        detected much later.
+        Only a fault in this period can make the violation exempt. For a wrong answer, it is the
+        time during which the client waited. For a lost write, it begins when no running peer has
+        the write and ends when no disk has it.
         """
         if broken.kind == "lost-write" and broken.key:
             lost = find_lost_write(self.scenario, self.events, broken.key)
@@ -93,7 +93,7 @@ class Evidence:
 class Group:
     """An observer that tracks the members and member lists of the group founded by the first peer.
 
-    Peers that form a second group beside it are not members, so their state exempts nothing.
+    Peers that form a second, separate group do not count as members.
 
     Attributes:
         members: The peers of the group that are running and not leaving.
@@ -125,9 +125,9 @@ class Group:
 
     @property
     def is_gone(self) -> bool:
-        """Whether the group has no members, and some peer is down or leaving.
+        """Whether the group has no members left, and some peer is down or leaving.
 
-        The running peers then cannot know that the group no longer exists.
+        Peers that are waiting to join then cannot know that the group no longer exists.
         """
         return not self.members and len(self.presence.running) < len(self.presence.lives)
 
@@ -147,10 +147,11 @@ class Group:
         return self._lists[observer]
 
     def is_taken_for_dead(self, peer: int) -> bool:
-        """Return whether `peer` is a live member that another member omits because of a split.
+        """Return whether `peer` is alive, but another member has dropped it from its member list.
 
-        A restart does not end a split. Suppose that peers 4 and 5 remove peer 1 during a partition.
-        If any of the three then restarts on its side, peers 4 and 5 still serve without peer 1.
+        This stays true across restarts. Suppose that peers 4 and 5 remove peer 1 during a
+        partition. If one of the three restarts during the partition, peers 4 and 5 still serve
+        without peer 1.
         """
         if not self.is_split or peer not in self.members:
             return False
@@ -166,10 +167,10 @@ class Group:
         return any(fault.cleared > since and fault.is_between(first, second) for fault in obstacles)
 
     def _removes_live_member(self, now: int, observer: int, peer: int) -> bool:
-        """Return whether `observer` wrongly removes `peer`, a live member, at tick `now`.
+        """Return whether it is a mistake for `observer` to remove `peer` at tick `now`.
 
-        Soon after `peer` has restarted, the removal is taken to refer to its previous incarnation,
-        unless a fault has separated the two peers.
+        It is a mistake if `peer` is a live member. A removal soon after a restart of `peer` may be
+        a late reaction to its crash. That is a mistake only if a fault has separated the two peers.
         """
         if observer in self._outsiders or peer not in self.members:
             return False

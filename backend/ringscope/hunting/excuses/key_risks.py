@@ -50,7 +50,7 @@ class _Copies:
 
     @property
     def has_vanished(self) -> bool:
-        """Whether no running peer has the newest version that clients saw, because of a crash."""
+        """Whether the newest version that clients saw is missing because its holders crashed."""
         return max(self.held.values(), default=OLDEST_VERSION) < self.seen <= self._crashed
 
     def on_event(self, event: AnyEvent) -> None:
@@ -82,12 +82,13 @@ class _Copies:
 
 
 class KeyRisk:
-    """Base class of observers that find the periods in which wrong answers about `key` are exempt.
+    """Base class of observers that find the periods in which `key` cannot be kept consistent.
 
-    Such a period is called a *risk*. It begins when `has_cause` becomes true, and lasts until the
-    cause is gone and `is_restored` is true. If a client used the key in the meantime, it also lasts
-    until a later write is confirmed. The reason is that a wrong answer on one side of a split may
-    look right until a read after the split contradicts it.
+    Such a period is called a *risk*, and wrong answers during it break no guarantee. It begins when
+    `has_cause` becomes true. It ends when the cause is gone and `is_restored` is true.
+
+    If a client used the key during the risk, a new write must also be confirmed before it ends.
+    Until then, a read may still contradict an answer that was given during the risk.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -115,9 +116,9 @@ class KeyRisk:
         return up_to_date >= max(1, min(self.scenario.write_quorum, len(replicas)))
 
     def since_for(self, asked: int) -> int | None:
-        """Return the first tick of the earliest risk that had not ended before tick `asked`.
+        """Return the tick since which the key was at risk for a request made at tick `asked`.
 
-        Returns None if there is no such risk.
+        This is the start of the first risk period that lasted until `asked` or later, or None.
         """
         return next((first for first, last in self._periods if last >= asked), self.since)
 
@@ -145,19 +146,19 @@ class KeyRisk:
         """Let a subclass update its own state from `event`, before `has_cause` is evaluated."""
 
     def needs_write(self) -> bool:
-        """Return whether the current risk must last until a later write is confirmed."""
+        """Return whether the key stays at risk until a new write to it is confirmed."""
         return self._needs_write
 
     def forget(self) -> None:
-        """Clear the current risk, without adding it to the past periods."""
+        """Discard the current period in which the key is at risk, as if it had never begun."""
         self.since, self._restored_since, self._needs_write = None, None, False
 
     def _follow_clients(self, event: AnyEvent) -> int:
-        """Track pending operations, and return the start tick of the write that `event` confirms.
+        """Track pending operations. If `event` confirms a write, return the write's start tick.
 
-        Returns -1 for other events, and for a write that overlapped a create or a delete. Suppose
-        that a split has brought a deleted key back. A second delete wrongly succeeds, but a
-        concurrent create seems to explain that. Only a later read shows that the create came last.
+        Otherwise return -1. A write that overlapped a create or a delete also gives -1, because
+        their order is unknown until a later read. For example, a delete that wrongly succeeds looks
+        correct as long as a concurrent create may have come first.
         """
         if isinstance(event, OperationStarted):
             self.is_used = True
@@ -176,9 +177,9 @@ class KeyRisk:
 
 
 def _store_operation_class(operation: OperationStarted) -> type[ClientOperation] | None:
-    """Return the class of a store operation, or None for a request of a workload.
+    """Return the class of `operation`, such as `Update`, or None if a workload defines it.
 
-    A workload's write may add to the old value instead of replacing it, so it cannot end a risk.
+    A workload's write may add to the old value, so we cannot assume that it replaces a wrong one.
     """
     return None if operation.request else OPERATIONS[operation.kind]
 
@@ -189,7 +190,10 @@ def _is_exclusive(operation: OperationStarted) -> bool:
 
 
 class Split(KeyRisk):
-    """The risk that arises when a member removes a live peer that is a replica or holds the key."""
+    """Finds the periods in which a live replica or holder of the key is taken for dead.
+
+    The group is then split, because a member has removed that peer from its member list.
+    """
 
     def has_cause(self) -> bool:
         """Return whether a live replica or holder of the key is currently taken for dead."""
@@ -200,10 +204,10 @@ class Split(KeyRisk):
         return any(map(group.is_taken_for_dead, concerned))
 
     def observe(self, event: AnyEvent) -> None:
-        """Extend the risk until the next write if a repair of the key began during the split.
+        """Keep the key at risk until the next write, if a repair of it began during the split.
 
-        Repairing a contested copy gives it a new version, as a client's write would. On the side
-        that missed a delete, the old value can then win, even if it is stored after the split ends.
+        A repair can give a copy a new version, as a client's write would. A side of the split that
+        missed a delete can thus bring the old value back, even after the split has ended.
         """
         if not isinstance(event, CopyStored) or event.cause != "repair":
             return
@@ -221,20 +225,19 @@ class Split(KeyRisk):
             self._needs_write |= began >= self.since
 
     def since_for(self, asked: int) -> int | None:
-        """Return the first tick of a split that had not ended before tick `asked`, or None.
+        """Return the first tick of the earliest split that lasted until `asked` or later, or None.
 
-        The result is always None if a coordinator lowered its quorum, which is a bug in any split.
+        It is always None if a coordinator used too small a quorum, because no split justifies that.
         """
         return None if self.group.has_lowered_quorum else super().since_for(asked)
 
 
 class SecondQuorum(KeyRisk):
-    """The risk that a peer forms a quorum with empty peers while it is cut off from a key's holder.
+    """Finds the periods in which a cut-off peer forms a second quorum with peers that lack data.
 
-    Empty peers are new, or have lost their disks. Suppose that peers 2 and 3 crash, and restart
-    behind a cut. Peer 1 was right to remove them, so this is not a `Split`. If peer 1 then admits
-    peer 4, both sides may serve clients independently. A peer that has answered a client about the
-    key counts as a holder.
+    Suppose that peers 2 and 3 crash, and restart while cut off from peer 1. Peer 1 was right to
+    remove them, so this is not a `Split`. If peer 1 then admits the new peer 4, both sides may
+    answer clients about the key independently.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -248,7 +251,10 @@ class SecondQuorum(KeyRisk):
             self._answerers.add(event.coordinator)
 
     def has_cause(self) -> bool:
-        """Return whether a peer cut off from a holder owes its quorum to new or wiped peers."""
+        """Return whether some peer has a quorum only thanks to new peers or peers with lost disks.
+
+        That peer must be cut off from a peer that holds the key or has answered a client about it.
+        """
         group, running = self.group, self.group.presence.running
         holders = running & {*self.copies.held, *self._answerers}
         return any(
@@ -258,9 +264,10 @@ class SecondQuorum(KeyRisk):
         )
 
     def _needs_strangers(self, peer: int, holder: int) -> bool:
-        """Return whether `peer` reaches a quorum only by counting strangers, and is not one itself.
+        """Return whether `peer` needs empty peers in its member list to reach a quorum.
 
-        A stranger is a peer that is new or has lost its disk, and started no earlier than `holder`.
+        A peer is empty if it started no earlier than `holder`, as a new peer or without its disk.
+        The result is False if `peer` itself is empty.
         """
         group, lives = self.group, self.group.presence.lives
         side = {peer} | (group.listed_by(peer) & group.presence.running)
@@ -274,9 +281,9 @@ class SecondQuorum(KeyRisk):
 
 
 class Deserted(KeyRisk):
-    """The risk that arises when peers leave and no remaining member can take over the key.
+    """Finds the periods in which peers leave and cannot hand the key over to any member.
 
-    Either the last members are leaving, or a holder has left whose list contained no member.
+    Either the last members are leaving, or a peer with the key knew no other member when it left.
     Suppose that peers 2 and 3 have removed the paused peer 1, and then leave. They cannot know that
     peer 1 will resume, so they do not wait for it.
     """
@@ -287,7 +294,7 @@ class Deserted(KeyRisk):
         self._has_left_without_heir = False
 
     def observe(self, event: AnyEvent) -> None:
-        """Track the leaving holders of the key that know no member to hand it over to."""
+        """Track the peers that are leaving with the key and know no member to give it to."""
         group = self.group
         self._has_left_without_heir = (
             isinstance(event, PeerLeft) and event.peer in self._without_heir
@@ -301,11 +308,11 @@ class Deserted(KeyRisk):
 
 
 class GivenUp(KeyRisk):
-    """The risk that all holders of a key's newest version crash, and the store does not wait.
+    """Finds the periods in which the newest version of a key exists only on crashed peers.
 
-    Only a version that a client has seen counts. After an outage of all peers, the store must wait
-    for the peers that crashed within the last `T_FAIL` ticks, because nobody had time to suspect
-    them. There is no risk if one of those has the version on its disk.
+    Only a version that a client has seen counts. An outage of all peers is an exception: the store
+    must then wait for the peers that crashed in the last `T_FAIL` ticks, since nobody suspected
+    them yet. The key is safe if one of those has the version on its disk.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -315,13 +322,16 @@ class GivenUp(KeyRisk):
         self._given_up = OLDEST_VERSION
 
     def has_cause(self) -> bool:
-        """Return whether the newest seen version is only on peers that the store does not await."""
+        """Return whether the newest version that clients saw was lost in crashes.
+
+        It is not lost if it is on the disk of a peer that the store must wait for after an outage.
+        """
         copies = self.copies
         awaited = (copies.disks.get(peer, OLDEST_VERSION) for peer in self._awaited)
         return copies.has_vanished and all(version < copies.seen for version in awaited)
 
     def observe(self, event: AnyEvent) -> None:
-        """Track the crashed peers that the store must wait for, and repairs during the risk."""
+        """Track which crashed peers the store must wait for, and whether the key was repaired."""
         presence = self.group.presence
         if self.since is None:
             self._given_up = self.copies.seen
@@ -346,16 +356,20 @@ class GivenUp(KeyRisk):
 
 
 class HoldersCrashed(KeyRisk):
-    """The risk that begins when the last holder of the key crashes, or when no peer is up.
+    """Finds the periods after the last peer with the key has crashed, or all peers have stopped.
 
-    It is used for a student's C++. Its quorums are unknown, so only a later write ends the risk.
+    It is used for a student's C++, whose quorums are unknown. So only a new write ends a period.
     """
 
     _is_lost = False
     _holders = 0
 
     def has_cause(self) -> bool:
-        """Return whether the last holder has just crashed, or the key is used and no peer is up."""
+        """Return whether the latest event lost the key, as detected by `observe`.
+
+        The key is lost when its last holder crashes, or when clients have used it and no peer is
+        up.
+        """
         return self._is_lost
 
     def is_restored(self) -> bool:

@@ -1,4 +1,4 @@
-"""Risks (see `key_risks`) that last until all replicas of a key agree, and not just a quorum."""
+"""Track periods in which a key may get wrong answers because its replicas do not all agree."""
 
 from collections import defaultdict
 
@@ -22,10 +22,11 @@ def _replicas_and_holders(risk: KeyRisk) -> set[int]:
 
 
 class QuorumsMissed(KeyRisk):
-    """The risk that a client uses a key while its replicas differ, if quorums need not overlap.
+    """Finds the periods in which clients use a key while its replicas may differ.
 
-    With R = 1 and N = 3, a read right after a write may go to a replica that the write has not
-    reached yet. Once all three replicas have the copy, every quorum gives the same answer.
+    This matters only if read and write quorums do not overlap. With R = 1 and N = 3, a read right
+    after a write may go to a replica that the write has not reached yet. Once all three replicas
+    have the copy, every quorum gives the same answer.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -57,11 +58,13 @@ class QuorumsMissed(KeyRisk):
 
 
 class Turnover(KeyRisk):
-    """The risk that a replica has left or returned, and member lists or copies are still outdated.
+    """Finds the periods from when a replica of the key leaves or returns until the group adapts.
+
+    The group has adapted when the member lists and the copies of the key are up to date.
 
     Attributes:
-        moved: The tick at which each such peer left or returned. An entry is removed once all
-            member lists are correct about the peer.
+        moved: The tick at which each peer left or returned. An entry is removed once all member
+            lists are correct about the peer.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -97,7 +100,7 @@ class Turnover(KeyRisk):
             self.moved.setdefault(event.peer, event.tick)
 
     def has_cause(self) -> bool:
-        """Return whether a peer serving the key has left or returned, and lists are outdated."""
+        """Return whether member lists are outdated about a replica that has left or returned."""
         return not self._serving.isdisjoint(self.moved)
 
     def is_restored(self) -> bool:

@@ -53,8 +53,8 @@ class Silences:
     def by_fault(self, observer: int, member: int, tick: int) -> int | None:
         """Return the start tick of a fault that explains why `observer` removed `member` at `tick`.
 
-        Returns None if there is no such fault. In a user's protocol, a removal may spread from peer
-        to peer, so faults that explain an earlier removal of `member` by another peer count too.
+        Returns None if there is no such fault. In a user's protocol, `observer` may have copied the
+        removal from another peer. So a fault that misled that peer counts too.
         """
         informants = (peer for removed, peer in self._removals[member] if removed <= tick)
         observers = dict.fromkeys([observer, *informants])
@@ -63,12 +63,11 @@ class Silences:
         )
 
     def by_chance(self, observer: int, member: int, tick: int) -> int | None:
-        """Return the tick from which bad luck in gossip can explain a removal at `tick`, or None.
+        """Return since which tick random gossip may have failed to deliver `member`'s heartbeats.
 
-        This applies only to Ringscope's own membership protocols. Random gossip may be wasted on
-        peers that are down or unreachable. The heartbeat of a restarted peer may also arrive after
-        the entry of its previous incarnation has expired. If the timing settings are too tight, the
-        result is 0.
+        Returns None if bad luck cannot explain the removal at `tick`, and always for a user's own
+        membership protocol. Gossip can be wasted on peers that are down or unreachable, and the
+        first heartbeat after a restart can come too late. With too tight timeouts, the result is 0.
         """
         scenario, first = self._run.scenario, tick - self._patience
         if self._has_own_lists:
@@ -109,9 +108,9 @@ class Silences:
         yield from self._isolating(member, of_links)
 
     def _is_delay_bounded(self, member: int, tick: int) -> bool:
-        """Return whether the assumption `delay` limits how long `member` was silent before `tick`.
+        """Return whether the node's declared maximum delay limits `member`'s silence at `tick`.
 
-        That is not the case just after a restart, because the downtime adds to the delay.
+        It does not just after a restart of `member`, because the downtime adds to the delay.
         """
         if self._assumed.delay is None:
             return False
@@ -119,7 +118,10 @@ class Silences:
         return not any(first <= start <= tick for start in self._starts[member][1:])
 
     def _isolating(self, peer: int, obstacles: Sequence[Obstacle]) -> Iterator[int]:
-        """Yield the start ticks of `obstacles`, once they cut `peer` off from several peers."""
+        """Yield the start ticks of the faults in `obstacles` that may have isolated `peer`.
+
+        A fault counts once it and the earlier ones separate `peer` from at least two other peers.
+        """
         hindered: set[int] = set()
         for obstacle in obstacles:
             hindered.update(
@@ -134,7 +136,7 @@ def _may_lose(fault: Fault | None) -> bool:
 
 
 def _has_tight_timing(scenario: Scenario) -> bool:
-    """Return whether the timeouts or the fanout are too low for heartbeats to arrive reliably."""
+    """Return whether the timeouts or the fanout may be too low for heartbeats to arrive in time."""
     names = "t_fail", "t_cleanup", "fanout"
     timing = (field for field in fields(ScenarioSettings) if field.name in names)
     if any(getattr(scenario, field.name) < field.default for field in timing):

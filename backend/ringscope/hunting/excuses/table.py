@@ -1,4 +1,7 @@
-"""The table of all exemptions. Each `SearchProfile` names the ones that apply to its peers."""
+"""The table of all exemptions: situations in which a violation breaks no guarantee.
+
+Each `SearchProfile` names the exemptions that apply to its kind of peer.
+"""
 
 from collections.abc import Callable, Collection
 from functools import lru_cache, partial
@@ -85,7 +88,7 @@ def _obstacle_of(incident: Incident, run: Evidence) -> Obstacle | None:
 
 
 def _hinders(incident: Incident, run: Evidence, broken: Violation) -> bool:
-    """Return whether the fault of `incident` affects the peers or the key of the violation."""
+    """Return whether the fault of `incident` may affect the peers or the key of `broken`."""
     if isinstance(fault := incident.fault, Churn | Skew):
         return True
     if (obstacle := _obstacle_of(incident, run)) is None:
@@ -128,9 +131,10 @@ def _removal(
 
 
 def _limits(run: Evidence, broken: Violation) -> CourseLimits:
-    """Return the `CourseLimits` of the run: up to the violation for progress, else to the end.
+    """Return the record of where the run went beyond what the course's assignment requires.
 
-    The other properties are about the member lists and copies at the end of the run.
+    For a violation of progress, it covers the run up to `broken`. Otherwise it covers the whole
+    run, because the other properties are about the final member lists and copies.
     """
     until = broken.tick if broken.property == "progress" else None
     return run.show(CourseLimits(run.scenario), until)
@@ -258,7 +262,10 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
 def unexcused_removals(
     event: MembersRemoved, run: Evidence, names: Collection[str]
 ) -> MembersRemoved:
-    """Return a copy of `event` without the removals that an exemption in `names` covers."""
+    """Return a copy of `event` with only those removals of members that are not exempt.
+
+    `names` are the names of the exemptions to apply.
+    """
     excuses = [EXCUSES[name] for name in names if "accuracy" in EXCUSES[name].properties]
     removals = (
         Violation("accuracy", event.tick, "", peers=(int(observer), int(member)))
