@@ -91,10 +91,11 @@ class Recording:
         return _at_crash(self.crashes[0])
 
     def stop_at_turn(self, tick: int, peer: int, location: str | None) -> Stop:
-        """Return a breakpoint in the turn of `peer` in `tick`.
+        """Return a breakpoint in the code that `peer` runs in `tick`.
 
-        It is at `location` if given, else at the peer's crash in that tick, else at its most
-        interesting call. Raises `QueryError` if the peer is not running in that tick.
+        The breakpoint is at `location`, if given. Otherwise it is where the peer crashes in that
+        tick. If there is no crash, it is at the call that does the most relevant work, such as a
+        client request. Raises `QueryError` if the peer is not running in that tick.
         """
         if tick >= self._inputs.ticks:
             raise QueryError(f"the run has the ticks 0 to {self._inputs.ticks - 1}, and no {tick}")
@@ -108,7 +109,7 @@ class Recording:
         return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
 
     def stop_at_message(self) -> Stop:
-        """Return the breakpoint at which the receiver takes the chosen message from its queue.
+        """Return a breakpoint where the message passed to the constructor is received.
 
         If the message is never received, the breakpoint is where it is sent. Raises `QueryError` if
         the student's code sent no such message.

@@ -44,10 +44,11 @@ class RunGrade(msgspec.Struct, frozen=True):
 
     Attributes:
         final: Whether the run has ended.
-        mp1: The checks of the membership assignment. It has none if it does not apply.
-        mp2: The checks of the store assignment. It has none if it does not apply.
+        mp1: The checks of the membership assignment, if that applies to the run.
+        mp2: The checks of the store assignment, if that applies to the run.
         lacking_evidence: The properties that the run must test to pass, but has not tested.
-        verdict: Null until the run ends, and for the replay of a log, which has only points.
+        verdict: The overall result. It is null until the run ends, and always null for a replayed
+            log.
     """
 
     run: str
@@ -107,7 +108,7 @@ class RunEngine:
         self._observers = EventDispatcher(observers)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record the first node exception, the crash ticks, and the course test's operations."""
+        """Record the events that the grade needs: node errors, crashes and tested operations."""
         if isinstance(event, NodeFailed):
             self.node_failure = self.node_failure or event
         elif isinstance(event, OperationStarted) and event.kind == self._tested:
@@ -146,7 +147,7 @@ class RunEngine:
 
     @property
     def ticks_since_mark(self) -> int:
-        """The number of ticks since the last mark on the timeline."""
+        """The number of ticks since the last notable event on the timeline, such as a crash."""
         return self.cluster.tick - (self.history_builder.last_mark or 0)
 
     def history(self) -> History:
@@ -163,13 +164,15 @@ class RunEngine:
         """Return the operation histories of up to `max_keys` keys, as of `tick`.
 
         `key` comes first if given, followed by the keys with the worst consistency results.
+        `yield_now` is called during the work, so that a server can handle other requests.
         """
         return self._keys.histories(key, tick, max_keys, yield_now)
 
     def grade(self, tick: int, injected: bool) -> RunGrade:
         """Return the grade after `tick` ticks.
 
-        If `injected` is true, a note says that the course's rules do not cover injected actions.
+        Pass `injected` if a user added actions during the run. The grade's note then says that the
+        course's rules do not cover them, unless it has to warn of too many crashes.
         """
         final = tick >= self.cluster.ticks
         scenario = self.cluster.scenario
@@ -220,10 +223,10 @@ class RunEngine:
         return self._results[lines]
 
     def _results_at_end(self, has_ended: bool) -> list[OfficialResult]:
-        """Return the MP1 results for a group that is too large to be graded live.
+        """Return the results of the membership test for a group too large to be graded live.
 
-        All results are pending until the run ends. Then the run is repeated with a full log, or,
-        for a very large group, graded from line counts.
+        All results are pending until the run ends. Then the run is repeated with a full log. A very
+        large group is graded from counts of log lines instead.
         """
         scenario = self.cluster.scenario
         if not has_ended:

@@ -64,10 +64,10 @@ class SaveError(ValueError):
 
 
 class SavedOtherRun(msgspec.Struct, frozen=True):
-    """A "what if" version of a saved run, in which the root causes of an explanation are left out.
+    """A "what if" version of a saved run, without the faults that caused some problem in it.
 
-    `pictures` has the same format as in `SavedRun`, but covers only the ticks that the explanation
-    refers to.
+    `pictures` holds snapshots in the same format as in `SavedRun`. It covers only the ticks that
+    the problem's explanation mentions.
     """
 
     history: History
@@ -140,10 +140,10 @@ def _with_other_runs(
     history: History,
     yield_now: Callable[[], object],
 ) -> tuple[dict[str, Explanation], dict[str, SavedOtherRun]]:
-    """Compute up to `MAX_OTHER_RUNS` "what if" runs that omit the root causes of explanations.
+    """Compute "what if" runs, which leave out the causes that the explanations in `why` name.
 
-    Returns the explanations, with `other_run` set where a run was computed, and the runs by
-    `other_run`.
+    At most `MAX_OTHER_RUNS` are computed. Returns a copy of `why` in which `other_run` holds the
+    scenario text of each such run, and the runs by that text.
     """
     ends = {op.transaction: op.ended for op in history.operations}
     confs: dict[tuple[str, ...], str] = {}  # The scenario text for each set of causes.

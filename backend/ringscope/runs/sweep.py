@@ -33,7 +33,10 @@ def note_varied(variant: Scenario, fields: Collection[str]) -> list[str]:
 
 
 def note_empty(measures: Sequence[type[Measure]], runs: Sequence[Numbers]) -> list[str]:
-    """Return sentences that explain why some columns of `measures` are None in all `runs`."""
+    """Return sentences that explain why a measured column has no value in any of the `runs`.
+
+    Only columns for which one of the `measures` gives a reason in `why_empty` are explained.
+    """
     reasons = {name: why for measure in measures for name, why in getattr(measure, "why_empty", ())}
     by_reason: dict[str, list[str]] = {}
     for name, why in reasons.items():

@@ -62,7 +62,7 @@ class ErrorCollector:
 
     Attributes:
         notes: Maps a line number to a note on how that line was interpreted. Line 0 stands for the
-            whole file. Each note is worded to follow the name of the file.
+            whole file. A note is shown after the file's name.
     """
 
     def __init__(self, source: str, keep: bool = False) -> None:
@@ -79,7 +79,10 @@ class ErrorCollector:
         self.errors.append(placed)
 
     def note(self, assumption: str, line: int = 0) -> None:
-        """Record how `line` was interpreted, unless it has a note already. Line 0 is the file."""
+        """Record `assumption`, a note on how `line` was interpreted. Line 0 means the whole file.
+
+        Only the first note for each line is kept.
+        """
         self.notes.setdefault(line, f"line {line}: {assumption}" if line else assumption)
 
     def at_line(self, line: int) -> "_AtLine":
@@ -224,7 +227,7 @@ def _value(text: str, key: re.Match[str], known: Mapping[str, Setting]) -> re.Ma
 
 
 def _comes_next(name: str, seen: dict[str, int]) -> bool:
-    """Return whether `name` is a course setting that the course reads after all `seen` ones."""
+    """Return whether the setting `name` may follow all `seen` ones in the course's fixed order."""
     if name not in COURSE_KEYS:
         return False
     return all(COURSE_KEYS.index(name) > COURSE_KEYS.index(key) for key in seen)

@@ -100,7 +100,8 @@ def _failing_replicas(
 ) -> list[Action]:
     """Return the course's READ or UPDATE test, which uses one key while its replicas crash.
 
-    The operations are the course's steps 1, 2, 3.1, 3.2, 4 and 5.
+    The test ends with an operation on a key that does not exist, with `invalid_value`. All ticks
+    are shifted by `delay`. The operations are the course's steps 1, 2, 3.1, 3.2, 4 and 5.
     """
     first, second, third, repaired, last = (tick + delay for tick in TEST_TICKS)
 

@@ -64,10 +64,11 @@ class IdleWords(NamedTuple):
         return [f"sets {name}, {unread[name]}" for name in names if name in unread]
 
     def note_all(self, given: Collection[str], noted: Collection[int]) -> list[str]:
-        """Return the notes on all settings and actions. Each is worded to follow the file's name.
+        """Return notes on the settings and actions that lack the effect they suggest.
 
-        `given` are the settings that appear in the text. `noted` are the numbers of the lines that
-        already have a note.
+        `given` are the names of the settings in the text. `noted` are the numbers of the lines that
+        already have a note. Each note is shown after the file's name, as in "sets FANOUT, which
+        ...".
         """
         first: dict[str, int] = {}
         for line, action in zip(self.lines, self.timeline, strict=True):
@@ -96,9 +97,9 @@ class IdleWords(NamedTuple):
         return f"{logged}; the setting {quorum} decides how many replicas it needs"
 
     def _is_chosen(self, name: str, given: Collection[str]) -> bool:
-        """Return whether the setting `name` looks deliberately chosen, so that it deserves a note.
+        """Return whether the user seems to have chosen the value of the setting `name` on purpose.
 
-        A value that merely repeats a default does not.
+        A value that only repeats a default needs no note. `given` are all settings in the text.
         """
         if name in self.offered.constants or name not in SETTINGS:
             return True
@@ -119,7 +120,7 @@ class IdleWords(NamedTuple):
         return True
 
     def _unread_settings(self) -> Mapping[str, str]:
-        """Map each setting that has no effect to the reason, worded to follow "sets NAME, "."""
+        """Map each setting that has no effect to a reason, such as "which raft never reads"."""
         offered, unread = self.offered, dict[str, str]()
         for name in filter(SETTINGS.__contains__, offered.unread):
             definition = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))

@@ -122,7 +122,10 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
 
 
 def _refuse(definition: str, is_constant: bool, _: str) -> NoReturn:
-    """Raise the error for a name that the node defines, but that a scenario cannot set."""
+    """Raise `ScenarioError` for a name that the node's code defines, but a scenario cannot set.
+
+    `definition` says where it is defined. `is_constant` is true if newer rules could set it.
+    """
     if is_constant:
         raise ScenarioError(
             f"{definition}, but a scenario sets that only from RULES: {NODE_SETTINGS} on"

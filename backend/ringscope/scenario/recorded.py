@@ -1,7 +1,7 @@
 """Load a run from a file: a `.conf`, a node's code, or a recording (`events.jsonl`).
 
-A recording contains the inputs of its run, so the run can be repeated. Only injected actions that
-were rejected are not recovered. They are part of the run id, but have no other effect.
+A recording contains the inputs of its run, so the run can be repeated. It lacks only the actions
+that a user injected and the simulation rejected. Those change the run id, but nothing else.
 """
 
 import re

@@ -141,7 +141,10 @@ class Scenario(ScenarioSettings):
         return changed.supposing(self.supposed) if self.supposed else changed
 
     def supposing(self, assumptions: Assumptions) -> Scenario:
-        """Return a copy with the same text that acts as if the node declared `assumptions`."""
+        """Return a copy in which `assumptions` replace the node's own assumptions about faults.
+
+        The text of the scenario stays the same.
+        """
         scenario = object.__new__(Scenario)
         vars(scenario).update(vars(self), supposed=assumptions)
         return scenario
@@ -207,7 +210,10 @@ class Scenario(ScenarioSettings):
 
     @property
     def assumptions(self) -> Assumptions:
-        """The assumptions that the peers make about faults, except those that `ALLOW` removes."""
+        """What the peers assume about faults, such as that no message is lost.
+
+        The assumptions that the setting `ALLOW` names are left out.
+        """
         declared = self.supposed or self.capabilities.assumptions
         return declared.without(self.allow.split(",")) if self.allow else declared
 
@@ -221,7 +227,7 @@ class Scenario(ScenarioSettings):
 
     @property
     def workload(self) -> DeclaredWorkload | None:
-        """The operations that clients request from the node, or None for the store's operations."""
+        """The node's own set of client operations, or None if it uses the key-value operations."""
         return self.capabilities.workload
 
     def note_settings(self, names: Iterable[str]) -> list[str]:
@@ -272,9 +278,10 @@ class Scenario(ScenarioSettings):
     delay, has_schedule = schedule_delay, has_course_schedule
 
     def check_code(self) -> None:
-        """Raise `ScenarioError` if the peers lack code that this scenario would call.
+        """Raise `ScenarioError` if the scenario needs code that the user's node does not have.
 
-        Parsing does not check this, because a setting that is overridden afterwards may fix it.
+        For example, a student's C++ may lack the membership protocol. Parsing does not check this,
+        because a setting that is overridden afterwards may fix it.
         """
         if missing := self.capabilities.missing_code:
             raise ScenarioError(missing)
@@ -370,9 +377,11 @@ class Scenario(ScenarioSettings):
     ) -> None:
         """Store the values that the text gives to the node's constants.
 
-        If this changes a constant that has the name of a built-in setting, that setting changes
-        too. A value that comes only from the class is not copied, because a node must not be able
-        to set its own deadlines.
+        `values` has the settings by name, and `lines` their line numbers for error messages.
+
+        A constant may have the name of a built-in setting, such as `T_FAIL`. If the text changes
+        that constant, the setting follows. It does not follow the default in the node's class,
+        because a node must not set its own deadlines.
         """
         constants = self.capabilities.constants
         # These names may be constants of another version of the node.
@@ -481,9 +490,9 @@ def _missing(path: Path) -> ScenarioError:
 def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
     """Return the version of a node's `code` that fits the `.conf` with these `entries`.
 
-    This is normally `code` itself. But some shipped examples took the store's operations before
-    they got their own workload. A `.conf` that uses only the store's operations gets that older
-    version.
+    This is normally `code` itself. But some shipped examples have an older version that takes the
+    key-value operations (create, read, update, delete) instead of their own. That version is
+    returned if the `.conf` uses only those operations.
     """
     if code.workload is None:
         return code

@@ -237,7 +237,10 @@ class _Speller:
         return plain + rest
 
     def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
-        """Return whether the match is a real setting, and not prose such as `node 3 fails`."""
+        """Return whether a line really sets `name`, and is not prose such as `node 3 fails`.
+
+        `key` matches the name as it was typed with its separator, and `value` the text after it.
+        """
         has_sign = key["sign"].strip() not in ("", "-", "–", "—")
         if key["name"].isupper() and has_sign:
             return True

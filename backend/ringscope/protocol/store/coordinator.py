@@ -55,7 +55,10 @@ NEVER = 1 << 62
 
 
 class StoreConfig(NamedTuple):
-    """The store settings of a scenario. `timeout` (per operation) and `t_cleanup` are in ticks."""
+    """The store settings of a scenario.
+
+    An operation may take `timeout` ticks. A silent peer is removed after `t_cleanup` ticks.
+    """
 
     timeout: int = 10
     replicas: int = 3
@@ -99,7 +102,9 @@ class PendingOperation(msgspec.Struct, gc=False):
         return newest
 
     def is_settled(self, newest: Copy | None) -> bool:
-        """Return whether a quorum holds `newest` uncontested, so that no later operation misses it.
+        """Return whether a quorum holds the copy `newest`, so that no later operation misses it.
+
+        A copy does not count if its replica has promised to reject it (it is *contested*).
 
         Suppose an update has reached only peer 1 at tick 40. If a read of peers 1 and 2 returned
         the new value at tick 42, a read of peers 2 and 3 would return the old one at tick 44.
@@ -113,15 +118,17 @@ class PendingOperation(msgspec.Struct, gc=False):
     def contested(self) -> list[int]:
         """The replicas that reported a contested copy in this round.
 
-        Such a copy was stored although a promise rejects it, so it does not count towards a quorum.
+        A copy is contested if its replica stored it despite a promise to reject such old copies. It
+        does not count towards a quorum.
         """
         return [p for p, reply in self.replies.items() if reply.is_contested and p in self.held]
 
     @property
     def is_write_back_blocked(self) -> bool:
-        """Whether writing back the newest copy would fail, because promises reject it.
+        """Whether too few replicas would accept the newest copy if it were sent to them again.
 
-        Only the replicas that have replied in this round are considered.
+        A replica refuses the copy if it has promised a writer to reject older copies. Only the
+        replicas that have replied in this round are counted.
         """
         newest, willing = self.newest(), len(self.held)
         for peer, copy in self.held.items():
@@ -146,14 +153,18 @@ class PendingOperation(msgspec.Struct, gc=False):
 
     @property
     def is_declined(self) -> bool:
-        """Whether a replica has declined the repair in this query round, and so made no promise."""
+        """Whether a replica has declined this query, which asked to write the newest value again.
+
+        A replica declines such a repair if it has become unnecessary, or would time out.
+        """
         return self.goal is None and any(self.replies[peer].declines_repair for peer in self.held)
 
     @property
     def accepted(self) -> int:
-        """The number of replicas that confirmed the client's write.
+        """The number of replicas that agreed to the operation.
 
-        If that write was not sent, it is the number of replicas whose copy allows the operation.
+        Once the client's write is sent, these are the replicas that confirmed it. Before that, and
+        for a read, they are the replicas whose copy allows the operation.
         """
         if self.writes:
             return len(self.held)
@@ -236,15 +247,15 @@ class Coordinator:
         return reply.is_preempted
 
     def _declines_query(self, reply: Reply, asked: Version) -> bool:
-        """Return whether `reply` declines the repair with the version `asked`."""
+        """Return whether `reply` declines the repair query that had the version `asked`."""
         return reply.asked == declining(asked)
 
     def _give_up_repair(self, operation: PendingOperation, now: int) -> OperationResult | None:
-        """Handle a declined repair: answer the client if no write is needed, or else query again.
+        """Continue `operation` after a replica declined its repair (rewriting the newest value).
 
-        The replies to a declined repair are as good as replies to a read. They usually show the
-        copy that another repair has just written to a quorum. So waiting for that other repair
-        takes no longer than this repair would have.
+        Usually another repair has just written the value to a quorum, and the replies show that. If
+        so, and the client has nothing to write, the operation ends at once and its result is
+        returned. Otherwise this queries again and returns None.
         """
         request = operation.request = replace(operation.request, repairs=False)
         kind, newest = OPERATIONS[request.kind], operation.newest()
@@ -256,12 +267,12 @@ class Coordinator:
         return None
 
     def _on_preempted(self, operation: PendingOperation, reply: Reply, now: int) -> None:
-        """Query again, because a replica has stored or promised a newer version.
+        """Query again, because `reply` reports a newer version that is stored or promised.
 
-        If a promise blocked the write round, the new query is a repair, since the promised write
-        may never come. Suppose peers 1 and 2 promise a key to a delete at tick 40, and its
-        coordinator then crashes. They reject every older copy forever, so a read needs a newer
-        version to write the value back.
+        If a promise blocked the write round, the new query is a *repair*: it will write the value
+        again with a newer version. Suppose peers 1 and 2 promise a key to a delete at tick 40, and
+        its coordinator then crashes. The delete never comes, but they reject every older copy
+        forever. So a read needs a newer version to write the value back.
         """
         proposal, copy = operation.goal, reply.copy
         is_blocked = proposal is not None and (copy is None or copy.version <= proposal.version)
@@ -272,12 +283,13 @@ class Coordinator:
     def _count(self, operation: PendingOperation, source: int, reply: Reply) -> None:
         """Count `reply` towards the quorum, and discard earlier replies that conflict with it.
 
-        Two replies count together only if each lists the other's sender as a replica, in the same
-        or an earlier incarnation. A replica that was replaced or restarted may have lost its copy.
+        Each reply lists the replicas of the key and their latest restarts. Two replies conflict if
+        one shows that the other's sender was replaced or has restarted, and so may have lost its
+        copy.
 
         Suppose peer 1 confirms a write at tick 40, restarts without its disk, and gets the old copy
         from peers 2 and 3. If peer 2 confirms the write at tick 50, there are two replies but only
-        one copy. Peer 2 reports the new incarnation of peer 1, so the first reply is discarded.
+        one copy. Peer 2 reports the restart of peer 1, so the first reply is discarded.
         """
         replicas, replies = reply.replicas, operation.replies
         for peer in list(operation.held):
@@ -297,9 +309,9 @@ class Coordinator:
     def _raise_quorum(self, operation: PendingOperation, replicas: int) -> None:
         """Raise the operation's quorum to the configured size, but not above `replicas`.
 
-        A repair needs the write quorum. Suppose peer 1 is the only peer at tick 40, so an operation
-        starts with a quorum of one. Once peers 2 and 3 have joined, a single reply could miss a
-        write that these two have confirmed.
+        Suppose peer 1 is the only peer at tick 40, so an operation starts with a quorum of one.
+        Once peers 2 and 3 have joined, a single reply could miss a write that these two have
+        confirmed. An operation that may write, even only to repair a copy, gets the write quorum.
         """
         may_write = operation.request.repairs or OPERATIONS[operation.request.kind].writes
         quorum = self._config.write_quorum if may_write else self._config.read_quorum
@@ -337,10 +349,11 @@ class Coordinator:
         return self._end(operation, "failure", request.value)
 
     def _write_if_promised(self, operation: PendingOperation, copy: Copy, now: int) -> None:
-        """Send the client's write if a quorum has promised to accept it. Otherwise query again.
+        """Send the client's write if a quorum has promised to accept it, or else query again later.
 
-        Promises given to a repair do not count, because a repair's version is too low to win when
-        the sides of a partition meet again.
+        Promises do not count if the query was for a repair, which writes an old value again. A
+        repair's version is low on purpose, so a client's write with it could be lost after a
+        partition.
         """
         held, replies = operation.held, operation.replies
         without_promise = [peer for peer in held if not replies[peer].is_promise]
@@ -361,15 +374,19 @@ class Coordinator:
         return OperationResult(operation, outcome, value)
 
     def _needs_exclusive_repair(self, operation: PendingOperation) -> bool:
-        """Return whether a plain write-back cannot succeed, so that a repair is needed.
+        """Return whether the newest value must be written with a new version to reach a quorum.
 
-        A repair writes the value with a new version, and makes other writers wait. It is needed if
-        a promise rejects the old version: a copy is contested, or too few replicas would store it.
+        Normally the newest copy is written back unchanged. That fails if replicas have promised a
+        writer to reject its version. The new version then comes from a *repair*, for which other
+        writers must wait.
         """
         return bool(operation.contested) or operation.is_write_back_blocked
 
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
-        """Start the next round that is needed to store the value of `newest` on a quorum."""
+        """Take the next step towards storing the value of `newest` on a quorum.
+
+        That is a write round, or first another query if the value needs a new version.
+        """
         request = operation.request
         if request.repairs:
             self._write(operation, Copy(request.version, newest.value), now)
@@ -379,7 +396,11 @@ class Coordinator:
             self._write(operation, newest, now)
 
     def _continue_query(self, operation: PendingOperation, now: int) -> None:
-        """Start the round that `_decide` postponed until all replies of this tick had arrived."""
+        """Start the next round of an operation whose query has a quorum of replies.
+
+        `_decide` postpones this step, because further replies in the same tick may make it
+        needless.
+        """
         request, newest = operation.request, operation.newest()
         kind = OPERATIONS[request.kind]
         if kind.writes and kind.allows(newest.value if newest else None, request.operands):
@@ -398,10 +419,12 @@ class Coordinator:
             yield OperationResult(operation, "timeout", operation.request.value)
 
     def retry(self, now: int, ring: Ring | None) -> None:
-        """Start the postponed rounds, and resend messages to replicas that have not replied.
+        """Move each pending operation forward, and update `due`.
 
-        If `ring` has other replicas for a key by now, the round is repeated with those. This method
-        also sends insisting queries (see `_insist`), and updates `due`.
+        This starts the rounds that were postponed to the end of the tick, and resends unanswered
+        messages. If the replicas of a key have changed on `ring`, the round is repeated with the
+        new ones. A query that competes with another writer is sent to all replicas again (see
+        `_insist`).
         """
         for operation in self.pending.values():
             if operation.goal is None and len(operation.held) >= operation.quorum:
@@ -420,10 +443,11 @@ class Coordinator:
         self.due = min(map(self._due, self.pending.values()), default=NEVER)
 
     def _should_insist(self, operation: PendingOperation) -> bool:
-        """Return whether a writer's query competes with another writer, and should call `_insist`.
+        """Return whether to repeat a writer's query to all replicas, as another writer competes.
 
-        That is the case if a reply has reported a promise to another writer. A query insists only
-        once. Otherwise a writer that is cut off from its quorum would block the key.
+        A reply shows this by reporting a promise to the other writer. A query is repeated in this
+        way (`_insist`) only once. Otherwise a writer that is cut off from its quorum would block
+        the key.
         """
         request, replies = operation.request, operation.replies
         return (
@@ -434,13 +458,12 @@ class Coordinator:
         )
 
     def _insist(self, operation: PendingOperation, now: int) -> None:
-        """Query all replicas again, even those that have replied, to end their leases together.
+        """Send the query to all replicas again, with a flag that ends the leases of older writers.
 
-        A lease reserves a key for one writer for a few ticks. Suppose a fault makes peer 1 grant
-        its lease to a delete at tick 40, and peer 2 to a repair at tick 42. Neither gets a quorum,
-        so no write ends the leases. They expire at ticks 44 and 46, and go to different writers
-        again, for as long as clients keep coming. An insisting query ends all leases in the same
-        tick, as a write would.
+        A lease reserves a key for one writer for a few ticks. Suppose peer 1 grants its lease to
+        one writer at tick 40, and peer 2 to another at tick 42. Neither gets a quorum, so no write
+        ends the leases. They expire at ticks 44 and 46, and go to different writers again, for as
+        long as clients keep coming. Ending all leases in the same tick breaks this cycle.
         """
         request = operation.request = replace(operation.request, insists=True)
         operation.last_sent = now
@@ -484,9 +507,10 @@ class Coordinator:
         return make_repair_version(known, now, repairer)
 
     def _restart_time(self, operation: PendingOperation, known: Version, now: int) -> int:
-        """Return the time for the version of a repeated query, which is later than `known`.
+        """Return the timestamp for the new version of a query that is being repeated.
 
-        It keeps up with the clock. Otherwise every operation started since would preempt the query.
+        It is later than that of `known`, and not behind the coordinator's clock. Otherwise the
+        query would lose against every operation that has started meanwhile.
         """
         return max(known[TIME] + 1, operation.time + now - operation.started)
 
@@ -516,22 +540,26 @@ class Coordinator:
 
 
 def _shows_pending_write(operation: PendingOperation, reply: Reply) -> bool:
-    """Return whether a write is in progress: it is promised, or only some replicas have it."""
+    """Return whether the replies so far suggest that a write of the key is in progress.
+
+    They do if `reply` reports a promise to a newer write, or if the replicas' copies differ.
+    """
     return reply.is_superseded or len({*operation.held.values()}) > 1
 
 
 def _is_current(peer: int, own: Incarnations, other: Incarnations) -> bool:
-    """Return whether `peer` is still a replica, and has not restarted since its reply.
+    """Return whether the reply of `peer` is still valid, according to another replica's reply.
 
-    `own` is the replica set in the reply of `peer`, and `other` is the set in another reply.
+    It is if `peer` is still a replica and has not restarted. `own` holds the replicas and their
+    incarnations from the reply of `peer`, and `other` those from the other reply.
     """
     return peer in other and other[peer] <= own[peer]
 
 
 def effective_quorum(quorum: int, max_members: int) -> int:
-    """Return `quorum`, capped at the group size `max_members`.
+    """Return `quorum`, capped at the group size `max_members`, or at 1 if that is 0.
 
-    That size must not shrink when members are removed. An isolated peer cannot distinguish a crash
-    from a partition, and with a smaller quorum both sides would accept writes.
+    Do not pass the size of the current member list. It shrinks on both sides of a partition, and
+    with smaller quorums both sides would accept writes.
     """
     return min(quorum, max_members or 1)

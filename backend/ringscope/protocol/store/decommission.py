@@ -1,8 +1,8 @@
-"""Graceful leaving: a peer passes its copies on before it says goodbye.
+"""Graceful leaving: a peer passes its copies on before it announces that it has left.
 
-Once a peer is off the member lists, no new replica waits for its hand-over. So it stops serving
-while it is still listed, and sends each copy to the replicas that the key will have after all
-leaving peers are gone. Even a peer without copies waits for a reply from one peer that stays.
+New replicas fetch data only from peers on their member lists. So a leaving peer stops serving while
+it is still listed. It sends each copy to the replicas that the key will have after all leaving
+peers are gone. Even a peer without copies waits for a reply from one peer that stays.
 
 Suppose peers 1, 2 and 3 hold a key and all leave at tick 40. The key could be lost if each peer
 excluded only itself from the replica set, or counted the confirmation of another leaving peer.
@@ -19,8 +19,9 @@ from ringscope.protocol.store.messages import Copy, LeaveReply, LeaveTransfer, S
 class Decommission:
     """Sends the copies of a leaving peer to the peers that stay, until they are confirmed.
 
-    The copies no longer change. Before the tick `deadline`, every new replica must confirm a copy.
-    From then on, one is enough. `is_done` becomes true when the peer may say goodbye.
+    Before the tick `deadline`, each copy must be confirmed by all its new replicas. From then on,
+    one confirmation is enough. `is_done` becomes true when the peer may leave. The `copies` must
+    not change meanwhile.
     """
 
     def __init__(
@@ -44,7 +45,10 @@ class Decommission:
 
     @property
     def heirs(self) -> int:
-        """The smallest number of peers that have confirmed any copy, or `NEVER` without copies."""
+        """The number of peers that have confirmed the copy with the fewest confirmations.
+
+        If this peer has no copies, it is the very large number `NEVER`.
+        """
         return min(map(len, self._stored.values()), default=NEVER)
 
     def on_reply(self, now: int, source: int, reply: LeaveReply) -> None:

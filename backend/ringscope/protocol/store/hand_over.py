@@ -78,12 +78,14 @@ class State(Enum):
 
 
 class HandOver:
-    """Tracks which ranges of the ring one peer serves, and requests the others from old replicas.
+    """Tracks which ranges of the ring one peer may serve, and fetches its new ranges.
+
+    The peer serves a new range only after the previous replicas have sent it their data.
 
     Args:
         incarnation: The tick in which the peer started, or 0 if the store was not in use yet.
         recovery: Decides when the peer may serve again after an outage.
-        emit: Called with an event when the set of peers that it waits for changes.
+        emit: Called with an event to report a long wait for other peers, and the end of that wait.
     """
 
     def __init__(
@@ -113,10 +115,11 @@ class HandOver:
         self._begin_round(0)
 
     def _begin_round(self, now: int) -> None:
-        """Discard all replies, since copies may have moved to a peer that has already replied.
+        """Start requesting the pending ranges from scratch, and discard all replies so far.
 
-        Suppose peer 1 replies at tick 50 without the key. Peer 2 then passes the key to peer 1, and
-        leaves at tick 52. According to the old reply, no peer would have the key.
+        Copies may have moved to a peer that has already replied. Suppose peer 1 replies at tick 50
+        without a key. Peer 2 then passes the key to peer 1, and leaves at tick 52. According to the
+        old reply, no peer would have the key.
         """
         #: The tick in which the round began. Replies echo it.
         self._round = now
@@ -171,19 +174,21 @@ class HandOver:
         return found
 
     def _incarnation(self, peer: int) -> int:
-        """Return the latest known incarnation of `peer`: its start tick, or the term if later.
+        """Return a number that grows whenever `peer` is known to have restarted.
 
-        A new term counts as a restart of all peers. Suppose peer 1 is paused while peers 2 and 3
-        begin term 70 without it. Peer 1 then replies as incarnation 0, but peer 2 lists it as
-        incarnation 70. So `Coordinator._count` never counts their replies together.
+        It is the peer's start tick, or the current *term* if that is later. A term is the tick in
+        which the group resumed without missing peers, and counts as a restart of all peers. Suppose
+        peer 1 is paused while peers 2 and 3 begin term 70. Peer 1 then replies as incarnation 0,
+        but peer 2 lists it as 70. So a coordinator never counts their replies together.
         """
         started, term = self._incarnations.get(peer, 0), self.recovery.term
         return started if started > term else term  # This is faster than max().
 
     def keeps_promises(self, voters: Incarnations) -> bool:
-        """Return whether this peer may store a write that relies on the promises of `voters`.
+        """Return whether this peer may store a write that the replicas `voters` promised to accept.
 
-        It may if it is one of the voters, or if no voter has been removed or has restarted.
+        It may if it gave such a promise itself. Otherwise all voters must still be members, and
+        must not have restarted.
 
         Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 2 then loses its disk.
         Peers 2 and 3 could promise the key to a second create, so peer 3 must no longer confirm the
@@ -217,7 +222,7 @@ class HandOver:
         return self.recovery.wait(self.ring, self._changed_at)
 
     def view(self, now: int) -> GroupView:
-        """Update and return the view of the group that this peer has on disk if it stops now."""
+        """Return this peer's knowledge of the group as of tick `now`, to be saved on its disk."""
         self._note_ring(now)
         return self.recovery.view()
 
@@ -228,18 +233,19 @@ class HandOver:
     # --- changes of the group ---------------------------------------------------------------
 
     def found(self, ring: Ring, founding: Ring) -> None:
-        """Start serving the empty store, as one of the peers that found it.
+        """Start serving the new, empty store as one of its first peers (its founders).
 
-        Ranges in which this peer's `ring` differs from the `founding` ring still need a hand-over.
+        `founding` is the ring that the store starts with, and `ring` is this peer's own. Where they
+        differ, this peer must still wait for the other replicas to hand the range over.
         """
         self.ring, self.knows_group, self._awaited = ring, True, None
         self.pending = ring.differences(founding, self._peer)
 
     def inherit_group(self, members: Iterable[int]) -> bool:
-        """Return whether to accept the copies of a leaving peer whose member list is `members`.
+        """Return whether to accept the copies of a leaving peer. This is always true here.
 
-        This is always true, except under rules 8 and earlier. The list does not admit this peer to
-        the group, because the group may have continued without the leaving peer.
+        Older versions of the protocol override this method, and use the leaving peer's member list
+        `members` to admit this peer. That is unsafe, because the list may be outdated.
         """
         return True
 
@@ -282,11 +288,16 @@ class HandOver:
         return len(ring.members) < self.recovery.roster.smallest_group
 
     def _required_peers(self, old: Ring | None) -> Iterable[int]:
-        """Return the peers whose removal invalidates the replies of this round."""
+        """Return the peers that must stay members for the replies received so far to remain valid.
+
+        `old` is the ring before the current change.
+        """
         return old.members if old and not self.knows_group else self._awaited or ()
 
     def _displace(self, ring: Ring, holders: Iterable[tuple[int, Ranges]]) -> None:
-        """Record the ranges that `holders` may still serve, although `ring` takes them away.
+        """Remember former replicas that may still serve ranges which they have lost on `ring`.
+
+        `holders` are pairs of a peer and the ranges that it may serve.
 
         Suppose peer 4 joins at tick 40, and the replicas of a key change from 1, 2, 3 to 4, 1, 2.
         Peer 3 may list peer 4 only at tick 45, and until then confirms writes together with peer 1.
@@ -297,7 +308,7 @@ class HandOver:
                 self._displaced[peer] = self._displaced.get(peer, NOWHERE) | lost
 
     def _holders(self, ring: Ring, ranges: Ranges) -> dict[int, Ranges]:
-        """Map each other member that may serve a part of this peer's `ranges` to that part."""
+        """Return the other members that may serve some of `ranges`, each with its part of them."""
         holders: dict[int, Ranges] = {}
         for peer, held in (*ring.shared_ranges(self._peer).items(), *self._displaced.items()):
             if overlap := held & ranges:
@@ -321,14 +332,21 @@ class HandOver:
     # --- terms ------------------------------------------------------------------------------
 
     def on_term(self, now: int, source: int, notice: TermNotice) -> TermNotice | None:
-        """Adopt the term in `notice` if it is later. Return a reply if `source` requested one."""
+        """Switch to the term in `notice` if it is later. Return a reply if `source` wants one.
+
+        A new term begins whenever the group resumes without some missing peers.
+        """
         self._adopt_term(now, notice.term)
         if notice.term == self.recovery.term:
             self.uninformed.pop(source, None)
         return TermNotice(self.recovery.term) if notice.wants_reply else None
 
     def _adopt_term(self, now: int, term: int) -> None:
-        """Switch to `term` if it is later, and stop serving until all ranges are handed over."""
+        """Switch to `term` if it is later than this peer's, and treat that like a restart.
+
+        A later term means that the group has resumed without some peers, so local copies may be
+        outdated. The peer stops serving, and requests all its ranges again.
+        """
         if term <= self.recovery.term:
             return
         self._note_ring(now)
@@ -338,7 +356,10 @@ class HandOver:
         self._begin_round(now)
 
     def _announce_term(self, now: int, send: SendMessage) -> int:
-        """Send the due term notices to `uninformed` members. Return the tick of the next notice."""
+        """Send this peer's term to new members that may not have it. Return the next tick to do so.
+
+        The term is the tick in which the group last resumed without some missing peers.
+        """
         for peer, due in self.uninformed.items():
             if now >= due:
                 self.uninformed[peer] = now + RESEND_TICKS
@@ -390,10 +411,13 @@ class HandOver:
     # --- taking over ------------------------------------------------------------------------
 
     def on_reply(self, now: int, source: int, reply: HandOverReply) -> bool:
-        """Record a hand-over reply. Return whether it is valid, so that its copies must be stored.
+        """Record a reply to a hand-over request. Return whether the caller must store its copies.
 
-        A reply is invalid if it belongs to an earlier round, or if it names a former replica that
-        this peer does not list. That replica may have the newest copy, but cannot be contacted.
+        A reply is discarded in two cases:
+
+        - It answers an earlier round of requests.
+        - It names a former replica that is missing from this peer's member list. That replica may
+          have the newest copy but cannot be contacted, so the requests start over.
         """
         self._note_incarnation(now, source, reply.incarnation)
         ring = self.ring
@@ -417,7 +441,11 @@ class HandOver:
         return True
 
     def _hear(self, source: int, reply: HandOverReply) -> None:
-        """Record the sender's view of the group. If the sender is a sponsor, admit this peer."""
+        """Use `reply` to decide whether this peer's member list is complete enough to serve.
+
+        If `source` is an established member that vouches for the list, this sets `knows_group`. If
+        `source` is recovering too, its saved view of the group is passed to `recovery`.
+        """
         if not self.knows_group:
             assert not isinstance(reply.saved, SavedMembers)
             self.recovery.hear(source, reply.saved)
@@ -464,7 +492,10 @@ class HandOver:
         return min(self._poll_at, reports_at) if reports_at > now else self._poll_at
 
     def _poll(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Repeat the request to a few members at growing intervals, in case one can admit us."""
+        """While waiting after an outage, check whether another member has resumed serving.
+
+        The hand-over request is repeated to a few members, at growing intervals.
+        """
         if now >= self._poll_at:
             request = self._request(self.pending, ring, is_poll=self._defers)
             neighbours = ring.shared_ranges(self._peer) or self._received
@@ -477,14 +508,15 @@ class HandOver:
     def _should_defer(self, ring: Ring) -> bool:
         """Return whether to contact only the first member, instead of all, during a long outage.
 
-        If 180 of 300 peers are back, it would take 32,000 requests for each to find that too many
-        are missing. Instead only the first member contacts all, and admits the others if it can.
+        This saves messages in a large group. If 180 of 300 peers are back and all contact each
+        other, that takes 32,000 requests. Instead only the first member contacts all, and decides
+        for the others when to resume.
         """
         is_follower = len(ring.members) > MANY_MEMBERS and self._peer != ring.first
         return is_follower and not self.knows_group and self.recovery.looks_lasting(ring)
 
     def _report_silence(self, now: int) -> None:
-        """Emit `WaitChanged` if the wait has ended, or if some hand-overs are long overdue."""
+        """Emit `WaitChanged` if replies to this peer are long overdue, or have arrived at last."""
         since = now - 2 * self.recovery.patience
         if not self.pending:
             self._report(now, [], "hand-over")
@@ -503,7 +535,10 @@ class HandOver:
         return HandOverRequest(self._round, incarnation, ranges, ring, self.recovery.term, is_poll)
 
     def _ask(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Take over the completed ranges, and send the due requests. Return when more are due."""
+        """Start serving the ranges whose data has arrived, and request the data of the others.
+
+        Returns the tick in which the next request must be repeated, or `NEVER`.
+        """
         if self._awaited is None:
             self._awaited = self._take_over(ring)
             since = self._silent_since
@@ -532,10 +567,12 @@ class HandOver:
         return [relay for relay in dict.fromkeys(candidates) if relay not in (peer, self._peer)]
 
     def _take_over(self, ring: Ring) -> dict[int, Ranges]:
-        """Start serving the fully handed-over ranges. Return the ranges that each peer still owes.
+        """Start serving the ranges whose data has arrived from all their previous replicas.
 
-        Usually the other replicas of a range can name all its holders. But suppose peers 5, 6 and 7
-        join at tick 40, and replace peers 1, 2 and 3 as the replicas of a key. None of the new
+        Returns the peers that have yet to reply, each with the ranges to request from it.
+
+        Usually a remaining replica of a range can name all its holders. But suppose peers 5, 6 and
+        7 join at tick 40, and replace peers 1, 2 and 3 as the replicas of a key. None of the new
         replicas has the key, so they must send their requests to every member.
         """
         awaited: dict[int, Ranges] = {}
@@ -564,5 +601,8 @@ class HandOver:
         return awaited
 
     def _is_last_group(self, ring: Ring) -> bool:
-        """Return whether the members, which have all replied, may serve in the current term."""
+        """Return whether the members of `ring` may resume after an outage without further waiting.
+
+        Call this only after all of them have replied.
+        """
         return not self.recovery.wait(ring, self._changed_at).missing

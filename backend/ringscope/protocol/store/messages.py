@@ -34,16 +34,16 @@ Incarnations: TypeAlias = Mapping[int, int]
 
 
 def make_repair_version(above: Version, now: int, repairer: int) -> Version:
-    """Return a version for a repair: greater than `above`, but less than that of any later write.
+    """Return the version for a *repair*, which writes an existing value again.
 
-    A repair stores an old value again. If its time came from a clock, that value could replace a
-    write that the repair cannot see, because it was confirmed on the other side of a partition.
+    The version is just greater than `above`, and so less than that of any later write. If it came
+    from a clock, the old value could replace a write made on the other side of a partition.
 
     Args:
         above: The greatest version that the replicas have stored or promised.
-        now: The tick, which makes the version differ from those of earlier repairs.
-        repairer: The transaction of the operation that repairs, or minus the number of the replica
-            that repairs by itself. It makes the version differ from others of this tick.
+        now: The current tick, which keeps repairs of different ticks apart.
+        repairer: A number that keeps repairs of the same tick apart. An operation passes its
+            transaction, and a replica that repairs by itself passes its negated peer number.
     """
     return above[TIME], above[TRANSACTION], (now + 2) * REPAIRS_PER_TICK + repairer
 
@@ -69,9 +69,9 @@ class Promise(msgspec.Struct, frozen=True, gc=False):
     """A replica's promise to writers that it will not confirm older copies of a key.
 
     Attributes:
-        newest: The greatest version promised to any writer. Older tombstones are rejected.
-        exclusive: The greatest version promised to an exclusive writer, such as a create, a delete
-            or a repair. All older copies are rejected.
+        newest: The greatest version promised to any writer. Deletions older than this are rejected.
+        exclusive: The greatest version promised to a writer that allows no concurrent write, such
+            as a create or a delete. All copies older than this are rejected.
     """
 
     newest: Version = NO_VERSION
@@ -102,13 +102,13 @@ class SavedMembers(NamedTuple):
 
 
 class GroupView(msgspec.Struct, frozen=True, gc=False):
-    """A peer's last view of the group, which `recovery` uses to decide who served last.
+    """What a peer last knew about the group. After an outage, it shows which peers served last.
 
     Attributes:
         tick: The last tick in which the peer had `ring`.
-        ring: The last ring that the peer had as an admitted member of the group.
-        met: For each other peer, the tick of the last hand-over to that peer.
-        whole_at: The last tick in which the peer served all its ranges.
+        ring: The last ring that the peer had as an accepted member of the group.
+        met: For each other peer, the last tick in which this peer handed ranges over to it.
+        whole_at: The last tick in which the peer served all its ranges of the ring.
         is_wiped: Whether the peer has lost its disk, and has not served all its ranges since.
     """
 
@@ -120,13 +120,15 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
 
 
 class SavedView(GroupView, frozen=True, gc=False):
-    """A `GroupView` with terms, as a peer keeps it on its disk. `recovery` explains terms.
+    """A `GroupView` with terms, as a peer keeps it on its disk.
+
+    A new *term* begins whenever the group resumes without some missing peers.
 
     Attributes:
         term: The latest term that the peer has received.
         ring_term: The term in which the peer had `ring`.
-        is_witness: Whether the peer has been in the group, with this disk, since it was put on the
-            roster. This is true for the initial peers, and for any other peer once it is admitted.
+        is_witness: Whether the group has accepted the peer since it was put into service or lost
+            its disk. The initial peers count as accepted from the start.
     """
 
     term: int = 0
@@ -138,17 +140,17 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The first message of an operation: the coordinator requests a replica's copy of the key.
 
     Attributes:
-        value: The `result` of the `ClientOperation`, which is the value to write.
+        value: The value to write, if any.
         version: The version that the new copy gets if the operation writes.
         replicas: All receivers of this query.
         deadline: The tick in which the operation times out.
-        repairs: Whether the newest value will be written again, because no quorum has confirmed it.
-        operands: The `operands` of the `ClientOperation`.
-        settles: Whether a replica started this repair without a client. `transaction` is then that
-            of the write that left the copy.
-        insists: Whether the query is repeated to end the leases of older writers.
-        needs_promise: Whether the replica must give a promise even if its own copy does not allow
-            the write. The coordinator sets this after it has seen a copy that does.
+        repairs: Whether this is a repair, which writes the newest value again with a new version.
+        operands: Further arguments of the operation. See `ClientOperation.operands`.
+        settles: Whether a replica started this repair without a client. `transaction` then belongs
+            to the write that made the copy.
+        insists: Whether the replica must stop reserving the key for older writers.
+        needs_promise: Whether the replica must promise to accept the write even if its own copy
+            forbids it. The coordinator sets this after it has seen a copy that allows the write.
     """
 
     kind: OperationKind
@@ -189,8 +191,9 @@ class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The second message of an operation: the coordinator sends a replica a copy to store.
 
     Attributes:
-        does: The kind of the client's write, or None for a write-back or a repair.
-        voters: The replicas whose promises the write relies on. It is empty for a write-back.
+        does: The kind of the client's write, or None if an existing value is written again.
+        voters: The replicas that promised to accept this version, with their incarnations. It is
+            empty if an existing copy is written back with its old version.
     """
 
     kind: ClassVar = "write"
@@ -208,18 +211,19 @@ class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A replica's reply to a `QueryRequest` or a `WriteRequest`.
 
+    A replica may *promise* a writer to reject all copies that are older than the writer's version.
+
     Attributes:
         asked: The version of the request. If the request came too late, it is the newer version
             that the replica has stored or promised. See also `declining`.
         copy: The replica's copy, or None if it has none.
         replicas: The replicas of the key according to the sender, with their incarnations.
-        is_contested: Whether the copy was stored although a promise rejects it. It then does not
+        is_contested: Whether `copy` was stored despite a promise to reject it. It then does not
             count towards a quorum.
-        is_superseded: Whether the replica had promised a version newer than its copy.
-        promise: That promise, unless it was given to this same query.
-        is_promise: Whether the replica has given a promise to this query.
-        is_preempted: Whether `asked` is a newer version that the replica has stored or promised, as
-            opposed to the echo of a request from another round.
+        is_superseded: Whether the replica had already promised a version newer than `copy`.
+        promise: That earlier promise, or None if there is none or it was given to this same query.
+        is_promise: Whether this reply gives a promise to the query.
+        is_preempted: Whether the request came too late, so that `asked` is a newer version.
     """
 
     kind: ClassVar = "reply"
@@ -236,19 +240,19 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @property
     def declines_repair(self) -> bool:
-        """Whether the replica declined a repair, which it signals with a special `asked` version.
+        """Whether the replica refused to let the coordinator write the newest value again.
 
-        This is meaningful only if `asked` is newer than the request. See `declining`.
+        The replica signals this with a special version in `asked` (see `declining`). The result is
+        meaningful only if `asked` is newer than the version of the request.
         """
         return self.asked[TRANSACTION] == NO_TRANSACTION
 
 
 def declining(repair: Version) -> Version:
-    """Return the special version that a replica puts in `Reply.asked` to decline `repair`.
+    """Return the version for `Reply.asked` that means "I decline the repair with this version".
 
-    It is newer than the repair, so the coordinator does not mistake it for a promise. It belongs to
-    no writer, so the coordinator does not treat it as a preemption, and continues without
-    repairing.
+    A repair writes an existing value again. The result is newer than `repair`, so it cannot be
+    mistaken for consent. It has no transaction, so it cannot be mistaken for a rival writer.
     """
     return repair[TIME] + 1, NO_TRANSACTION, 0
 
@@ -260,7 +264,8 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
         until: The last tick whose writes are included.
         is_reply: Whether the digests are already known to differ. The receiver then offers its
             copies without comparing.
-        confirm: Whether the receiver must reply even if the digests are equal (rules 6 only).
+        confirm: Whether the receiver must reply even if the digests are equal. Only version 6 of
+            the protocol sets this.
     """
 
     kind: ClassVar = "digest"
@@ -276,7 +281,7 @@ class Digest(msgspec.Struct, frozen=True, gc=False):
 class Offer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The sender's versions of some keys, so that the receiver can request the copies it lacks.
 
-    `round` is the sender's `Stabiliser.round`, which the reply echoes.
+    The reply echoes `round`, so that the sender can ignore replies to outdated offers.
     """
 
     kind: ClassVar = "offer"
@@ -327,9 +332,10 @@ class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True)
     Attributes:
         round: The tick in which the sender's round of requests began. The reply echoes it.
         ring: The sender's ring.
-        term: The sender's term. A receiver in a later term sends a `TermNotice` instead.
-        is_poll: Whether only a receiver that is admitted to the group should reply. The sender
-            already has an earlier reply.
+        term: The tick in which the sender's group last resumed without missing peers, or 0. A
+            receiver with a later term replies with a `TermNotice`.
+        is_poll: Whether a receiver that is still recovering from an outage should stay silent. The
+            sender already has its earlier reply.
     """
 
     kind: ClassVar = "hand-over-request"
@@ -344,15 +350,16 @@ class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True)
 
 
 class HandOverReply(msgspec.Struct, frozen=True, gc=False):
-    """All copies and promises that an old replica has in the ranges that it hands over.
+    """An old replica's data (copies and promises) for the ranges that a new replica requested.
 
     Attributes:
-        ranges: The requested ranges on whose replica sets both peers agree.
+        ranges: The requested ranges for which both peers compute the same replicas.
         served: The part of `ranges` that the sender serves.
-        displaced: Former replicas that may still serve a part of `ranges`, with that part.
+        displaced: Former replicas that may still serve some of `ranges`, each with its part.
         knows_more: Whether the sender lists members that the receiver does not.
-        saved: The sender's last view of the group, or None if it is admitted to the group.
-        contested: The keys whose copies are contested at the sender. It is unset before rules 11.
+        saved: The sender's last view of the group, or None if it is an accepted member.
+        contested: The keys whose copies the sender stored despite a promise to reject them.
+            Protocol versions before 11 leave it unset.
     """
 
     kind: ClassVar = "hand-over"
@@ -370,10 +377,13 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_of_sponsor(self) -> bool:
-        """Whether this reply admits the receiver to the group.
+        """Whether this reply lets a peer that has joined or restarted become an accepted member.
 
-        The sender must be admitted itself. It must also serve some of the ranges, or list no member
-        that the receiver lacks. Otherwise the receiver could miss a holder of the data.
+        The sender must be an accepted member itself. In addition, one of these must hold, so that
+        the receiver misses no holder of the data:
+
+        - The sender serves some of the ranges.
+        - The receiver lists every member that the sender lists.
         """
         return self.saved is None and (bool(self.served) or not self.knows_more)
 

@@ -69,9 +69,9 @@ class LateStart(NamedTuple):
     """The initial state of a peer that starts in `tick`, when the store is already in use.
 
     Attributes:
-        saved: Its member list when it crashed. Rules 7 use this instead of `view`.
-        had_copies: Whether it had copies when it crashed. Rules 6 use this instead of `view`.
-        view: Its last view of the group, from its disk.
+        saved: Its member list when it crashed. Only version 7 of the protocol uses this.
+        had_copies: Whether it had copies when it crashed. Only version 6 uses this.
+        view: What it last knew about the group, from its disk. Later versions use this.
     """
 
     tick: int = 0
@@ -173,14 +173,15 @@ class KeyValueNode:
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
         """Return whether this peer would reply to a query for `key`.
 
-        `replicas` are the receivers of the query. Only rules 6 and a buggy store look at them.
+        `replicas` are the receivers of the query. They are ignored here, but some subclasses use
+        them.
         """
         return self.decommission is None and bool(self.hand_over.replica_set(key))
 
     def leave(self, now: int, deadline: int) -> None:
         """Stop serving, and start passing this peer's copies to the peers that stay.
 
-        From the tick `deadline` on, one confirmation per copy is enough.
+        All new replicas must confirm a copy. From the tick `deadline` on, one of them is enough.
         """
         copies, knows_group = self.replica.copies, self.hand_over.knows_group
         self.decommission = Decommission(self._peer, copies, knows_group, now, deadline)
@@ -254,17 +255,20 @@ class KeyValueNode:
         self.stabiliser.set_ring(now, ring)
 
     def _settle(self, now: int, ring: Ring) -> int:
-        """Start the due repairs of contested copies. Return the tick of the next repair."""
+        """Start the background repairs that are due. Return the tick of the next one.
+
+        A repair rewrites a copy that was stored despite a promise to reject it. See `settling`.
+        """
         for repair in self._settler.repairs(now, ring):
             if repair.transaction not in self.coordinator.pending:
                 self.coordinator.start(repair, self._limit(self._write_quorum, ring), now)
         return self._settler.due
 
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
-        """Handle the messages of one tick. Return the tick in which the hand-over is due again.
+        """Handle the messages of one tick. Return the next tick in which `hand_over` has work.
 
         Writes and then queries are handled last, ordered by version. So all replicas handle the
-        writers of one tick in the same order, which is their order in the scenario.
+        writers of one tick in the same order.
         """
         hand_over, wake = self.hand_over, NEVER
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
@@ -314,7 +318,7 @@ class KeyValueNode:
                 self._parked.append((since, source, request))
 
     def abort_pending(self, now: int) -> None:
-        """Report all pending operations as `lost`, because this peer is going down."""
+        """Report all pending client operations as `lost`, because this peer is going down."""
         for operation in self.coordinator.pending.values():
             self._report(now, OperationResult(operation, "lost", operation.request.value))
 
@@ -325,10 +329,10 @@ class KeyValueNode:
             self._parked.append((now, source, request))
 
     def _answer(self, now: int, source: int, request: QueryRequest, replicas: Incarnations) -> None:
-        """Reply to a query, unless it has to wait for another writer.
+        """Reply to a query from `source`, unless it has to wait for another writer.
 
-        This emits `ReplicaAnswered` for a read or a refusal. An allowed write is reported later,
-        when it is stored.
+        For a client's read or refused write, this also emits `ReplicaAnswered`. An allowed write is
+        reported later, when it is stored.
         """
         key, kind, transaction = request.key, OPERATIONS[request.kind], request.transaction
         reply = self.replica.on_request(source, request, now, replicas)
@@ -404,7 +408,7 @@ class KeyValueNode:
                 self._send(relay, Relay(self._peer, source, reply))
 
     def _with_replica_state(self, reply: HandOverReply) -> HandOverReply:
-        """Return `reply` with this peer's copies, promises and contested keys in its ranges."""
+        """Return `reply` with this peer's stored data for the keys in `reply.ranges` filled in."""
         replica, ranges = self.replica, reply.ranges
         promises = (item for item in replica.promises.items() if key_position(item[0]) in ranges)
         contested = (key for key in sorted(replica.contested) if key_position(key) in ranges)

@@ -55,10 +55,10 @@ class OutageWait(NamedTuple):
 
 
 class Findings(NamedTuple):
-    """The conclusions drawn from all members' views of the group.
+    """What the members' saved views of the group show about resuming after an outage.
 
     Attributes:
-        may_have_served: The absent peers that may have served after the current members.
+        may_have_served: The absent peers that may have kept serving after the members went down.
         lacks_no_write: Whether every confirmed write is on the disk of a current member.
         wiped: The members that have lost their disks.
     """
@@ -69,14 +69,14 @@ class Findings(NamedTuple):
 
 
 class OutageRecovery:
-    """Decides when one peer may serve again after an outage, from the views of all members.
+    """Decides when one peer may serve again after an outage, from what all members last knew.
 
-    `view` is the peer's last view of the group, from its disk. It is None for an initial peer that
-    starts for the first time.
+    `view` is this peer's last knowledge of the group, from its disk. It is None for an initial peer
+    that starts for the first time.
 
     Attributes:
         patience: The number of silent ticks after which a peer is considered crashed.
-        term: The latest term that this peer has received.
+        term: The latest known tick in which the group resumed without missing peers, or 0.
     """
 
     def __init__(
@@ -107,7 +107,8 @@ class OutageRecovery:
     def report(self, ring: Ring) -> GroupView:
         """Return this peer's view of the group, to be sent to a peer whose ring is `ring`.
 
-        `met` omits the members of `ring`, because the receiver contacts those anyway.
+        The view's record of hand-overs (`met`) omits the members of `ring`, because the receiver
+        contacts those anyway.
         """
         if self._report is None or self._report[0] is not ring:
             met = {peer: self._met[peer] for peer in sorted(self._met.keys() - ring.listed)}
@@ -127,7 +128,10 @@ class OutageRecovery:
         self._view, self._found, self._report, self._idle_term = view, None, None, None
 
     def note_hand_over(self, now: int, peer: int) -> None:
-        """Record a hand-over to `peer`, which may then serve even if no saved list includes it."""
+        """Record that this peer has handed ranges over to `peer` in tick `now`.
+
+        After an outage, this shows that `peer` may have served, even if no saved list includes it.
+        """
         self._met[peer] = now
         if self._report is None or peer not in self._report[0].listed:
             self._report = None
@@ -141,7 +145,10 @@ class OutageRecovery:
         self._views, self._found = {}, None
 
     def hear(self, peer: int, view: GroupView | None) -> None:
-        """Record the `view` that `peer` has sent. It is None if `peer` is admitted to the group."""
+        """Record the saved `view` of the group that `peer` has sent.
+
+        None means that `peer` is an accepted member, and discards any earlier view from it.
+        """
         if view is None:
             self._views.pop(peer, None)
         elif self._views.get(peer) is view:
@@ -151,7 +158,7 @@ class OutageRecovery:
         self._found = None
 
     def note_all_replied(self) -> None:
-        """Record that all members have replied in the current term without admitting this peer."""
+        """Record that all members have replied, and that none of them lets this peer resume."""
         if self._idle_term is None:
             self._idle_term = self.term
 
@@ -162,10 +169,10 @@ class OutageRecovery:
     # --- the decisions ----------------------------------------------------------------------
 
     def wait(self, ring: Ring, since: int) -> OutageWait:
-        """Return which absent peers to wait for, once all members of `ring` have replied.
+        """Return which absent peers to wait for. Call this once all members of `ring` have replied.
 
-        `since` is the tick of the last change of the ring or term. Even if it is safe to resume
-        without the missing peers, they get `patience` ticks from then to appear.
+        Even if it is safe to resume without them, they get `patience` ticks to come back. That time
+        counts from the tick `since`, in which the ring or the term last changed.
         """
         found = self._find(ring)
         if not found.may_have_served or (found.lacks_no_write and self._began_term_together):
@@ -185,11 +192,11 @@ class OutageRecovery:
 
     @property
     def _began_term_together(self) -> bool:
-        """Whether the members began the current term together, so no absent peer can serve in it.
+        """Whether all current members were present when the current term began.
 
-        A term that one member brings along is not enough. Suppose peers 1 and 2 begin term 70, and
-        peer 2 then restarts and reaches only peer 3. Peer 1 still serves in term 70, so peers 2 and
-        3 need a later term.
+        A new term shuts out the peers that are absent. But a term that only one member brings along
+        does not. Suppose peers 1 and 2 begin term 70, and peer 2 then restarts and reaches only
+        peer 3. Peer 1 still serves in term 70, so peers 2 and 3 need a later term.
         """
         return self._idle_term is not None and self._idle_term < self.term
 
@@ -227,14 +234,17 @@ class OutageRecovery:
         return last, any(len(ring.members) >= self.roster.smallest_group for ring in lists)
 
     def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
-        """Return the peers outside `ring` that may have served after its members.
+        """Return the peers outside `ring` that may have kept serving after its members went down.
 
-        Any peer that served later was admitted by one of the `last` members, whose view would show
-        it. So if peers 4 and 5 crash at tick 40, and peers 1 to 3 at tick 100, these three can
-        resume on their own.
+        `last` are the last members according to the saved views. `is_known` says whether those
+        views can be trusted.
 
-        If the last members are uncertain, every absent peer on the roster is returned instead. That
-        is the case if one of them is off the roster, or if `is_known` is false. For example:
+        Normally the result is the absent part of `last`, because any later peer was admitted by one
+        of them and so appears in a view. If peers 4 and 5 crash at tick 40, and peers 1 to 3 at
+        tick 100, these three can resume on their own.
+
+        If `is_known` is false or a `last` member is out of service, the result is every absent peer
+        in service. For example:
 
         - A view is lost. Peer 3 may have outlived peers 1 and 2, continued with peer 4, and then
           lost its disk, left, or been forgotten.
@@ -246,26 +256,27 @@ class OutageRecovery:
         return sorted((last if is_known and last <= roster else roster) - ring.listed)
 
     def _count_needed(self, views: Collection[GroupView]) -> int:
-        """Return how many members must have served all their ranges before the store can resume.
+        """Return how many members with complete data are needed to resume without absent peers.
 
-        That is a quorum, or fewer if fewer members have ever been in the group. Suppose peers 1 and
-        2 have long been the whole roster, and after an outage peer 1 reaches only the newcomer 4.
-        Peer 4 has never served, and is not required to.
+        This is a quorum, but at most the number of `views` whose peer has ever been in the group,
+        and at least 1. Suppose peers 1 and 2 have long been the only peers, and after an outage
+        peer 1 reaches only the newcomer 4. Peer 4 has never served, so peer 1 is enough.
         """
         return max(1, min(self.roster.smallest_group, sum(bool(view.ring) for view in views)))
 
     def _lacks_no_write(
         self, ring: Ring, wiped: int, last: set[int], views: Mapping[int, GroupView], needed: int
     ) -> bool:
-        """Return whether every confirmed write is on the disk of a member of `ring`.
+        """Return whether every confirmed write is certain to be on the disk of a member of `ring`.
 
-        A quorum has stored each such write. So it is enough that fewer than a quorum are missing or
-        have lost their disks (`wiped`). If peers 1 and 2 confirm a write and peer 1 is missing,
-        peer 2 must have kept its disk.
+        This requires all of the following:
 
-        A holder that was taken off the roster does not count as missing. If peer 2 is forgotten at
-        tick 50, only peer 1 has that write until a new replica gets the key. So at least `needed`
-        members, including all listed `last` members, must have served all their ranges since then.
+        - `ring` has enough members for a quorum.
+        - The absent peers and the `wiped` members without disks are together fewer than a quorum. A
+          quorum stored each write, so one holder is left.
+        - At least `needed` members have served all their ranges since a peer was last taken out of
+          service, according to their `views`. So have all present members of the `last` group. A
+          removed peer does not count as absent, so its copies must have been replaced.
         """
         roster = self.roster
         unaccounted = roster.count_absent(ring) + wiped
@@ -276,7 +287,7 @@ class OutageRecovery:
 
 
 def was_admitted(view: GroupView) -> bool:
-    """Return whether the owner of `view` has been in the group since it was put into service."""
+    """Return whether the peer that saved `view` has been accepted by the group since it joined."""
     return isinstance(view, SavedView) and view.is_witness
 
 

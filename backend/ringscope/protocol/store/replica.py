@@ -45,12 +45,12 @@ _NO_PROMISE = Promise()
 
 
 class Lease(msgspec.Struct, gc=False, array_like=True):
-    """Reserves a key for the last writer that got a promise.
+    """Reserves a key for one writer for a few ticks, between its query and its write.
 
     Attributes:
         version: The version of the writer's query.
         until: The tick until which queries of other writers wait.
-        since: The tick of the promise.
+        since: The tick in which the lease was granted.
         holder: The writer's transaction number.
     """
 
@@ -122,10 +122,11 @@ class Replica:
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations
     ) -> Reply | None:
-        """Return the reply to a query, or None if the query must wait for another writer.
+        """Return the reply to a query from `source`, or None if it must wait for another writer.
 
-        A writer's query may get a promise and a lease, or be preempted by a newer version. A
-        waiting query is returned later by `release_lease`. `replicas` is copied into the reply.
+        If the query may write, the replica usually promises to reject older copies, and reserves
+        the key. If the replica knows a newer version, it reports that instead. A waiting query is
+        returned later by `release_lease`. `replicas` is copied into the reply.
         """
         key, version, held = request.key, request.version, self.copies.get(request.key)
         promise, stored = self.promises.get(key, _NO_PROMISE), held.version if held else NO_VERSION
@@ -172,19 +173,20 @@ class Replica:
         return self._is_needless(repair) or now + WRITE_TICKS > repair.deadline
 
     def _is_needless(self, repair: QueryRequest) -> bool:
-        """Return whether a write has made `repair`, or a later repair of its key, unnecessary."""
+        """Return whether `repair` is unnecessary, because a write has fixed its key meanwhile."""
         return repair.version[AUTHOR] <= self._declined.get(repair.key, NO_VERSION)[AUTHOR]
 
     def _take_turn(self, request: QueryRequest, will_write: bool, now: int) -> bool:
-        """Return whether a writer's query can be answered now, and take the lease if it needs one.
+        """Return whether a writer's query can be answered now. If so, it may reserve the key.
 
-        A repair first waits for a write that may be in transit. Suppose an update gets its replies
-        at tick 59, and the repair of a read arrives at tick 60. A promise to the repair would
-        reject the write at tick 61, and a rejected write is never retried.
+        `will_write` says whether a write is expected to follow the query.
 
-        The local copy does not show whether a writer will really write. So a repair waits for any
-        writer, and later writers wait for the repair. Waiting is safe, because to a coordinator it
-        looks like a slow network.
+        A *repair*, which writes an existing value again, first waits for any write that may be in
+        transit. Suppose an update gets its replies at tick 59, and a repair arrives at tick 60. A
+        promise to the repair would reject the write at tick 61, and that write is never retried.
+
+        The local copy does not show whether a writer will really write, so a repair waits for any
+        writer. Later writers wait for the repair. To a coordinator, waiting is like a slow network.
         """
         key = request.key
         if request.repairs:
@@ -204,9 +206,10 @@ class Replica:
         )
 
     def _take_lease(self, request: QueryRequest, will_write: bool, now: int) -> bool:
-        """Return whether the current lease lets `request` proceed.
+        """Return whether `request` may proceed, or must wait because another writer has the key.
 
-        If so, the request gets a new lease, provided it will write and can finish in time.
+        If it proceeds, it usually gets a new lease, which reserves the key for a few ticks. It gets
+        none if `will_write` is false, if it would time out, or if it shares a newer update's lease.
         """
         key, lease = request.key, self._leases.get(request.key)
         if request.repairs and key not in self._repaired:
@@ -229,7 +232,7 @@ class Replica:
         return True
 
     def _exclusive_waits(self, key: str, now: int) -> bool:
-        """Return whether an exclusive query is waiting for `key`. Updates must not overtake it."""
+        """Return whether a create, delete or repair waits for `key`. Updates must let it pass."""
         waiting = self._waiting.get(key, {}).values()
         return any(query.exclusive and now - since < LEASE_TICKS for since, _, query in waiting)
 
@@ -243,7 +246,7 @@ class Replica:
         return max(held.version if held else NO_VERSION, self.promises.get(key, _NO_PROMISE).newest)
 
     def rejects(self, key: str, copy: Copy) -> bool:
-        """Return whether a promise forbids this replica to confirm `copy`.
+        """Return whether this replica has promised a newer writer not to confirm `copy`.
 
         Suppose peers 1 and 2 reply to a create at tick 40 that the key is missing. Peers 2 and 3
         reply the same to a second create at tick 41. If peer 2 still confirmed the first create,
@@ -252,18 +255,20 @@ class Replica:
         return self.promises.get(key, _NO_PROMISE).rejects(copy)
 
     def is_contested(self, key: str) -> bool:
-        """Return whether the copy of `key` was stored although a promise rejects it."""
+        """Return whether the copy of `key` was stored despite a promise to reject older copies."""
         return key in self.contested
 
     def inherit(self, key: str, promise: Promise, uncontested: Copy | None = None) -> None:
-        """Take over a former replica's promise for `key`. Store that replica's copy first.
+        """Adopt a former replica's promise to reject old copies of `key`.
 
         Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 4 replaces peer 1 at
         tick 42. Without the promise, peers 3 and 4 could confirm an older create that was delayed.
 
+        Store the former replica's copy before calling this. If `promise` rejects the local copy,
+        the key is marked as contested, and no longer counts towards a quorum.
+
         Args:
-            uncontested: The copy of the former replica, unless it is contested there. The writer
-                has seen this copy, so the promise does not make it contested here either.
+            uncontested: A copy that is exempt from this, because the promised writer has seen it.
         """
         self._merge_promise(key, promise)
         copy = self.copies.get(key)
@@ -277,7 +282,7 @@ class Replica:
         )
 
     def is_first_answer(self, transaction: int, ok: bool) -> bool:
-        """Record an answer to `transaction`, and return whether it is the first with this `ok`.
+        """Record that `transaction` was allowed (`ok`) or refused. Return whether that is new.
 
         This avoids duplicate events when a request is sent again.
         """
@@ -340,7 +345,10 @@ class Replica:
         self.contested.discard(key)
 
     def expire_leases(self, tick: int) -> None:
-        """Delete leases granted before `tick`, and answers recorded before the previous call."""
+        """Free memory by deleting the leases granted before `tick`, and the queries behind them.
+
+        This also deletes what `is_first_answer` recorded before the previous call of this method.
+        """
         self._answered_earlier, self._answered = self._answered, set()
         if self._leases or self._waiting or self._write_due:
             leases = {key: lease for key, lease in self._leases.items() if lease.since >= tick}

@@ -68,7 +68,8 @@ class PeerRoster:
     def remove(self, now: int, peer: int, heirs: int) -> None:
         """Remove `peer` from the roster.
 
-        `heirs` is the number of other peers that have received its copies. Only rules 8 use it.
+        `heirs` is the number of other peers that have received its copies. Only `PeerRoster8` uses
+        it.
         """
         self.peers.discard(peer)
         self.changes += 1

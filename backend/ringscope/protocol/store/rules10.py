@@ -1,11 +1,12 @@
-"""The store under rules 10, written as overrides of the current store.
+"""Version 10 of the store protocol ("rules 10"), written as overrides of the current store.
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- Every writer gets a promise, even if its operation will be refused.
-- A promise that is handed over makes the copy that comes with it contested.
-- A repair takes its version from the clock. So after a partition, a side on which no client wrote
-  can give an old value a version that replaces the other side's writes.
+- A replica promises every writer to reject older copies, even if it refuses the operation.
+- If a new replica inherits such a promise, the older copy that comes with it stops counting towards
+  a quorum.
+- A repair, which writes an existing value again, takes its version from the clock. So after a
+  partition, an old value from one side can replace the other side's writes.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -30,7 +31,10 @@ from ringscope.protocol.store.settling import Settler
 
 
 class Replica10(Replica):
-    """The replica of rules 10, which gives a promise even to a writer that it refuses."""
+    """The replica of protocol version 10.
+
+    It promises a writer to reject older copies even if it refuses that writer's operation.
+    """
 
     flags_replies = False
     promises_to_refused = True
@@ -57,9 +61,10 @@ class Replica10(Replica):
 
 
 class Coordinator10(Coordinator):
-    """The coordinator of rules 10, whose repairs take their versions from the clock, like writes.
+    """The coordinator of protocol version 10.
 
-    So an operation can use the promises to its repair for its write, and the other way round.
+    A repair, which writes an existing value again, takes its version from the clock like a client's
+    write. So the same query can serve for either.
     """
 
     __slots__ = ()
@@ -104,14 +109,17 @@ class Coordinator10(Coordinator):
 
 
 class Settler10(Settler):
-    """The settler of rules 10, which uses the current tick as the time in a repair's version."""
+    """The background repair of protocol version 10, which takes new versions from the clock."""
 
     def _make_version(self, now: int, newest: Version, write: int) -> Version:
         return max(now, newest[TIME] + 1), write, self._peer
 
 
 class KeyValueNode10(KeyValueNode):
-    """The node of rules 10, whose hand-overs do not report which copies are contested."""
+    """The node of protocol version 10.
+
+    When it hands copies over, it does not report which were stored despite a promise (contested).
+    """
 
     make_replica: type[Replica] = Replica10
     make_coordinator: type[Coordinator] = Coordinator10

@@ -1,13 +1,13 @@
-"""The store under rules 6, written as overrides of the store of rules 7.
+"""Version 6 of the store protocol ("rules 6"), written as overrides of version 7.
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- There is no hand-over. A new replica answers at once for the keys that it holds, and for other
-  keys once the other replicas have confirmed its digest. That is safe only if a replica set changes
-  by one peer at a time, and no message is lost meanwhile.
+- A new replica does not wait for the old ones to hand over. It answers at once for the keys that it
+  holds, and for other keys once a comparison of hashes shows that none is missing. That is safe
+  only if a replica set changes by one peer at a time, and no message is lost meanwhile.
 - A leaving peer says goodbye before it passes on its copies.
-- All writers take turns with a lease, even those that are about to time out.
-- A promise ends when the record of its lease is deleted.
+- All writers take turns to reserve a key with a lease, even those that are about to time out.
+- A promise to reject older copies ends when the record of its lease is deleted.
 """
 
 from collections.abc import Sequence
@@ -47,9 +47,9 @@ from ringscope.protocol.store.stabilisation import (
 
 
 class Replica6(Replica10):
-    """The replica of rules 6, which has no separate promises.
+    """The replica of protocol version 6, which keeps no separate record of promises to writers.
 
-    It rejects a copy that is older than the version in the key's last lease.
+    It rejects a copy that is older than the version of the last writer that reserved the key.
     """
 
     __slots__ = ()
@@ -97,7 +97,11 @@ class Replica6(Replica10):
 
 
 class Coordinator6(Coordinator8):
-    """The coordinator of rules 6, which ignores incarnations and repairs without a second query."""
+    """The coordinator of protocol version 6.
+
+    It counts replies even if their senders have restarted since. It writes an existing value again
+    without a second query.
+    """
 
     __slots__ = ()
 
@@ -137,7 +141,7 @@ class Coordinator6(Coordinator8):
 
 
 class Stabiliser6(Stabiliser9):
-    """The stabiliser of rules 6, which also decides when this peer may answer queries.
+    """The stabiliser of protocol version 6, which also decides when this peer may answer queries.
 
     Attributes:
         is_late: Whether the store was in use before this peer started, so that it lacks copies.
@@ -197,7 +201,8 @@ class Stabiliser6(Stabiliser9):
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
         """Return whether this peer may reply to a query for `key` that was sent to `replicas`.
 
-        It may not if its ring has other replicas for the key, or if the copy may still be missing.
+        Its ring must have the same replicas for the key, and no copy of the key may still be on its
+        way.
         """
         if self.ring is None or self.ring.replicas(key) != replicas:
             return False
@@ -232,9 +237,9 @@ class Stabiliser6(Stabiliser9):
         self._complete_range = tuple(map(min, reach, self._complete_range))
 
     def _request_confirmation(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Send this peer's digest for comparison to each replica that has not confirmed it yet.
+        """Ask the other replicas to confirm that this peer lacks no copies, by sending them a hash.
 
-        Digests leave out the writes of the last few ticks, so they prove nothing right after a
+        The hash leaves out the writes of the last few ticks, so it proves nothing right after a
         join. In that case, the message requests an offer of all copies instead.
         """
         self._confirm_at, until = now + OFFER_RETRY_TICKS, now - UNDECIDED_TICKS
@@ -245,7 +250,7 @@ class Stabiliser6(Stabiliser9):
 
 
 class KeyValueNode6(KeyValueNode7):
-    """The node of rules 6, which handles writes in their order of arrival.
+    """The node of protocol version 6, which handles writes in their order of arrival.
 
     It confirms a write even if it may not answer queries for that key yet.
     """

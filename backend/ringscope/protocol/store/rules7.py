@@ -1,11 +1,12 @@
-"""The store under rules 7, written as overrides of the store of rules 8.
+"""Version 7 of the store protocol ("rules 7"), written as overrides of version 8.
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- There is no roster. A quorum is capped at the largest group that a peer has seen.
+- There is no list of peers in service. A quorum is capped at the largest group that a peer has
+  seen.
 - After a total outage, it waits for all members that failed last, even those that have left since.
-- Hand-overs are not relayed.
-- Only client operations repair contested copies.
+- Other peers do not relay hand-over messages around a broken link.
+- Copies are repaired only by client operations, never by `settling`.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -22,10 +23,10 @@ from ringscope.protocol.store.rules8 import HandOver8, KeyValueNode8, Replica8
 
 
 class Replica7(Replica8):
-    """The replica of rules 7.
+    """The replica of protocol version 7.
 
-    A handed-over promise makes an older copy contested, even if this replica already had the
-    promise.
+    When it inherits a promise to reject older copies, its own older copy stops counting towards a
+    quorum. This happens even if it already had that promise.
     """
 
     __slots__ = ()
@@ -36,9 +37,9 @@ class Replica7(Replica8):
 
 
 class HandOver7(HandOver8):
-    """The hand-over of rules 7, which waits for all members that failed last.
+    """The hand-over of protocol version 7. After an outage, it waits for all who failed last.
 
-    `saved` is the newest member list from any disk that it has received. Initially it is its own.
+    `saved` is the newest member list that any peer has reported from its disk, this peer included.
     """
 
     saved = SavedMembers()
@@ -74,7 +75,7 @@ class HandOver7(HandOver8):
 
 
 class KeyValueNode7(KeyValueNode8):
-    """The node of rules 7, which caps quorums at the largest member list that it has seen."""
+    """The node of protocol version 7, which caps quorums at the largest group that it has seen."""
 
     make_replica: type[Replica] = Replica7
     make_hand_over = HandOver7

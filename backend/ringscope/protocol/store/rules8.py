@@ -1,13 +1,12 @@
-"""The store under rules 8, written as overrides of the store of rules 10.
+"""Version 8 of the store protocol ("rules 8"), written as overrides of version 10.
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- There are no terms. Instead, an isolated peer reads from the roster whether the others have been
-  restarted since, which no real peer could do.
-- If the group resumed without a peer that still lists the others, that peer serves old copies when
-  it is back.
-- A repair preempts a write that is in transit, and the write then times out.
-- Replicas that have granted their leases to different writers can keep doing so for a long time.
+- A group that resumes without missing peers does not announce this with a new term. Instead, an
+  isolated peer looks up whether the others have restarted, which no real peer could do.
+- A peer that was left behind, but still lists the others, serves old copies when it is back.
+- Repairing a copy can block a write that is in transit, and the write then times out.
+- Replicas can keep reserving a key for different writers for a long time.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -47,7 +46,7 @@ _REMOVAL_TICKS = 2
 
 
 class Replica8(Replica10):
-    """The replica of rules 8, where a query waits only for a lease, not for a write in transit."""
+    """The replica of protocol version 8, where a repair does not wait for a write in transit."""
 
     shows_promises = False
 
@@ -61,9 +60,10 @@ class Replica8(Replica10):
 
 
 class Coordinator8(Coordinator10):
-    """The coordinator of rules 8, which queries again as soon as one replica declines a repair.
+    """The coordinator of protocol version 8.
 
-    It never sends an insisting query to end the leases of other writers.
+    It queries again as soon as one replica declines a repair. It never asks replicas to end the
+    reservations (leases) of other writers.
     """
 
     __slots__ = ()
@@ -76,7 +76,7 @@ class Coordinator8(Coordinator10):
 
 
 class PeerRoster8(PeerRoster):
-    """The roster of rules 8, which also records in `started` the tick of each peer's last start."""
+    """The peers in service under protocol version 8. `started` has each peer's last start tick."""
 
     def __init__(self, size: int, config: StoreConfig) -> None:
         super().__init__(size, config)
@@ -100,10 +100,10 @@ class PeerRoster8(PeerRoster):
 
 
 class OutageRecovery8(OutageRecovery):
-    """The outage recovery of rules 8.
+    """The outage recovery of protocol version 8.
 
-    It keeps other peers' views between rounds, and relies even on those of peers that lost their
-    disks.
+    It keeps what other peers have reported about the group when the requests start over. It trusts
+    these reports even if a peer has lost its disk.
     """
 
     roster: PeerRoster8
@@ -129,7 +129,7 @@ class OutageRecovery8(OutageRecovery):
             self._last_heard = (), 0
 
     def note_isolation(self, now: int, before: Ring) -> None:
-        """Record that this peer has removed too many members of the ring `before` for a quorum."""
+        """Record that this peer lists too few members for a quorum. `before` is its old ring."""
         self._last_heard = before.members, now - self.patience - _REMOVAL_TICKS
 
     def rivals(self, ring: Ring) -> list[int]:
@@ -154,7 +154,7 @@ class OutageRecovery8(OutageRecovery):
 
 
 class HandOver8(HandOver):
-    """The hand-over of rules 8, where a recovering peer periodically contacts all members again."""
+    """The hand-over of protocol version 8, where a recovering peer keeps contacting all members."""
 
     recovery: OutageRecovery8
 
@@ -229,7 +229,7 @@ class HandOver8(HandOver):
 
 
 class KeyValueNode8(KeyValueNode10):
-    """The node of rules 8, which is assembled from the parts in this module."""
+    """The node of protocol version 8, which is assembled from the parts in this module."""
 
     make_replica: type[Replica] = Replica8
     make_coordinator: type[Coordinator] = Coordinator8

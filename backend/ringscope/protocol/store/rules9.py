@@ -1,11 +1,12 @@
-"""The store under rules 9, written as overrides of the store of rules 10.
+"""Version 9 of the store protocol ("rules 9"), written as overrides of version 10.
 
 Do not change its behaviour, because stored runs must stay reproducible.
 
-Here a sponsor is not enough to admit a peer. It also takes a quorum of *witnesses*, which are peers
-that would have received any later term. So an isolated peer never resumes together with a newcomer
-or a peer with an empty disk, even if the others have really crashed. Neither does it resume after
-an outage, once any peer has left or been forgotten.
+Here a reply from one established member (a sponsor) is not enough to admit a peer. It also takes a
+quorum of *witnesses*: peers that would have noticed if the group had resumed without them. So an
+isolated peer never resumes together with a newcomer or a peer with an empty disk, even if the
+others have really crashed. It also stays down after an outage if any peer has left or been
+forgotten.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -21,7 +22,7 @@ from ringscope.protocol.store.stabilisation import Stabiliser
 
 
 class Stabiliser9(Stabiliser):
-    """The stabiliser of rules 9 and earlier, which can drop a copy too early.
+    """The stabiliser of protocol versions 9 and earlier, which can drop a copy too early.
 
     In the tick in which its ring changes, it still accepts confirmations from the old replicas.
     """
@@ -32,9 +33,10 @@ class Stabiliser9(Stabiliser):
 
 
 class OutageRecovery9(OutageRecovery):
-    """The outage recovery of rules 9, where admission needs a sponsor and a quorum of witnesses.
+    """The outage recovery of protocol version 9, where one member cannot admit a peer alone.
 
-    A peer with too few witnesses must recover as after an outage, even if it has a sponsor.
+    A peer also needs a quorum of *witnesses*, which are peers that the group has accepted before.
+    Without them, it must recover as after an outage.
     """
 
     def __init__(
@@ -54,7 +56,10 @@ class OutageRecovery9(OutageRecovery):
         self._witnesses, self._has_sponsor = set(), False
 
     def count(self, peer: int, view: GroupView | None, is_sponsor: bool) -> bool:
-        """Record the `view` in a reply from `peer`. Return whether this peer is now admitted."""
+        """Record the `view` in a reply from `peer`. Return whether this peer may join the group.
+
+        `is_sponsor` says whether `peer` is an established member that vouches for this peer.
+        """
         if view is None or was_admitted(view):
             self._witnesses.add(peer)
         self._has_sponsor |= is_sponsor
@@ -77,7 +82,7 @@ class OutageRecovery9(OutageRecovery):
 
 
 class HandOver9(HandOver):
-    """The hand-over of rules 9, where admission also takes replies from a quorum of witnesses."""
+    """The hand-over of protocol version 9, where it takes a quorum of peers to admit a new one."""
 
     recovery: OutageRecovery9
 
@@ -88,7 +93,7 @@ class HandOver9(HandOver):
 
 
 class KeyValueNode9(KeyValueNode10):
-    """The node of rules 9, which is assembled from the parts in this module."""
+    """The node of protocol version 9, which is assembled from the parts in this module."""
 
     make_stabiliser: type[Stabiliser] = Stabiliser9
     make_hand_over: type[HandOver] = HandOver9

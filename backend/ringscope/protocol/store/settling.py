@@ -1,8 +1,8 @@
 """Background repair of contested copies, which replicas start when no writer has come for a while.
 
-A copy is contested if it was stored although a promise rejects it. It does not count towards a
-quorum until it is written again. That costs a read two extra rounds, so with a short timeout no
-read would ever finish the repair.
+A copy is *contested* if a replica stored it despite a promise to reject such old copies. It does
+not count towards a quorum until it is written again with a new version. That costs a read two extra
+rounds, so with a short timeout no read would ever finish the repair.
 """
 
 from collections.abc import Iterator
@@ -23,7 +23,10 @@ SETTLE_TICKS, STAGGER_TICKS = 20, 7
 
 
 class Settler:
-    """Schedules repairs for one peer's contested copies, if no writer replaces them in time."""
+    """Schedules a rewrite of each contested copy on one peer, if no writer replaces it in time.
+
+    A copy is contested if it was stored despite a promise to reject such old copies.
+    """
 
     def __init__(self, peer: int, replica: Replica) -> None:
         self._peer, self._replica = peer, replica
@@ -41,9 +44,9 @@ class Settler:
         return min((tick for _, tick in self._watched.values()), default=NEVER)
 
     def repairs(self, now: int, ring: Ring) -> Iterator[QueryRequest]:
-        """Update the schedule, and yield a query for each repair that is due.
+        """Update the schedule, and yield a query that starts each repair that is due.
 
-        Each query uses the transaction number of the write that left the contested copy.
+        A repair has no client, so it reuses the transaction number of the write that made the copy.
         """
         replica, before, self._watched = self._replica, self._watched, {}
         for key in sorted(replica.contested):

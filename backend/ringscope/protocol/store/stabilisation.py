@@ -58,9 +58,8 @@ class Stabiliser:
 
     Attributes:
         ring: This peer's current ring, or None while the peer is not a member.
-        round: The last tick in which a leaving peer sent copies here. Earlier confirmations are
-            ignored. One of them may be from the leaving peer, and would let this peer drop the last
-            copy.
+        round: The last tick in which a leaving peer sent copies here. Replies to earlier offers are
+            ignored, because relying on the leaving peer's reply could lose the last copy.
     """
 
     __slots__ = (
@@ -140,7 +139,7 @@ class Stabiliser:
         )
 
     def on_write(self, key: str) -> None:
-        """Schedule an offer of the newly written `key` to its replicas, unless this peer is one."""
+        """If this peer is not a replica of the newly written `key`, offer it to the replicas."""
         if self.ring is not None and self._peer not in self.ring.replicas(key):
             self._missing[key] = self.ring.replicas(key)
 
@@ -160,7 +159,7 @@ class Stabiliser:
                 self._offer(key, [source])
 
     def _on_equal_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Do nothing. Rules 6 override this hook to treat an equal digest as a confirmation."""
+        """Called when the digest from `source` equals this peer's. Only `Stabiliser6` uses it."""
 
     def on_offer(self, source: int, offer: Offer, now: int, send: SendMessage) -> None:
         """Reply to an offer: confirm the keys that are up to date here, and request the others.
@@ -205,10 +204,10 @@ class Stabiliser:
 
     @property
     def _are_offers_current(self) -> bool:
-        """Whether `_missing` refers to the current ring. It does not in the tick of a change.
+        """Whether the unconfirmed offers were made for the current ring, not for an earlier one.
 
-        Suppose peers 2 and 5 are the replicas of a key and confirm each other's copies, just when
-        six newcomers take the key from them. Neither confirmation shows that a newcomer has it.
+        If not, no copy may be dropped. Suppose peers 2 and 5 confirm each other's copies of a key,
+        just when newcomers replace them as its replicas. That does not show that a newcomer has it.
         """
         return self.ring is self._offered_ring
 
@@ -217,7 +216,7 @@ class Stabiliser:
     ) -> list[tuple[str, Copy]]:
         """Store and return the transferred copies that are newer than the local ones.
 
-        A key is ignored if this peer neither is its replica nor has a copy. The others are
+        Only keys that this peer is a replica of, or already has, are considered. They are all
         confirmed to `source`.
         """
         adopted: list[tuple[str, Copy]] = []
@@ -297,7 +296,10 @@ class Stabiliser:
     # --- digests ----------------------------------------------------------------------------
 
     def _sweep(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Send the digest of each of this peer's replica sets, and schedule the next comparison."""
+        """Send hashes of this peer's copies to other replicas, and schedule the next comparison.
+
+        There is one hash (digest) for each replica set in which this peer has copies.
+        """
         until = now - UNDECIDED_TICKS
         for replicas in ring.replica_sets(self._peer):
             value = self._digest(ring, replicas, until)
@@ -310,11 +312,11 @@ class Stabiliser:
         self._sweep_after = min(2 * self._sweep_after, RAREST_SWEEP_TICKS)
 
     def _digest(self, ring: Ring, replicas: ReplicaSet, until: int) -> int:
-        """Return a hash of the local copies for `replicas` as of tick `until`, or 0 without copies.
+        """Return a hash of the local copies whose replica set is `replicas`, or 0 without copies.
 
-        It is the sum of version times ring position over all keys. Positions are hashes, so
-        different states practically never collide. Writes from the `UNDECIDED_TICKS` after `until`
-        may still be in transit, and are left out.
+        The hash is the sum of version times ring position over these keys. Positions are hashes, so
+        different states practically never collide. Writes made shortly after the tick `until` are
+        left out, because they may not have reached the other replicas yet.
         """
         if self._replica.changed and until > self._digested_until:
             self._digested_until = until
@@ -322,7 +324,10 @@ class Stabiliser:
         return self._digests.get(replicas, 0)
 
     def _digest_changes(self, ring: Ring, until: int) -> dict[str, Version | None]:
-        """Update the digests to tick `until`. Return the changes that are too recent to include."""
+        """Add the copies that changed up to tick `until` to the hashes that replicas compare.
+
+        Returns the keys that changed too recently to be added, each with its previous version.
+        """
         digests, copies = self._digests, self._replica.copies
         recent: dict[str, Version | None] = {}
         for key, before in self._replica.changed.items():
