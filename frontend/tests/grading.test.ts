@@ -85,12 +85,21 @@ describe("the class's table", () => {
     ["-lost", ["bob", "ada", "eve"]],
   ])("is sorted by %s, missing values last", (order, expected) => {
     expect(writeOrder(readOrder(order))).toBe(order);
-    expect(names(sorted(three, readOrder(order)))).toEqual(expected);
+    expect(names(sorted(three, readOrder(order), "official"))).toEqual(expected);
   });
 
   it("is sorted naturally by names with numbers", () => {
     const many = submissionsOf(["s10", "s9", "s1"].map((path) => logSet(path)));
-    expect(names(sorted(many, readOrder("name")))).toEqual(["s1", "s9", "s10"]);
+    expect(names(sorted(many, readOrder("name"), "official"))).toEqual(["s1", "s9", "s10"]);
+  });
+
+  it("is sorted by the lost checks of the rubric that it shows", () => {
+    const two = submissionsOf([
+      logSet("ada", { official: section([kept]), strict: section([lost]) }),
+      logSet("bob", { official: section([lost]), strict: section([kept]) }),
+    ]);
+    expect(names(sorted(two, readOrder("lost"), "official"))).toEqual(["ada", "bob"]);
+    expect(names(sorted(two, readOrder("lost"), "strict"))).toEqual(["bob", "ada"]);
   });
 
   it("ignores an invalid order", () => {

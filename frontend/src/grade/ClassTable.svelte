@@ -34,7 +34,7 @@
   const MAX_LISTED = 4;
   const sections = $derived(kinds.flatMap((kind) => rubrics.map((rubric) => ({ kind, rubric }))));
   const order = $derived(readOrder(route.order));
-  const rows = $derived(sorted(found, order));
+  const rows = $derived(sorted(found, order, route.rubric));
   const sorting = (column: SortColumn) => (order.column !== column ? "none" : order.down ? "descending" : "ascending");
 
   function replayOf(submission: Submission, check: Check): string | null {

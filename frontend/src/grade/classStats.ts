@@ -21,9 +21,16 @@ export const writeOrder = ({ column, down }: SortOrder): string => (down ? "-" :
 
 const collator = new Intl.Collator("en", { numeric: true });
 
-/** Return a sorted copy of the submissions. Missing values come last in both directions. Ties are sorted by name. */
-export function sorted(submissions: readonly Submission[], order: SortOrder): Submission[] {
-  const keyed = submissions.map((submission) => ({ submission, key: sortKeyOf(submission, order.column) }));
+/**
+ * Return a sorted copy of the submissions. Missing values come last in both directions. Ties are sorted by name.
+ *
+ * The column "lost" counts the lost checks of `shownRubric`.
+ */
+export function sorted(submissions: readonly Submission[], order: SortOrder, shownRubric: Rubric): Submission[] {
+  const keyed = submissions.map((submission) => ({
+    submission,
+    key: sortKeyOf(submission, order.column, shownRubric),
+  }));
   const sign = order.down ? -1 : 1;
   keyed.sort((a, b) => {
     const byName = collator.compare(a.submission.name, b.submission.name);
@@ -34,9 +41,9 @@ export function sorted(submissions: readonly Submission[], order: SortOrder): Su
   return keyed.map(({ submission }) => submission);
 }
 
-function sortKeyOf(submission: Submission, column: SortColumn): number | null {
+function sortKeyOf(submission: Submission, column: SortColumn, shownRubric: Rubric): number | null {
   if (column === "name") return null;
-  if (column === "lost") return submission.error ? null : lostChecks(submission, "official").length;
+  if (column === "lost") return submission.error ? null : lostChecks(submission, shownRubric).length;
   const [kind, rubric] = column.split(".") as [Assignment, Rubric];
   return sectionOf(submission, kind, rubric)?.total ?? null;
 }
