@@ -38,10 +38,10 @@ class _Request(NamedTuple):
 
 
 class RequestId(NamedTuple):
-    """Identifies a client operation across a run and all of its alternatives.
+    """Identifies the same client operation in a run and in modified reruns of it.
 
-    The transaction number and the coordinator cannot be used for this, because they may differ
-    between the runs. `number` counts the earlier equal requests, including rejected requests.
+    Transaction numbers and coordinators cannot do this, because they may differ between the runs.
+    `number` tells equal requests apart: it is 0 for the first, 1 for the second, and so on.
     """
 
     request: _Request
@@ -113,11 +113,10 @@ class CallTracker:
         return self.calls[wanted.request.key].get(self._transactions.get(wanted, 0))
 
     def is_settled(self, wanted: RequestId) -> bool:
-        """Return whether later ticks can no longer change the verdict on an operation.
+        """Return whether the result of the operation `wanted` is final, so that a rerun can stop.
 
-        That is so once the operation has ended, and so have all concurrent operations on its key,
-        whose results could make it wrong. An operation that was due but did not start is settled
-        too.
+        It is final once the operation and all concurrent operations on its key have ended. It is
+        also final if the run is over, or if the operation failed to start in its tick.
         """
         call, request = self.find(wanted), wanted.request
         if call is None or self._is_finished:
@@ -139,8 +138,9 @@ class CallTracker:
     def actions_of(self, transaction: int) -> Actions:
         """Return the actions to cancel in order to leave one operation out of the run.
 
-        These are two forms of its scenario line: with and without `VIA` (the coordinator). The set
-        is empty if the run has an equal request, since the two cannot be told apart.
+        The set has the operation's scenario line twice: with and without `VIA` (the coordinator).
+        It is empty if the run has two identical such requests, which cannot be cancelled
+        separately.
         """
         tick, kind, key, operands, value = asked = self.ids[transaction].request
         if self._requests[asked] > 1:
@@ -155,13 +155,13 @@ class CallTracker:
 class Alternatives:
     """Computes and caches variants of a run, such as the run without some of its actions.
 
-    Each variant is computed at most twice, however many operations need it. A run without some
-    actions starts from the last checkpoint before the first of them.
+    Each variant is computed at most twice, however many operations need it.
 
     Args:
         calls: The operations of the original run.
         wanted: All operations that will be explained.
-        max_work: The work budget, in ticks. Each operation costs `OPERATION_TICKS` extra.
+        max_work: How many ticks may be computed in total. Each client operation in a variant counts
+            as `OPERATION_TICKS` more ticks.
     """
 
     def __init__(
@@ -186,8 +186,8 @@ class Alternatives:
     def with_timeout(self, ticks: int, wanted: RequestId) -> CallTracker:
         """Run the scenario with an `OPERATION_TIMEOUT` of `ticks`, and return its operations.
 
-        Works like `without`. These runs only serve to give advice, so they have a separate work
-        budget and cannot starve the runs that prove causes.
+        The run may stop as soon as the result of the operation `wanted` is final. These runs have
+        their own work budget. Raises `WorkLimitError` if it is used up.
         """
         for_causes, self._work_left = self._work_left, self._work_for_timeouts
         try:
@@ -196,7 +196,10 @@ class Alternatives:
             self._work_left, self._work_for_timeouts = for_causes, self._work_left
 
     def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
-        """Rerun with `KEEP` (keep the disk) added to `restarts`, and return the operations."""
+        """Run the scenario with the peers keeping their disks in `restarts`. Return its operations.
+
+        The run may stop as soon as the result of the operation `wanted` is final.
+        """
         kept = {restart: restart.replace(keep=True) for restart in restarts}
         return self._calls(("KEEP", restarts), wanted, lambda: self._rerun.ticks_with(kept))
 
@@ -229,7 +232,7 @@ class Alternatives:
             raise WorkLimitError
 
     def spend(self, calls: int) -> None:
-        """Charge the work budget for ranking `calls` handler calls.
+        """Reduce the work budget by the cost of analysing `calls` handler calls of a user's code.
 
         Raises `WorkLimitError` if the budget was already used up.
         """

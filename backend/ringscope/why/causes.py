@@ -103,10 +103,14 @@ def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
 def doubt_facts(
     causes: Causes, tick: int, transaction: int = 0, name: str = "", pair: Sequence[int] = ()
 ) -> list[MaybeLuck]:
-    """Return a list with one fact that names the doubtful causes, or [] if there are none.
+    """Return a fact that names the causes that may be a coincidence, as a list of at most one.
 
-    `tick` is the tick of the effect. The effect is identified by a `transaction` number, a property
-    `name`, or the (observer, member) `pair` of a suspicion or removal.
+    `tick` is the tick of the effect that is being explained. Identify that effect with one of:
+
+    Args:
+        transaction: The number of an operation.
+        name: The name of a violated property.
+        pair: The (observer, member) of a suspicion or removal.
     """
     lines = tuple(map(str, causes.doubtful))
     return [MaybeLuck(tick, pair, lines, bool(causes.roots), transaction, name)] if lines else []
@@ -118,10 +122,10 @@ def notice_facts(
     members: Container[int],
     by: Container[int] | None = None,
 ) -> list[MembersNoticed]:
-    """Summarise in one fact which peers suspected, removed or added any of `members`.
+    """Return a fact that says which peers suspected, removed or added any of `members`.
 
-    Returns an empty list if no event concerns these members. If `by` is given, only those observers
-    count.
+    `how` says which of the three the `events` are. If `by` is given, only the peers in it count as
+    observers. The list has one fact, or none if no event matches.
     """
     found = [
         (event.tick, int(observer), int(member))
@@ -179,7 +183,7 @@ class CauseTracker(IncidentTracker):
         self._hits: dict[int, dict[str, Hits]] = {}  # by tick and layer
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Record the incidents and the active network effects of the next tick or span."""
+        """Record the crashes, starts and faults in `tick`, which may also be a span of ticks."""
         for event in tick.events:
             self.on_event(event)
         if effects := tick.cluster.network.rules:

@@ -105,10 +105,11 @@ class _GradedRun:
 
 
 class _Chain(NamedTuple):
-    """The facts and steps that show how a check came to fail.
+    """The facts and steps that show how a grading check came to fail.
 
-    `right` names the properties that hold and so show that the protocol behaved correctly.
-    `operation` is the client operation that the check is about, if any.
+    Attributes:
+        right: If the protocol was correct despite the failure, the properties that show this.
+        operation: The client operation that the check is about, if any.
     """
 
     summary: Sequence[AnyFact] = ()

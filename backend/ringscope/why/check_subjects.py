@@ -55,7 +55,10 @@ def _is_about_invalid_key(check: Check) -> bool:
 
 
 class Pair(NamedTuple):
-    """A mistake about `member` in the member list of `observer`, and the tick of that mistake."""
+    """A mistake in the member list of `observer`, concerning `member`, at `tick`.
+
+    `how` is the kind of mistake: removed while alive, listed while down, or never listed.
+    """
 
     how: Literal["removed-alive", "listed", "unlisted"]
     observer: int
@@ -77,10 +80,10 @@ class PairTracker:
             self._events.append(event)
 
     def pair_behind(self, check: Check, last: int) -> Pair | None:
-        """Return the first mistake in a member list, up to tick `last`, that can explain `check`.
+        """Return the mistake in a member list that best explains why `check` failed.
 
-        The kind of mistake that the check is mainly about is preferred. Returns None if there is no
-        mistake, or if the check is not about member lists.
+        Only ticks up to `last` count. For example, an accuracy check prefers the first removal of a
+        live peer. Returns None if no mistake fits, or if the check is not about member lists.
         """
         order = {
             "join": ("unlisted",),

@@ -8,14 +8,15 @@ from ringscope.phrasing import name_peers
 
 
 def peers_of(action: Action) -> tuple[int, ...]:
-    """Return the peers that an action affects. Unlike `Action.peers`, this includes a new peer."""
+    """Return the peers that an action affects. Unlike `Action.peers`, this covers `JOIN` too."""
     return (action.peer,) if isinstance(action, Join) else action.peers
 
 
 def deed_before_peers(fault: Fault) -> str:
-    """Return the words that precede the peers when a fault is described: `crashed` for `FAIL 3`.
+    """Return the verb phrase with which a user's fault is described, without the peers.
 
-    Returns an empty string if the description does not end with a list of peers.
+    For `FAIL 3`, described as "you crashed peer 3", this is `crashed`. Returns an empty string if
+    the description does not end with a list of peers.
     """
     if isinstance(fault, Cut) and fault.links.both and fault.links.others:
         return "cut off"

@@ -190,7 +190,10 @@ class _HeartbeatDetection(FoundDetection):
         return new_step(fact, "cause", route)
 
     def _no_heartbeat(self, part: Part) -> ExplanationStep:
-        """Return the step that says why no newer heartbeat reached the observer."""
+        """Return the step that says why the observer got no newer heartbeat of the member.
+
+        `part` is the role of the step in the explanation, such as "root".
+        """
         observer, member = self._observer, self._member
         tick = min(self._last_heartbeat_tick + 1, self._tick)
         about = ((observer,), observer, member)
@@ -207,7 +210,11 @@ class _HeartbeatDetection(FoundDetection):
         return new_step(self._no_gossip(tick), part)
 
     def _no_gossip(self, first: int) -> NoHeartbeat:
-        """Return the fact that says why peers with a newer heartbeat did not send it on in time."""
+        """Return a fact on why no peer gossiped a newer heartbeat to the observer.
+
+        Either most of these peers suspected or had removed the observer, or it was by chance.
+        `first` becomes the fact's tick.
+        """
         observer, heartbeats = self._observer, self._heartbeats
         chances = [
             (peer, tick)

@@ -42,8 +42,8 @@ class ExplanationStep(msgspec.Struct, frozen=True):
 
     Attributes:
         peers: The peers that the step is about. May be empty.
-        part: The role of the step. `root` is a root cause, and `effect` is the thing explained. In
-            between, `cause` happened, and `missing` should have happened but did not.
+        part: The role of the step: `root` (a root cause), `cause` (an intermediate event),
+            `missing` (something that should have happened) or `effect` (the thing explained).
         messages: The messages that the step is about, at most the first 50.
         fact: The content of `text` as structured data.
         suspect: The handler and line where a user's code did something unusual, or else empty. It

@@ -50,7 +50,10 @@ class FoundDetection:
         self._incidents.on_tick(tick)
 
     def _find(self, before: int | None, size: int) -> int:
-        """Process all ticks before `before`, and return the last tick with the detection."""
+        """Return the tick of the last matching suspicion or removal before tick `before`.
+
+        `size` is the initial number of peers. Each computed tick is also passed to `_on_tick`.
+        """
         until = self._rerun.until if before is None else min(before, self._rerun.until)
         found = None
         for tick in self._rerun.ticks(until):
@@ -80,10 +83,12 @@ class FoundDetection:
     def _verdict(
         self, causes: Sequence[Incident], since: int, named: Sequence[Incident] = ()
     ) -> DetectionJudged:
-        """Return the fact that says whether the member was really down when it was detected.
+        """Return a fact that says whether the member was really down when suspected or removed.
 
-        The fact lists the scenario lines of the `named` incidents as causes. It also mentions a
-        restart of the member after tick `since`.
+        Args:
+            causes: The causes found. The fact notes whether the member's stop is among them.
+            since: The fact mentions a restart of the member only if it came after this tick.
+            named: The incidents whose scenario lines the fact quotes.
         """
         judged = partial(
             DetectionJudged, self._tick, (self._observer,), self._verb, self._member,
@@ -122,7 +127,10 @@ class FoundDetection:
         )
 
     def _happens_without(self, actions: Actions) -> bool:
-        """Rerun without `actions`, and return whether the member is still suspected or unlisted."""
+        """Return whether the suspicion or removal also happens in a run without `actions`.
+
+        It counts as happening if the observer does not list the member at all in that tick.
+        """
         spans = self._rerun.spans_without(actions, self._tick, self._tick + 1)
         cluster = next(span.cluster for span in spans if span.number == self._tick)
         if max(self._observer, self._member) > cluster.size:

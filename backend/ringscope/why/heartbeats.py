@@ -32,35 +32,41 @@ class HeartbeatHistory:
         self._reported.append(group.reports(tick.number)[:, column].copy() if exists else _NO_PEERS)
 
     def peers(self, tick: int) -> int:
-        """Return the number of peers in `tick`, or 0 if the member did not exist yet."""
+        """Return the number of peers in `tick`, or 0 if `self.member` did not exist yet."""
         return len(self._known[tick])
 
     def known(self, peer: int, tick: int) -> int:
-        """Return the member's newest heartbeat that `peer` knew after `tick`, negative if none."""
+        """Return the newest heartbeat of `self.member` that `peer` had at the end of `tick`.
+
+        The result is negative if it had none.
+        """
         return _cell(self._known, peer, tick)
 
     def known_since(self, peer: int, tick: int) -> int:
-        """Return the tick in which `peer` received the heartbeat that it held after `tick`."""
+        """Return the tick in which `peer` first had the heartbeat `self.known(peer, tick)`."""
         value = self.known(peer, tick)
         while tick > 0 and self.known(peer, tick - 1) == value:
             tick -= 1
         return tick
 
     def reported(self, peer: int, tick: int) -> int:
-        """Return the member's heartbeat in the list that `peer` gossiped in `tick`.
+        """Return the heartbeat of `self.member` that gossip sent by `peer` in `tick` would contain.
 
         The result is negative if `peer` suspected the member or did not list it.
         """
         return _cell(self._reported, peer, tick)
 
     def carried(self, message: TracedMessage) -> int:
-        """Return the member's heartbeat in a membership message, negative if it has none."""
+        """Return the heartbeat of `self.member` that `message` contains, negative if none."""
         if message.source != self.member and message.kind not in self._lists:
             return UNLISTED
         return self.reported(message.source, message.tick)
 
     def reached(self, value: int) -> int:
-        """Return the tick in which the member increased its heartbeat to `value`."""
+        """Return the first tick in which the heartbeat of `self.member` was at least `value`.
+
+        If that never happened, return the tick after the last recorded tick.
+        """
         for tick, _ in enumerate(self._known):
             if self.known(self.member, tick) >= value:
                 return tick

@@ -83,9 +83,10 @@ def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentO
 def _reactions(
     begun: Sequence[Incident], later: Sequence[AnyEvent], incidents: IncidentTracker
 ) -> Iterator[AnyFact]:
-    """Yield facts on how member lists and copies changed after peers started or stopped.
+    """Yield facts on how the other peers reacted when peers started or stopped.
 
-    Restored copies are counted only until the next incident.
+    `begun` holds these starts and stops, and `later` holds the events that followed. The facts
+    cover changes of member lists, and the copies restored before the next incident.
     """
     peers = [incident.peer for incident in begun if incident.peer and not incident.fault]
     if not peers:
@@ -110,9 +111,9 @@ def _reactions(
 def _other_outcomes(
     rerun: Rerun, calls: CallTracker, without: Actions, tick: int
 ) -> list[ClientGot]:
-    """Return a fact for each finished operation that ends differently without some actions.
+    """Return a fact for each finished operation whose outcome depends on the actions `without`.
 
-    `without` holds these actions, and `tick` is the tick in which they were applied.
+    These actions were applied in `tick`. `calls` holds the operations of the original run.
     """
     others = CallTracker(rerun.scenario)
     until = (

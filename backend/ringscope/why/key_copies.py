@@ -92,7 +92,7 @@ class KeyCopies:
         self.now = CopiesNow(last, have, key, newest.value, lacking)
 
     def between(self) -> list[ExplanationStep]:
-        """Return steps on which peers stored and lost the newest copy, and on its repair."""
+        """Return explanation steps on how peers stored, lost and repaired the newest copy."""
         facts = [
             CopiesChanged(event.tick, (event.peer,), event.key, event.value)
             if isinstance(event, CopyStored)
@@ -115,11 +115,10 @@ class KeyCopies:
         ]
 
     def repair_steps(self) -> Iterator[ExplanationStep]:
-        """Yield steps that show why peers that should have the newest copy still lack it.
+        """Yield explanation steps that show why some peers still lack the newest copy.
 
-        They say which peers removed the holder that stopped last, and which messages about the key
-        were sent to the peers without a copy. Yields nothing if no peer has the copy, or none lacks
-        it.
+        The steps show whether the loss of a copy was noticed, and what happened to the messages
+        about the key. There are steps only if some peers have the copy and others are missing it.
         """
         if not (self.now.lacking and self.now.peers):
             return

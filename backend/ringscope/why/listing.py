@@ -117,9 +117,10 @@ class Listing:
         return down is not None and down.ended is None
 
     def roots(self) -> list[Incident]:
-        """Return the root causes of a wrong entry, or an empty list if the entry is correct.
+        """Return the root causes of the observer's wrong view of the member, or [] if it is right.
 
-        The entry is wrong if the member is listed while it is down, or not listed while it is up.
+        The view is wrong if the member is listed while it is down, or not listed while it is up.
+        The list is also empty if the search finds no cause.
         """
         state = self.state
         every = [
@@ -141,10 +142,10 @@ class Listing:
         return True
 
     def between(self) -> list[ExplanationStep]:
-        """Return the steps between the root causes and the final state of the entry.
+        """Return the explanation steps that show why the observer lists the member, or does not.
 
-        They show the member's last start or stop, the last changes of its entry, and how an attempt
-        to join went.
+        They show the member's last start or stop, its last additions and removals, and any failed
+        attempt to join. The root causes and the final state are not included.
         """
         last_change = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
         steps = [*incident_steps([last_change] if last_change else [], "cause")]
@@ -156,10 +157,10 @@ class Listing:
         return in_order(steps, call_steps(self._trail), self._missing.steps())
 
     def trail_end(self) -> list[AnyFact]:
-        """Return a fact about the last handler call of a failed attempt to join.
+        """Return a fact that names the handler call at which a peer's attempt to join got stuck.
 
-        The list is empty if there was no such attempt in a user's code, or if no peer handled its
-        messages.
+        The list has one fact if a user's code sent a message to join and a peer handled it, but the
+        member is still not listed. Otherwise it is empty.
         """
         if len(self._trail) < 2:
             return []
@@ -179,9 +180,10 @@ class Listing:
 
     @property
     def _joining(self) -> range:
-        """The ticks in which to trace a failed join. They begin when the later peer started.
+        """The ticks in which to look for a failed attempt to join, or an empty range.
 
-        The range is empty unless the member is up but has not been added since then.
+        They begin when both the observer and the member have started. The attempt has failed if the
+        member is running, but the observer has not added it since then.
         """
         starts = (
             self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)

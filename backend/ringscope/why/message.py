@@ -274,9 +274,10 @@ class _Delivery:
     def _react_to_hand_over(
         self, message: TracedMessage, tick: ComputedTick
     ) -> Iterator[tuple[Reaction, int]]:
-        """Yield the receiver's reaction to a message that belongs to no client operation.
+        """Yield the receiver's reaction to a store message that belongs to no client operation.
 
-        The second item of the pair is the peer or the term that the reaction mentions, or else 0.
+        Such messages mostly move keys between peers. A reaction is a pair such as
+        `("passed-on", 3)`. The number is the peer or term number to mention, or 0 if there is none.
         """
         peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent
@@ -376,9 +377,10 @@ class _Delivery:
 
 
 def _faults_of(message: TracedMessage, sent: Iterable[TracedMessage]) -> Sequence[str]:
-    """Return the faults, as text, that would lose, delay or duplicate only `message`.
+    """Return scenario lines that a user can inject to lose, delay or duplicate just `message`.
 
-    `sent` must hold all messages of the same tick and layer.
+    `sent` must hold all messages of the same tick and layer. The result is empty for a lost
+    message, a duplicate, or a message that a peer sent to itself.
     """
     which = message.kind, message.source, message.target
     if message.is_lost or message.is_copy or message.source == message.target:

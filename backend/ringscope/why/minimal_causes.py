@@ -45,20 +45,21 @@ def all_causes(
     is_luck: Callable[[Actions, Sequence[Incident]], bool] = lambda *_: False,
     endings: Iterable[Action] = (),
 ) -> Causes:
-    """Return the result of `minimal_causes`, plus every other cause that the effect needs.
+    """Search for the root causes of an effect, including causes that its trace does not show.
 
-    A trace shows only the last cause in a chain. For example, it shows the crash that made a
-    hand-over necessary, but not the network cut that blocks it. So each other action is also left
-    out on its own.
+    For example, a trace shows the crash after which keys must move to another peer, but not the
+    network cut that blocks the move. So after `minimal_causes`, this function also tries leaving
+    out each of the other actions.
 
     Args:
         happens_without: Reruns without some actions, and returns whether the effect happens.
-        near: The incidents that the trace of the effect shows.
+        near: The incidents that visibly contributed to the effect.
         active: The incidents that were active during the effect. They are also left out together.
         every: All incidents up to the effect.
-        is_luck: Takes actions whose removal prevents the effect, and the minimal causes. Returns
-            whether that may be a coincidence.
-        endings: Actions such as `HEAL`. They begin no incident, so they can only be doubtful.
+        is_luck: Called with further candidate actions and the causes found first. If it returns
+            True, the candidates may be a coincidence, and do not become root causes.
+        endings: Actions that end a fault, such as `HEAL`. They can only appear in
+            `Causes.doubtful`.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
@@ -86,7 +87,10 @@ def all_causes(
 
 
 def _needed(happens: Callable[[Actions], bool], actions: list[Action]) -> Iterator[Action]:
-    """Yield each action whose removal alone prevents the effect."""
+    """Yield each action whose removal alone prevents the effect.
+
+    `happens` takes the actions to leave out, and returns whether the effect still happens.
+    """
     groups = [*([action] for action in actions[:_ONE_BY_ONE]), actions[_ONE_BY_ONE:]]
     for group in groups:
         if happens(Actions(group)):
@@ -104,13 +108,12 @@ def minimal_causes(
 ) -> list[Incident]:
     """Return a small set of incidents without which an effect does not happen.
 
-    Leaving out all of them prevents the effect. Each of them matters, either on its own or when
-    some of the others are left out too. The list is empty if no such set is found.
+    Leaving out all of them together prevents the effect. The list is empty if no such set is found.
 
     Args:
         happens_without: Reruns without some actions, and returns whether the effect happens.
-        near: The incidents that the trace of the effect shows. They are tried first.
-        others: Further incidents, which are tried if the effect happens even without all of `near`.
+        near: The likely causes, which visibly contributed to the effect. They are tried first.
+        others: Further incidents, which are tried if leaving out `near` is not enough.
     """
 
     @cache
@@ -165,10 +168,10 @@ def actions_of(causes: Iterable[Incident]) -> list[Action]:
 def _with_substitutes(
     happens: Callable[[Actions], bool], found: Actions, near: list[Action], every: list[Action]
 ) -> Actions:
-    """Return `found`, plus each action in `near` that could replace one of its actions.
+    """Return the causes `found`, plus the actions in `near` that are equally to blame.
 
-    For example, if two crashes together break a quorum, the search finds only one of them. But both
-    are equally a cause.
+    For example, if two crashes together break a quorum, leaving out either one helps, so the search
+    finds only one of them. This adds the other. `every` only gives the order of the actions.
     """
     rests = [found - {action} for action in every if action in found]
     more = found.union(
@@ -178,9 +181,9 @@ def _with_substitutes(
 
 
 def _fewest(happens: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return a minimal set of actions whose removal prevents the effect.
+    """Return a minimal subset of `actions` whose removal prevents the effect, or an empty set.
 
-    The set is empty if the effect happens even without all of `actions`.
+    `happens` takes the actions to leave out, and returns whether the effect still happens.
     """
     return Actions(fewest(lambda subset: not happens(Actions(subset)), actions))
 

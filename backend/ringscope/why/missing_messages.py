@@ -13,11 +13,10 @@ from ringscope.why.facts.messages import MessagesMissed
 
 
 class MissingMessages:
-    """Groups messages that were not handled by tick `until` by the reason for that.
+    """Explains why `messages` were not handled by tick `until`, grouping them by reason.
 
-    Duplicates made by the network are ignored, and so are messages sent too late to arrive.
-    `incidents` lists the faults, crashes and leaves that stopped the messages. They are candidates
-    for root causes.
+    Duplicates made by the network are ignored, and so are messages sent too late to arrive. The
+    attribute `incidents` lists the faults, crashes and leaves that stopped the messages.
     """
 
     def __init__(self, messages: Iterable[TracedMessage], causes: CauseTracker, until: int) -> None:
@@ -51,9 +50,10 @@ class MissingMessages:
             yield new_step(fact, "missing", sent)
 
     def _fate(self, message: TracedMessage) -> MessagesMissed:
-        """Return the delivery outcome of a message, as a fact that lists no messages yet.
+        """Return the reason why `message` was not handled, for use as a key to group messages by.
 
-        The incidents responsible are added to `self.incidents`.
+        The result is an incomplete fact, which `steps` fills in. The incidents responsible are
+        added to `self.incidents`.
         """
         fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
         if message.arrival is None or message.arrival > self._until:

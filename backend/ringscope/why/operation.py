@@ -42,7 +42,7 @@ class WhyOperation(msgspec.Struct, frozen=True, tag=True):
 
 
 def explain_each(rerun: Rerun, transactions: Sequence[int]) -> Iterator[Explanation]:
-    """Yield an explanation for each operation. They share their reruns, and have no work limit."""
+    """Yield an explanation for each operation. Unlike `explain`, this has no limit on work."""
     if transactions:
         yield from map(_explanation, TracedRun(rerun, transactions).traced)
 
@@ -50,15 +50,15 @@ def explain_each(rerun: Rerun, transactions: Sequence[int]) -> Iterator[Explanat
 def explain(rerun: Rerun, transactions: Iterable[int]) -> dict[int, Explanation]:
     """Explain several operations, and return the explanations by transaction number.
 
-    The operations share a work budget. An operation is left out if its explanation exceeds it.
+    The total number of rerun ticks is limited. Operations that need more are left out.
     """
     return _answer_all(rerun, transactions, _explanation, runs=0)
 
 
 def outcome_causes(rerun: Rerun, transactions: Iterable[int]) -> dict[int, OutcomeCauses]:
-    """Return the root causes of finished operations, by transaction number.
+    """Return the root causes of the outcomes of finished operations, by transaction number.
 
-    The operations share a work budget. An operation is left out if its search exceeds it.
+    The total number of rerun ticks is limited. Operations that need more are left out.
     """
     return _answer_all(rerun, transactions, lambda traced: outcome_of(traced).causes, _SHARED_RUNS)
 
@@ -118,7 +118,9 @@ def outcome_of(
 ) -> ExplainedOutcome:
     """Return the object that explains a finished operation, for the store or for a user's code.
 
-    See `ExplainedOutcome` for the arguments.
+    Args:
+        found: The causes, if they are already known. Otherwise they are searched for.
+        is_stuck: Whether the operation timed out although it should have got an answer.
     """
     if traced.run.has_handlers:
         from ringscope.why.nodes import node_outcome

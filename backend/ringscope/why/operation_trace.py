@@ -34,11 +34,15 @@ class OperationMessage(msgspec.Struct, frozen=True, gc=False):
 
 
 class OperationTrace(msgspec.Struct, frozen=True, gc=False):
-    """The round that decided an operation, and the messages of all its rounds.
+    """The messages and replies of one client operation, for the dashboard to draw.
+
+    An operation has one or more rounds of requests and replies. `messages` covers all rounds, and
+    the other fields describe the round that decided the outcome. Times are snapshot numbers:
+    snapshot n shows the state after tick n - 1.
 
     Attributes:
-        answers: The replies that arrived in time. Their `tick` is the first snapshot after the
-            arrival, and `ok` is false if the replica's copy did not allow the operation.
+        answers: The replies that arrived in time. `ok` is false if the replica's copy did not allow
+            the operation.
         since: The first snapshot of the deciding round.
         writes: Whether the deciding round was a write round.
     """
@@ -83,7 +87,10 @@ def trace_operations(
 def _trace_lineages(
     rerun: Rerun, wanted: Sequence[OperationStarted], timeout: int
 ) -> Iterator[OperationTrace]:
-    """Yield the traces of operations on users' nodes, using handler calls instead of rounds."""
+    """Yield a trace of each operation in `wanted`, for peers that run a user's code.
+
+    `timeout` is the operation timeout in ticks, which limits how long handler calls are recorded.
+    """
     watched = operation_ticks(wanted, timeout)
     handlers, operations = HandlerTracker(watched), OperationTracker()
     for tick in handlers.ticks(rerun, max(watched) + 1):

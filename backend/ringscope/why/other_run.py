@@ -23,9 +23,9 @@ def with_other_run(explanation: Explanation, inputs: RunInputs) -> Explanation:
 def conf_without(inputs: RunInputs, lines: Collection[str]) -> str:
     """Return the text of a `.conf` file for the run `inputs` without the given scenario lines.
 
-    To leave out an action of the course's test, the rest of that test is written as `AT` lines.
     Lines that depend on an omitted line, such as the restart after an omitted crash, are left out
-    too, because the parser would reject them.
+    too. If the course's test generates one of `lines`, the file spells out that test's other
+    actions as `AT` lines.
 
     Returns an empty string if `lines` is empty, or if no `.conf` file can express the run.
     """

@@ -54,7 +54,8 @@ class OutcomeCauses(NamedTuple):
         decided: Sentences about other causes: earlier client operations, or exceptions in nodes.
         otherwise: The same operation in the run without `faults`. None if there are no faults, or
             if the operation does not start in that run.
-        over: For a timeout long after all `faults` had ended, the tick in which the last one ended.
+        over: The tick in which the last of `faults` ended. Only set if the operation started long
+            after that and still timed out.
     """
 
     faults: Sequence[Incident]
@@ -91,7 +92,10 @@ class ExplainedOutcome(ABC):
 
     @abstractmethod
     def _mechanism(self) -> OutcomeFact:
-        """Return the fact that decided the outcome. Not called for wrong or lost operations."""
+        """Return a fact that says how the protocol arrived at the operation's outcome.
+
+        Not called if the answer was wrong, or if the coordinator stopped before it answered.
+        """
 
     @abstractmethod
     def _suspects(self) -> list[Incident]:
@@ -134,7 +138,11 @@ class ExplainedOutcome(ABC):
         )
 
     def answer(self) -> list[AnyFact]:
-        """Return facts on what decided the outcome, and on the outcome without the root causes."""
+        """Return the facts for the short answer of the explanation.
+
+        The first says what decided the outcome. A second may say how the operation would have ended
+        without the root causes.
+        """
         return [self.summary(), *self._without_faults()]
 
     def steps(self) -> list[ExplanationStep]:
@@ -158,7 +166,10 @@ class ExplainedOutcome(ABC):
         return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
 
     def left_out(self) -> list[AnyFact]:
-        """Return facts about peers whose data a wrong answer ignored. By default there are none."""
+        """For a wrong answer, return facts about peers whose data it failed to take into account.
+
+        The base class returns an empty list.
+        """
         return []
 
     def cures(self) -> list[AnyFact]:
@@ -199,11 +210,12 @@ class ExplainedOutcome(ABC):
     ) -> bool:
         """Return whether leaving out `actions` may improve the outcome only by coincidence.
 
-        Actions that caused an incident in `near` are never a coincidence. Others may be if:
+        `near` holds the incidents that visibly affected the operation. If all `actions` are behind
+        those, return False. Otherwise return True in these cases:
 
-        - the operation gets a different coordinator without them,
-        - the action restarts a peer whose crash made no difference, which changes the replicas, or
-        - a fault in `roots` loses or delays messages at random.
+        - Without the actions, the operation gets a different coordinator.
+        - The only action is the restart of a peer whose crash did not affect the outcome.
+        - A root cause in `roots` loses or delays messages at random.
         """
         if actions <= {*actions_of(near)}:
             return False
@@ -223,7 +235,7 @@ class ExplainedOutcome(ABC):
         return [stop] if stop else []
 
     def _is_as_bad_without(self, actions: Actions) -> bool:
-        """Return whether the operation ends no better, or never starts, without `actions`."""
+        """Rerun without `actions`, and return False if the operation then has a better outcome."""
         # Getting no answer is better than getting a wrong answer. So a fault also counts as a cause
         # if, without it, the operation times out or is still waiting at the end. Restarts are the
         # exception: a peer that stays down cannot answer, but that is no reason to blame its
@@ -255,15 +267,15 @@ class ExplainedOutcome(ABC):
 
     @property
     def takes_all(self) -> bool:
-        """Whether there are several root causes, and leaving out any one improves the outcome."""
+        """Whether there are two to six root causes, and leaving out any one of them helps."""
         return takes_all(self._is_as_bad_without, actions_of(self._faults))
 
     @cached_property
     def _long_over(self) -> int | None:
-        """For a timeout, the tick in which the last root cause ended, if that was long before.
+        """The tick in which the last root cause ended, if the operation timed out long after that.
 
-        "Long" means that the peers had time to recover before the operation started, so the
-        protocol is to blame too. In all other cases this is None.
+        "Long" means that the peers had time to recover before the operation started. Otherwise
+        None.
         """
         ends = [incident.ended for incident in self._faults]
         if self._ended.outcome != "timeout" or not ends or None in ends:
@@ -273,7 +285,7 @@ class ExplainedOutcome(ABC):
 
     @property
     def _is_fault_free_timeout(self) -> bool:
-        """Whether the operation timed out without a root cause, or long after all had ended."""
+        """Whether the operation timed out although no fault, or only a long-past one, caused it."""
         return self._ended.outcome == "timeout" and (
             self._long_over is not None or not self._faults
         )
@@ -285,7 +297,10 @@ class ExplainedOutcome(ABC):
     # --- other runs ------------------------------------------------------------------------------
 
     def _lasting(self) -> Iterator[AnyFact]:
-        """For a timeout, yield a note if some or all root causes had ended before the operation."""
+        """Yield a note if the operation timed out because of faults that had already ended.
+
+        The note says that all root causes were long over, or else names those still active.
+        """
         if self._ended.outcome != "timeout":
             return
         lasting = [
@@ -300,10 +315,10 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def _needed_disks(self) -> tuple[list[Incident], list[AnyFact]]:
-        """The restarts that would have saved the operation if they had kept their disks.
+        """The restarts in which keeping the disk (`KEEP`) would have given a good answer.
 
-        The second item is a list with a fact that says so. Both lists are empty if `KEEP` does not
-        help.
+        The value is (restarts, facts that say so). Both lists are empty if `KEEP` does not help.
+        Only the last few restarts are tried.
         """
         last, capabilities = self._ended.tick, self._run.rerun.scenario.capabilities
         is_by_crash = any(incident.kind == "crashed" for incident in self._faults)

@@ -19,11 +19,11 @@ _STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
 
 
 def with_output(explanation: Explanation, rerun: Rerun) -> Explanation:
-    """Add a program's printed output, and times in seconds, to an explanation.
+    """Add the peers' printed output, and times in seconds, to an explanation.
 
-    The output is added to the last few steps. The latest observations of the program's virtual
-    system become notes. If the peers are not an ordinary program, the explanation is returned
-    unchanged.
+    This applies only if the peers run an ordinary program, whose ticks stand for real time. The
+    output goes next to the last few steps. Recent observations of the simulated operating system
+    are added as notes.
     """
     tick_ms = rerun.scenario.capabilities.tick_ms
     if tick_ms is None or not explanation.steps:
@@ -60,7 +60,10 @@ def _timed(step: ExplanationStep, tick_ms: int) -> ExplanationStep:
 
 
 def _output(rerun: Rerun, until: int) -> tuple[dict[tuple[int, int], list[str]], Observations]:
-    """Rerun up to `until`. Return the printed lines by (tick, peer), and the observations."""
+    """Rerun up to tick `until`, and return the programs' printed lines by (tick, peer).
+
+    The second result holds what the simulated operating system observed about the programs.
+    """
 
     def new_cluster() -> Cluster:
         (cluster := rerun.new_cluster()).hosting.reports_prints = True

@@ -1,4 +1,4 @@
-"""Turn the explanation of a violation into comments for the head of a finding's `.conf` file."""
+"""Turn the explanation of a violation into comments for the `.conf` file that reproduces it."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -24,9 +24,9 @@ class Remarks(NamedTuple):
 def explain_violation(inputs: RunInputs, name: str) -> Remarks:
     """Explain why the property `name` is violated, as a headline and a line for each step.
 
-    The finding already shows the verdict and the scenario lines of the root causes, so those steps
-    are left out. A crash in the middle of a handler is kept, because its scenario line does not say
-    where it happened.
+    The text is for a report of the failure search, which already shows the verdict and the root
+    causes. So those steps are left out, except for a crash in the middle of a handler. The result
+    is empty if the run has no such violation.
     """
     from ringscope.why.programs import with_output
     from ringscope.why.violation import WhyProperty

@@ -98,7 +98,10 @@ class TracedRun:
 
     @cached_property
     def write_handlers(self) -> "HandlerTracker":
-        """The handler calls during the writes that wrong answers contradict. Costs one rerun."""
+        """The handler calls made during the earlier writes that conflict with a wrong answer.
+
+        Recording them costs one rerun.
+        """
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
         writes = [
@@ -113,9 +116,10 @@ class TracedRun:
 
     @cached_property
     def story_handlers(self) -> "HandlerTracker":
-        """The handler calls, with variables and lines, before each operation's end.
+        """A detailed record of the handler calls in the ticks before each operation ended.
 
-        A `Story` selects its steps from these calls. Recording them costs one rerun.
+        It includes changed variables and source lines, from which an explanation's steps are
+        selected. Recording it costs one rerun.
         """
         from ringscope.why.nodes.story import record_story, story_ticks
 

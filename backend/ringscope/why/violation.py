@@ -137,10 +137,11 @@ class ExplainedViolation:
 
     @cached_property
     def _search(self) -> tuple[Causes, int]:
-        """The causes, and the tick up to which the property holds without them.
+        """The causes of the violation, and the tick up to which the property holds without them.
 
-        The search first tries the whole run. A later fault may violate the property again, so if
-        that finds no root cause, the search looks only at the ticks before the next fault.
+        The search first requires the property to hold for the whole run. That can fail because a
+        later fault violates it again. The search then repeats with only the ticks before that
+        fault.
         """
         rerun, every = self._rerun, self._incidents.until(self.tick)
         active = [incident for incident in every if incident.is_active(self.tick, self.tick)]
@@ -257,7 +258,7 @@ class ExplainedViolation:
         return None
 
     def _is_outsider(self, peer: int) -> bool:
-        """Return whether a peer that is not a member is running, and so has not joined yet."""
+        """Return whether `peer`, which is not a member, is running and so has yet to join."""
         last = self._incidents.last(peer, self.tick, *STARTS, *ABSENCES, "leaving")
         return last is not None and last.kind in STARTS
 
@@ -279,9 +280,10 @@ class ExplainedViolation:
     def _check_property(
         self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None
     ) -> tuple[PropertyChange | None, Sequence[AnyEvent]]:
-        """Check the property over `spans`, and return its first violation with that span's events.
+        """Check the property over `spans`, and return (first violation, events of that span).
 
-        If there is no violation, return the last verdict (or None) and no events.
+        If there is no violation, return the last verdict (or None) and no events. If `incidents` is
+        given, each span is also passed to it.
         """
         monitor, needed = new_monitor(self._rerun.scenario, only=self._name)
         dispatcher, last = EventDispatcher(needed), None
@@ -298,12 +300,12 @@ class ExplainedViolation:
     def _happens_without(self, until: int, actions: Actions) -> bool:
         """Rerun without `actions`, and return whether the property still fails before `until`.
 
-        A property that is still undecided at the end counts as failed, with these exceptions:
+        An undecided property normally counts as failing. It counts as holding in these cases:
 
         - There was nothing to check, for example because the read was never answered.
         - A write is missing, but is still on the disk of a crashed peer.
-        - Only one action was left out, and it neither starts a peer nor ends a fault. Leaving out a
-          restart or a `HEAL` can keep a property undecided for ever, which proves nothing.
+        - `actions` is a single action such as a crash. A restart or `HEAL` does not qualify,
+          because a property can stay undecided for ever without it.
         """
         change, _ = self._check_property(self._rerun.spans_without(actions, 0, until))
         if change and change.kind == "missing-write" and change.peers:

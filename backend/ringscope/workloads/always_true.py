@@ -57,7 +57,10 @@ class ClassSource:
         return ""
 
     def function(self, member: Any) -> "_Function | None":
-        """Return a function, method or property with its syntax tree, or None if not found."""
+        """Return `member`, a function, method or property, together with its syntax tree.
+
+        Returns None if it is something else, or if its source code is not found.
+        """
         if not isfunction(function := _plain(member)):
             return None
         code = (function := unwrap(function)).__code__
@@ -68,7 +71,8 @@ class ClassSource:
     def member(self, name: str) -> Any:
         """Return the method or property called `name`, or None if the class has none.
 
-        The result is also None if the source uses `name` for data, as `x.name` is ambiguous then.
+        Also returns None if the user's code has a data attribute with that name, because we then
+        cannot know which of the two `x.name` means.
         """
         found = self._members.get(name)
         return found if isfunction(_plain(found)) and name not in self._data_names else None
@@ -259,7 +263,10 @@ class _Function:
         return found
 
     def _is_all_nodes(self, node: ast.expr) -> bool:
-        """Return whether `node` is a condition's parameter for the running nodes (never empty)."""
+        """Return whether the expression `node` is the list of running nodes passed to an invariant.
+
+        The same goes for a liveness condition. That list is never empty.
+        """
         parameters = [parameter.arg for parameter in self._tree.args.args]
         prefixes = "invariant", "eventually", "always_eventually"
         is_claim = self.function.__name__.startswith(prefixes)

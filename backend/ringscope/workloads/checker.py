@@ -73,14 +73,14 @@ class TooHardError(Exception):
 
 
 class Checker:
-    """Base class of checkers for one object. By default it calls the workload's `judge` method.
+    """Base class for checking the answers about one object of a workload, such as one key.
 
-    Any method raises `WorkloadError` if the workload's own code fails.
+    By default it calls the workload's `judge` method. Methods raise `WorkloadError` if the
+    workload's own code fails.
 
     Attributes:
-        checked: The number of correct answers that a node which stores nothing could have got
-            wrong. For linearizability, these are the reads and refusals after a successful write,
-            and other operations that return a value or could have been refused after such a write.
+        checked: The number of correct answers that really tested the node. An answer does not count
+            if a node that stores nothing could give it, such as a read before any write.
         has_shown_write: Whether a correct answer has reflected something that a client wrote.
         has_missed_write: Whether a read after a write showed no written data, even if allowed.
     """
@@ -119,12 +119,18 @@ class Checker:
         return None
 
     def order(self) -> Sequence[int]:
-        """Return operation numbers in a valid sequential order, or () if the checker needs none."""
+        """Return operation numbers in a sequential order that explains the answers so far.
+
+        Only a linearizability checker has such an order. The base class returns ().
+        """
         return ()
 
 
 def describe_too_hard(key: str, since: int, overlap: Overlap | None) -> str:
-    """Return a message that the check of `key` was given up in tick `since`, with any advice."""
+    """Return a message that the answers about `key` are not checked from tick `since` on.
+
+    If `overlap` is given, the message names these concurrent operations and gives advice.
+    """
     text = (
         f"From tick {since} on, the answers about {key} are not checked, because the operations "
         "have too many possible orders."

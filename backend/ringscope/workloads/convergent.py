@@ -26,13 +26,12 @@ _WATCHED_WRITES = 200
 class Converges(Checker):
     """Checks that each read of a `Convergent` workload lies between a lower and an upper bound.
 
-    The upper bound is a model with every write that may have happened. The lower bound is a model
-    with the writes that are *due*. An answer is due once the fault-free recovery time has passed
-    since it was given, unless its peer has lost its state.
+    The upper bound has every write that may have happened. The lower bound has the *due* writes:
+    those confirmed so many fault-free ticks ago that all peers must have them. A write is not due
+    if the peer that confirmed it has lost its state.
 
-    A read counts as `checked` only if a due answer affects its result. If several peers are
-    running, that answer must come from another peer, because even a node that never sends has its
-    own writes.
+    `checked` counts only the reads that test replication. Such a read must show due data, which has
+    to come from another peer if several are running.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -65,7 +64,8 @@ class Converges(Checker):
     def end(self, operation: Operation, conditions: Conditions) -> Mistake | None:
         """Check an operation that has ended, and return its mistake or None.
 
-        A mistake is a wrong read, or any refusal after the fault-free recovery time.
+        A wrong read is a mistake. So is a refusal, if the run has been fault-free for
+        `conditions.patience` ticks.
         """
         since, horizon = conditions.calm_since, operation.started - conditions.patience
         is_calm = since is not None and since <= horizon
@@ -91,7 +91,11 @@ class Converges(Checker):
         return None
 
     def _depends_on_other_peer(self, read: Operation, first: Any, conditions: Conditions) -> bool:
-        """Return whether `read` must differ from the initial value because of another peer."""
+        """Return whether `read` has to show data from another peer, and so tests replication.
+
+        `first` is the result of `read` on an empty model. If only one peer runs, its own data
+        counts.
+        """
         if (self._read(self._least, read), self._seen.get(read.request, first)) == (first, first):
             return False
         peers = self._due_peers[""] | self._due_peers[read.request]
@@ -101,7 +105,11 @@ class Converges(Checker):
         return self._workload.operations[operation.kind].reads
 
     def _add_write(self, write: Operation) -> None:
-        """Apply `write` to the upper-bound model. Raises `WorkloadError` if the model shrinks."""
+        """Apply `write` to the model that is the upper bound for reads.
+
+        For the first `_WATCHED_WRITES` writes of a user's own workload, also raise `WorkloadError`
+        if the write makes the result of a read smaller.
+        """
         workload, reads = self._workload, []
         if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
             kinds = [
@@ -173,7 +181,11 @@ class Converges(Checker):
         return None
 
     def _check_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
-        """Return a mistake unless a counter is the sum of all due additions and some others."""
+        """Return a mistake if no selection of the additions adds up to the counter that was read.
+
+        If `is_calm` (the run has been fault-free for long enough), the selection must contain all
+        additions that every peer should have by now. Models that are not sums are not checked.
+        """
         got, first = _value(read), self._read(self._first, read)
         if type(first) is not int:
             return None
@@ -204,7 +216,10 @@ class Converges(Checker):
     def _tally(
         self, known: dict[str, Counter[Any]], writes: list[Operation], read: Operation
     ) -> Counter[Any]:
-        """Count how many of `writes` add each amount to `read`, updating the cache `known`."""
+        """Return a `Counter` of the amounts by which the `writes` increase the result of `read`.
+
+        `known` caches the counters by read request, so that only new writes are examined.
+        """
         amounts = known.setdefault(read.request, Counter())
         amounts.update(self._effect(write, read) for write in writes[amounts.total() :])
         return amounts
@@ -279,7 +294,10 @@ class Converges(Checker):
                 self._seen[operation.request] = old | new if isinstance(new, set) else max(old, new)
 
     def _shows(self, operation: Operation, read: Operation) -> Any:
-        """Return the elements that `operation` added, or that it returned if it equals `read`."""
+        """Return the set elements that the earlier `operation` obliges `read` to contain.
+
+        For a write, these are the elements that it added. For an equal read, they are its result.
+        """
         if self._is_read(operation):
             return _value(operation) if operation.request == read.request else set()
         return self._effect(operation, read)

@@ -133,10 +133,9 @@ class Signature(NamedTuple):
 
     Attributes:
         reads: Whether the operation is read-only.
-        has_answer: Whether the node's reply is checked. It is not if the method returns `-> None`.
+        has_answer: Whether the node's reply is checked. False if the method is annotated `-> None`.
         meaning: The first paragraph of the method's docstring.
-        may_refuse: Whether the method calls `refuse` or a helper. Then a success is informative
-            too.
+        may_refuse: Whether the method calls `refuse`, or another method that might call it.
     """
 
     kind: str
@@ -195,7 +194,10 @@ class DeclaredWorkload:
         self.handled = tuple(kind for kind in self.operations if kind in handlers)
 
     def check_judge(self, source: ClassSource) -> None:
-        """Set `judge_cure` if a custom `judge` cannot fail or has an always-true condition."""
+        """Look for a flaw that keeps the workload's own `judge` method from finding mistakes.
+
+        If there is one, store its description and a suggested fix in `judge_cure`.
+        """
         idle = "can never find a mistake; return a sentence that says what is wrong"
         if self.cls.judge is not Workload.judge and (
             flaw := source.describe_always_true(self.cls.judge) or idle * self.has_idle_judge
@@ -309,12 +311,18 @@ class DeclaredWorkload:
         )
 
     def written(self, kind: str, words: Sequence[str]) -> str | None:
-        """Return the last required argument, which counts as the written value, or None if none."""
+        """Return the value that an operation writes, taken to be its last required argument.
+
+        `words` are its arguments as text. Returns None if it has no required argument.
+        """
         needed = self.operations[kind].needed
         return words[needed - 1] if needed else None
 
     def final_read(self, tick: int, key: str, via: int | None) -> Request | None:
-        """Return a request that reads `key`, or None if no handled read works without arguments."""
+        """Return a request that reads `key` through peer `via`, for example at the end of a run.
+
+        Returns None if the node has no handler for a read that works without arguments.
+        """
         known = (self.operations[kind] for kind in self.handled)
         kinds = [operation.kind for operation in known if operation.reads and not operation.needed]
         return self.request(tick, kinds[0], key, (), via) if kinds else None
@@ -328,7 +336,7 @@ class DeclaredWorkload:
         return {name: member for name, member in self.members.items() if name in called}
 
     def _decides_verdicts(self, name: str) -> bool:
-        """Return whether verdicts would be silently wrong if the method `name` never ran."""
+        """Return whether the workload's method `name` takes part in checking a node's answers."""
         if name in self.operations:
             return name in self.handled and self.cls.judge is Workload.judge
         return name != "draw"  # Only the search calls `draw`, and it validates the result.
@@ -421,9 +429,10 @@ def declared_workload(
 
 
 def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]]) -> bool:
-    """Guess whether the attribute `workload = value` is meant to declare a workload, even wrongly.
+    """Guess whether a node's attribute `workload = value` is an attempt to declare a workload.
 
-    The name was not reserved in release 0.8, so older nodes may use it for any string or class.
+    A faulty attempt counts too, so that it can be reported. We have to guess because nodes written
+    for release 0.8 may use the name for something else. `methods` are the node's public methods.
     """
     if isinstance(value, type) and issubclass(value, Workload):
         return True

@@ -28,7 +28,8 @@ class Draws:
     def draw(self, tick: int, via: int | None, key: str = USUAL_KEY) -> Request:
         """Return the next random operation, of a kind that the node has a handler for.
 
-        Raises `WorkloadError` if the workload's `draw` method fails or returns nothing usable.
+        `via` is the peer to send it to, or None to leave that open. Raises `WorkloadError` if the
+        workload's `draw` method fails or returns nothing usable.
         """
         workload = self._workload
         key = key if workload.has_keys else workload.subject

@@ -82,9 +82,10 @@ class Linearizable(Checker):
         return self.check(operation)
 
     def check(self, operation: Operation) -> Mistake | None:
-        """Fit an answered operation into the sequential order, and return a mistake if impossible.
+        """Check that an operation's answer is linearizable, and return a mistake if it is not.
 
-        An operation with a wrong answer is treated as unanswered in later checks.
+        An operation without an answer always passes. An operation with a wrong answer is treated as
+        unanswered in later checks.
 
         Raises:
             TooHardError: If the search reaches its step limit.
@@ -106,9 +107,10 @@ class Linearizable(Checker):
         return self._states.apply(self._state_before[-1], operation)[0] is None
 
     def holds_up(self, first: Operation, second: Operation) -> bool:
-        """Return whether the model refuses `first` now, and would still refuse it after `second`.
+        """Return whether the operation `second` may rightly be waiting in a queue behind `first`.
 
-        In that case, `second` may be waiting in a queue behind `first`.
+        That is so if the model refuses `first` in its latest state, and would still refuse it after
+        running `second`.
         """
         _, after = self._states.apply(self._state_before[-1], second)
         return self.refuses(first) and self._states.apply(after, first)[0] is None
@@ -118,8 +120,8 @@ class Linearizable(Checker):
     ) -> bool:
         """Return whether refusing `operation` at some time from `since` to `now` is linearizable.
 
-        The unanswered writes in `idle` are assumed to have no effect, unless the current order
-        already contains them.
+        `idle` lists unanswered writes to ignore. A write that is already part of the checker's
+        sequential order is never ignored.
         """
         trial = copy(self)
         trial._order, trial._state_before = self._order.copy(), self._state_before.copy()
@@ -132,7 +134,7 @@ class Linearizable(Checker):
         return trial._place(replace(operation, started=since, ended=now, outcome="failure"), None)
 
     def is_contradiction(self, history: Sequence[Operation], required: Collection[int]) -> bool:
-        """Return whether the `required` answers contradict each other, whatever the others did.
+        """Return whether no sequential order can explain the answers of the `required` operations.
 
         Call this on a new checker, instead of `begin` and `check`.
 
@@ -154,7 +156,10 @@ class Linearizable(Checker):
         return self._search_all(answered) is None
 
     def _count(self, operation: Operation) -> None:
-        """Count a correct answer in `checked`, unless a node that stores nothing could give it."""
+        """Count a correct answer in `checked` if it really tests the node.
+
+        For example, a read before the first write does not, since it needs no stored data.
+        """
         kind = self._workload.operations[operation.kind]
         has_value = operation.outcome == "success" and kind.has_answer and operation.text != "null"
         is_refused_write = operation.outcome == "failure" and not kind.reads
@@ -184,7 +189,11 @@ class Linearizable(Checker):
         return entry
 
     def _place(self, operation: Operation, write: Entry | None) -> bool:
-        """Fit a new answer into the order and return True, or return False and change nothing."""
+        """Try to fit an answered operation into the sequential order. Return whether it fits.
+
+        `write` is the operation's existing entry, or None for a read. On failure the order is
+        unchanged.
+        """
         without_answer = write.effect if write else None
         entry = self._set_answer(operation, write)
         answer = entry.effect.answer
@@ -217,10 +226,10 @@ class Linearizable(Checker):
         return True
 
     def _rearrange(self, new: Entry, first_shown: Sequence[Entry]) -> bool:
-        """Reorder longer and longer suffixes of the order until `new` fits. Return whether it does.
+        """Make room for `new` by reordering ever longer suffixes of the sequential order.
 
-        The first suffix goes back to `first_shown`, the writes whose values no earlier answer has
-        shown, because their positions were only guesses.
+        Returns whether that succeeds. `first_shown` lists the writes whose values `new` is the
+        first to return. Their positions were only guesses, so even the first suffix includes them.
         """
         order = self._order
         since = min(entry.started for entry in (new, *first_shown))
@@ -270,7 +279,11 @@ class Linearizable(Checker):
     def _new_search(
         self, kept: int, answered: Sequence[Entry], group_of: Callable[[Entry], Hashable]
     ) -> OrderSearch:
-        """Return a search that keeps the first `kept` entries of the order and sorts the rest."""
+        """Return a search for an order that keeps the first `kept` entries of the current order.
+
+        `answered` are the answered operations to arrange after them. `group_of` returns equal keys
+        for interchangeable writes.
+        """
         unanswered = [
             entry
             for entry in self._unanswered.values()
@@ -288,7 +301,10 @@ class Linearizable(Checker):
         return entry.operation.kind, arguments, entry.effect.answer, entry.is_required
 
     def _likely_group_of(self, entry: Entry) -> Hashable:
-        """Like `_group_of`, but assume that values which no answer shows are interchangeable."""
+        """Return a key that is equal for writes which are probably interchangeable.
+
+        Unlike `_group_of`, this always ignores a written value that no answer has returned.
+        """
         if entry.hint.shown[0] < inf:
             return self._group_of(entry)
         operation = entry.operation
@@ -320,11 +336,10 @@ class Linearizable(Checker):
     # --- explaining a wrong answer ----------------------------------------------------------------
 
     def _explain(self, operation: Operation) -> Mistake:
-        """Return a `Mistake` that states which answer the model expects for `operation`.
+        """Return a `Mistake` that states an answer which would have been right for `operation`.
 
-        The model is run at the operation's position in the order, or else at the end of the order.
-        Both lie between the operation's start and end, so the expected answer would have been
-        valid.
+        To get that answer, the model is run at the operation's position in the sequential order. If
+        it has no position yet, the end of the order is used.
         """
         states, write = self._state_before, self._unanswered.get(operation)
         end = self._indexes.get(write, len(self._order)) if write else len(self._order)

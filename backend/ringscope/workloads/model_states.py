@@ -119,10 +119,13 @@ class ModelStates:
 
 
 class Effect(dict[int, int]):
-    """Maps a state to the state after an operation, or to `IMPOSSIBLE`. It is filled on demand.
+    """What one operation does to a model: a lazily filled map from state to next state.
+
+    States are numbers from `ModelStates`. The value is `IMPOSSIBLE` for a state in which the model
+    does not give the expected `answer`.
 
     Attributes:
-        answer: The answer in JSON that the model has to give, or None for a refusal.
+        answer: The expected answer as JSON, None for a refusal, or "" to accept any answer.
     """
 
     __slots__ = ("_operation", "_states", "answer")
@@ -187,7 +190,7 @@ def _is_flat(value: Any) -> bool:
 
 
 def identity_of(value: Any) -> Hashable:
-    """Return a hashable key for `value`, such that values with equal keys behave the same."""
+    """Return a hashable key for the type and content of `value`, to recognise equal states."""
     if type(value) in _SCALARS:
         return value  # type: ignore[no-any-return]
     if isinstance(value, dict):

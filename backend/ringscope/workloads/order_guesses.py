@@ -18,16 +18,17 @@ _MAX_CHAIN = 8
 
 
 class Hint(NamedTuple):
-    """Evidence about a write's position in the order, from the answers that contain its value.
+    """Evidence about a write's position in the sequential order, gathered from later answers.
 
-    The value of a write is its last argument.
+    An answer *shows* a write if it contains the written value, which is the write's last argument.
 
     Attributes:
-        shown: A sort key for the first answer with the value. It consists of the answer's tick, its
-            operation number, and the position of the value in it.
-        ahead: Writes whose `shown` is less than this probably came earlier.
-        not_before: The latest start tick of the writes whose values were shown before this value.
-        wanted_until: The latest start tick of an operation that has seen the value.
+        shown: When the write was first shown, as a sort key: the answer's tick, its operation
+            number, and the value's position in it. It is `(inf,)` until then.
+        ahead: Another write probably came earlier if its `shown` is less than this.
+        not_before: The write probably took effect after this tick, in which a write that was shown
+            earlier started.
+        wanted_until: The start tick of the latest operation that showed the write.
     """
 
     shown: tuple[float, ...] = (inf,)
@@ -123,7 +124,11 @@ class Guesses:
         yield from (entry for entry in writes if entry is not best)
 
     def _find_needed(self, writes: list[Entry], due: Entry, state: int) -> Entry | None:
-        """Return `due` if it is a write that fits `state`, else a write that helps it, or None."""
+        """Return the one of `writes` that best helps to place the operation `due` next, or None.
+
+        This is `due` itself if it is a write whose answer fits the model's `state`. Otherwise it is
+        a write that `due` depends on.
+        """
         target: Entry | None = due
         for _ in range(_MAX_CHAIN):
             if target is None or target.effect[state] != IMPOSSIBLE:

@@ -91,8 +91,8 @@ class OrderSearch:
 
         Args:
             rank: Sorts the writes that can come next, most likely first.
-            departure_cost: The penalty for not taking the first choice of `rank`. The search
-                prefers paths with many placed answers, and each penalty cancels this many of them.
+            departure_cost: How strongly to trust `rank`. Each deviation from its first choice
+                lowers a partial order's priority as much as placing this many answers raises it.
         """
         self._limit(max_steps)
         visited: dict[tuple[int, int, int], list[int]] = {}
@@ -125,9 +125,9 @@ class OrderSearch:
     def is_impossible(self, max_steps: int) -> bool:
         """Return True if a fast approximation proves that no order exists. False proves nothing.
 
-        The check merges all orders that lead to the same state. For that state, it keeps the
-        answers that any of the orders has placed, and the writes that all of them have used. It
-        gives up on a model with many states, such as a queue.
+        The approximation merges all partial orders that lead to the same model state, and assumes
+        the best of each. So it may accept too much, but never too little. It returns False early
+        for a model with many states, such as a queue.
         """
         self._limit(max_steps)
         states = {self._state: (0, 0)}
@@ -165,7 +165,10 @@ class OrderSearch:
         return False
 
     def _children(self, node: _Node, rank: Ranking, without: int) -> Iterator[_Node]:
-        """Yield the successors of `node`, skipping unanswered writes in the bit set `without`."""
+        """Yield the search nodes that extend the partial order `node` by one step.
+
+        `without` is a bit set of unanswered writes that must not be used.
+        """
         index, placed, spent, state, before, path = node
         due = self._answered[index]
         if not due.is_required:
@@ -192,7 +195,11 @@ class OrderSearch:
     def _settle(
         self, index: int, placed: int, spent: int, state: int, before: int | None, path: Any
     ) -> _Node:
-        """Return the search node after placing all reads that fit and skipping placed answers."""
+        """Build a search node, and extend its order by every read whose answer fits `state`.
+
+        The arguments are the six fields of a `_Node`. Reads change nothing, so placing them at once
+        is always safe.
+        """
         while True:
             while placed & 1:
                 index, placed, before = index + 1, placed >> 1, None
@@ -207,9 +214,10 @@ class OrderSearch:
                 return index, placed, spent, state, before, path
 
     def _window(self, index: int) -> tuple[list[Entry], list[Entry], int]:
-        """Return the operations that are running when the answer at `index` ends.
+        """Return the operations that may be placed no later than `self._answered[index]`.
 
-        The result has the reads, the answered writes, and a bit set of the unanswered writes.
+        These are the operations still running when it ends. The result has the reads, the answered
+        writes, and a bit set of the unanswered writes.
         """
         while len(self._windows) <= index:
             first = len(self._windows)

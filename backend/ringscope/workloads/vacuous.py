@@ -7,7 +7,7 @@ from typing import Any
 
 
 def returns_only(function: Any, constants: Collection[object]) -> bool:
-    """Return True if every `return` in `function` certainly returns one of `constants`."""
+    """Return True if the bytecode proves that `function` can only return one of `constants`."""
     if (code := getattr(function, "__code__", None)) is None or code.co_freevars:
         return False
     before = None

@@ -80,9 +80,10 @@ class FaultScenes:
             yield from self.false_suspicions(change.tick, self._next_fault_tick(change))
 
     def false_suspicions(self, since: int, until: int) -> Iterator[Scene]:
-        """Yield a scene for the moment at which the most live peers are suspected, if any are.
+        """Yield a scene for the moment at which the number of wrongly suspected peers peaks.
 
-        Only the times after `since`, up to and including `until`, are considered.
+        Only the times after `since`, up to and including `until`, are considered. Yields nothing if
+        no live peer is suspected then.
         """
         during = [entry for entry in self._run.false_suspicions if since < entry[0] <= until]
         time, number = max(during, key=lambda entry: entry[1], default=(0, 0))
@@ -98,7 +99,10 @@ class FaultScenes:
         yield Scene(time - 4, time, title, note, NORMAL, "", (("view", "members"),))
 
     def _suspected_by_some(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield a scene for the moment at which an affected live peer is suspected the most."""
+        """Yield a scene in which some peers suspect a live peer that the fault `change` affects.
+
+        The scene shows the peer and the moment with the highest number of suspicions.
+        """
         assert change.fault is not None
         found = [
             (counts.suspected, -counts.snapshot, peer, counts.others)
@@ -197,7 +201,12 @@ class FaultScenes:
             yield Scene(tick, complete or tick + 1, title, note, NORMAL if complete else MINOR)
 
     def _merge_scenes(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
-        """Yield the scenes in which the sides of a partition merge, and the newest copy wins."""
+        """Yield the scenes that show the end of a partition in `tick`.
+
+        Args:
+            complete: The time at which all peers list each other again, or None if not soon.
+            note: The default text for the caption of the first scene.
+        """
         story, key = self._story, quote_names(self._story.key)
         settled = self._settled_since(tick)
         time = min(complete or tick + 1, settled - 1 if settled else self._run.tick)
@@ -222,7 +231,10 @@ class FaultScenes:
             yield from self._winner_scenes(time, settled)
 
     def _winner_scenes(self, before: int, time: int) -> Iterator[Scene]:
-        """Yield a scene in which one value has replaced the conflicting values of time `before`."""
+        """Yield a scene that shows which value of the story's key won after a partition.
+
+        The copies still differ at time `before`, and agree at `time`.
+        """
         story = self._story
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)
         if winner.value is None:
@@ -281,7 +293,10 @@ class FaultScenes:
         return "Its version is higher, because it had to exceed that of another write."
 
     def _settled_since(self, tick: int) -> int | None:
-        """Return the first time after `tick` at which a change makes all copies equal, or None."""
+        """Return the first time after `tick` at which the copies of the story's key become equal.
+
+        Returns None if that never happens.
+        """
         later = [time for time, _ in self._story.key_history if time > tick]
         return next((t for t in later if len({*self._story.values(t).values()}) == 1), None)
 

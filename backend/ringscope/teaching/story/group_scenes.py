@@ -43,7 +43,10 @@ def opening_scene(run: StoryFacts) -> Scene | None:
 
 
 def group_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield the scenes of crashes, leaves, joins and faults, and of the store's waits for peers."""
+    """Yield the scenes of crashes, leaves, joins and faults.
+
+    Also yields the scenes in which the store waits for missing peers.
+    """
     run, peers, faults = story.run, PeerScenes(story), FaultScenes(story)
     first_change = min((change.tick for change in run.changes), default=run.tick)
     yield from faults.false_suspicions(run.complete or first_change, first_change)
@@ -61,7 +64,7 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
 
 
 def _describe_unchecked(story: StoryContext) -> Iterator[str]:
-    """Yield sentences about what the run did not exercise, so that the story does not mislead."""
+    """Yield warnings about properties that the run never really tested, for the last scene."""
     monitor, names = story.run.properties, {"invariant", "eventually"}
     if story.run.offered.may_crash and any(not operation.writes for operation in story.operations):
         names.add("consistency")

@@ -71,8 +71,9 @@ def describe_states(
 ) -> Iterator[str]:
     """Yield sentences such as "Peer 2 has `role = leader`." about the states of `peers` at `time`.
 
-    Only the node's first state attribute is described, and only its three rarest values. If `had`
-    is given, it replaces the verb "has" or "have".
+    Only the node's first state attribute is described. Peers with the same value share a sentence,
+    and only the three smallest such groups get one. `had` is an optional verb to use instead of
+    "has" or "have".
     """
     for name in run.nodes.states[:1]:
         by_value: dict[object, list[int]] = defaultdict(list)
@@ -95,7 +96,7 @@ def describe_failures(run: StoryFacts) -> Iterator[str]:
 
 
 def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
-    """Return the scene of a crash, with a new note if a handler's exception caused the crash."""
+    """Return `scene`, which shows `crash`. If an exception caused the crash, describe it there."""
     errors = (story.run.nodes.errors.get((crash.tick, peer)) for peer in crash.peers)
     error = next(filter(None, errors), None)
     if error is None:

@@ -37,13 +37,13 @@ class PeerScenes:
         self._main_crash = self._choose_main_crash()
 
     def _choose_main_crash(self) -> GroupChange | None:
-        """Return the crash for which the story shows all reactions, or None if no peer crashes.
+        """Choose the one crash that the story shows in full detail. Return None if no peer crashes.
 
-        In order of preference, this is:
+        A *holder* is a peer with a copy of the key that the story follows. In order of preference:
 
-        1. The last crash of a holder of the story's key before an operation on it gets no answer.
-        2. The first crash of a holder of that key.
-        3. The first crash.
+        1. If an operation on that key gets no answer, the last crash of a holder before its end.
+        2. The first crash of a holder.
+        3. The first crash of any peer.
         """
         story = self._story
         crashes = [change for change in self._run.changes if change.what == "crashed"]

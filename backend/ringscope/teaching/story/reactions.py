@@ -37,12 +37,13 @@ class Reactions:
     # --- when ------------------------------------------------------------------------------------
 
     def detection_times(self, change: GroupChange) -> tuple[int | None, int | None]:
-        """Return when the peers of `change` were suspected by all others, and when removed by all.
+        """Return the times (suspected, removed) at which the group detected the peers of `change`.
 
-        Either time is None if that never happens, or if no other peer is left by then.
+        The first is when all other peers suspect them, and the second is when no peer lists them. A
+        time is None if that point is never reached.
 
-        In a large group, some peers may remove a crashed peer before the last ones suspect it. The
-        first time is then the moment at which the largest share (more than half) suspected it.
+        In a large group, there may be no moment at which all others suspect a crashed peer. The
+        first time is then the moment with the most suspicions, provided that they are a majority.
         """
         suspected = removed = mostly = None
         greatest = 0.5
@@ -66,7 +67,10 @@ class Reactions:
         return suspected or mostly, removed
 
     def end_of(self, change: GroupChange) -> int:
-        """Return the tick of the next change to the same peers or fault, or the end of the run."""
+        """Return the tick in which the situation that `change` began is over.
+
+        That is the tick of the next change to the same peers or fault, or else the end of the run.
+        """
         ends = [
             later.tick
             for later in self._run.changes
@@ -90,7 +94,7 @@ class Reactions:
     # --- scenes ----------------------------------------------------------------------------------
 
     def suspected(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene, ending at `time`, in which the others suspect the peers of `change`."""
+        """Return the scene in which the group suspects the peers of `change`. It ends at `time`."""
         counts = self.counts(change, time)
         others = counts[0].others
         all_ = {1: "the only other one suspects", 2: "both others suspect"}
@@ -129,7 +133,7 @@ class Reactions:
         return f" A peer that is silent for more than {count(t_fail, 'tick')} is suspected."
 
     def removed(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene, ending at `time`, in which the peers of `change` are fully removed."""
+        """Return the scene in which the group removes the peers of `change`. It ends at `time`."""
         peers, key = name_peers_again(change.peers), self._story.key
         replicas = self._run.replica_set(key, time)
         note, shown = f"The group continues without {pronoun(change.peers)}", change.peers
@@ -153,9 +157,10 @@ class Reactions:
         )
 
     def copied(self, since: int, until: int) -> Iterator[Scene]:
-        """Yield a scene if stabilisation copied the story's key after `since`, up to `until`.
+        """Yield a scene if stabilisation made new copies of the key that the story follows.
 
-        Each copy is reported only once per story.
+        Only the times after `since`, up to and including `until`, are considered. Each copy is
+        reported only once per story.
         """
         changes = [
             (time, before, copies)

@@ -24,10 +24,11 @@ _MAX_QUOTED = 2
 
 
 def said_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield scenes for the sentences that the nodes reported with `Node.say`.
+    """Yield scenes, at most `_MAX_SCENES`, for sentences that nodes reported with `Node.say`.
 
-    Sentences that differ only in their numbers count as the same. Each gets a scene when it first
-    occurs. If the limit on scenes allows, it gets another after each change of peers or faults.
+    Sentences that differ only in their numbers count as the same. The first occurrence of each
+    sentence has priority. Any remaining scenes go to repetitions after a crash, a fault or another
+    change of the group.
     """
     changes = [change.tick for change in story.run.changes]
     # The key is the sentence's form and the number of group changes before it.

@@ -32,14 +32,15 @@ class Scene(NamedTuple):
     Attributes:
         title: The headline of the caption.
         note: The rest of the caption.
-        weight: The importance, from `OMITTED` to `MAJOR`. A long story drops light scenes first.
+        weight: The importance, from `OMITTED` to `MAJOR`. A long story drops low weights first.
         chapter: The title of the chapter that begins with this scene, or "".
         operations: The client operations that the scene is about.
         reveals_outcome: Whether the caption gives the outcome of the first operation.
-        change: The change of peers that it shows. If it is dropped, a later scene mentions that.
+        change: The crash, leave or join that the scene shows. If the scene is dropped, a later
+            scene mentions this change.
         part_of: The title of the chapter that the scene belongs to, or "".
         is_wrong: Whether the scene shows a wrong answer or a mistake.
-        suggest: Action lines that the viewer can try from here.
+        suggest: Actions, such as `HEAL`, that the viewer can try from here.
         values: The copies of the highlighted key, as (peer, value) pairs.
         violates: The name of the property whose violation the scene shows, or "".
         is_said: Whether the title is a sentence that a node reported with `Node.say`.
@@ -66,10 +67,10 @@ class Scene(NamedTuple):
 
     @property
     def order(self) -> tuple[int, int]:
-        """The sort key: the scene's end time or, if it opens a chapter, its start time.
+        """The key by which the scenes of a story are sorted: (time, rank among equal times).
 
-        Scenes of operations always use the end time. At equal times, a node's sentence comes first,
-        then operations, then other scenes, and last the start of a chapter.
+        The time is normally the scene's end. A scene that opens a chapter and shows no operation
+        uses its start. The ranks are: `Node.say` sentences, operations, other scenes, new chapters.
         """
         if self.is_said:
             return self.tick, -1
@@ -106,11 +107,14 @@ class StoryContext:
         self._topics: set[str] = set()
 
     def _choose_key(self) -> str:
-        """Return the key of the first wrong answer, or else the key with the most operations.
+        """Choose the most interesting key, which the story then follows. The first match wins:
 
-        An unanswered operation counts four times, and operations in crowds do not count. If all are
-        in crowds, prefer a key with a timeout, then a key with a replica that crashed or otherwise
-        changed, then a key that was updated or deleted.
+        1. The key of the first wrong answer.
+        2. The key with the most operations, not counting large batches that start in one tick. An
+           unanswered operation counts four times.
+        3. A key with a timeout, with a replica that stopped or started, or with an update or
+           delete.
+        4. The first key.
         """
         if self.wrong:
             return next(
@@ -137,7 +141,8 @@ class StoryContext:
     def is_followed(self, operation: OperationView) -> bool:
         """Return whether the operation may get its own scene.
 
-        If many operations start in the same tick, only writes of the story's key may.
+        This is normally true. But in a large batch of operations that start in the same tick, it is
+        true only for writes of the key that the story follows.
         """
         return operation.started not in self.crowds or (
             operation.key == self.key and operation.writes

@@ -7,10 +7,10 @@ from ringscope.teaching.story.scene import Scene, StoryContext
 
 
 def with_suggestion(story: StoryContext, scenes: Sequence[Scene]) -> list[Scene]:
-    """Return the scenes, with suggested actions added to the scene that is the turning point.
+    """Return the scenes, with actions that the viewer can try added to one of them.
 
-    A viewer can try these actions to change the course of the run. Nothing is added if a scene
-    already has a suggestion.
+    That scene is the story's turning point, usually the fault that led to the first failure.
+    Nothing is added if a scene already has a suggestion.
     """
     if any(scene.suggest for scene in scenes):  # A waiting store's scene already suggests a fix.
         return [*scenes]
@@ -20,10 +20,10 @@ def with_suggestion(story: StoryContext, scenes: Sequence[Scene]) -> list[Scene]
 
 
 def _turning_point(story: StoryContext, scenes: Sequence[Scene]) -> Scene:
-    """Return the scene of the last fault before the first wrong or missing answer or mistake.
+    """Return the scene at which a viewer could best change the course of the run.
 
-    If there is no such fault, use the first fault. In a run without faults, use the scene of the
-    first operation, or else the first scene.
+    That is the scene of the last fault before something first goes wrong, or else of the first
+    fault. In a run without faults, it is the scene of the first operation, or the first scene.
     """
     faults = [
         change.tick for change in story.run.changes if change.what in ("crashed", "left", "began")
@@ -40,9 +40,10 @@ def _shows_failure(scene: Scene) -> bool:
 
 
 def _actions(story: StoryContext, time: int) -> tuple[str, ...]:
-    """Return action lines that heal the active faults or, if there are none, restart a peer.
+    """Return the actions to suggest to the viewer at `time`.
 
-    The peer is crashed first. A peer that holds the story's key is preferred.
+    If a fault is active, suggest `HEAL`. Otherwise suggest crashing and restarting a peer,
+    preferably a peer that holds the key that the story follows.
     """
     run = story.run
     if active_faults(run, time):

@@ -14,7 +14,10 @@ _MAX_UNANSWERED = 4
 
 
 class WorkloadScenes(ClientScenes):
-    """Builds a scene for each operation of a workload, with less weight for repeated results."""
+    """Builds the scenes that show a workload's requests and their answers.
+
+    A scene that repeats an earlier result is marked as less important.
+    """
 
     def scenes(self) -> Iterator[Scene]:
         """Yield the scenes in the order of the operations."""

@@ -73,9 +73,11 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
 def with_wrong_scenes(
     story: StoryContext, scenes: Iterable[Scene], checks: Sequence[Check]
 ) -> Iterator[Scene]:
-    """Yield the client `scenes`, with those of wrong answers replaced by scenes that explain them.
+    """Yield the `scenes` of client operations, plus scenes that explain what went wrong.
 
-    Also yields scenes for the failed `checks` and, if no answer is wrong, for a violated property.
+    The ordinary scene of a wrong answer is dropped. The first few wrong answers, and those that
+    cost points, get an explaining scene instead. Other failed `checks` get a scene each. If no
+    answer is wrong, a violated property may get a scene too.
     """
     for scene in scenes:
         if len(scene.operations) != 1 or scene.operations[0].transaction not in story.wrong:
@@ -101,7 +103,10 @@ def with_wrong_scenes(
 
 
 def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield a scene about the first property that stays violated until the end, if there is one."""
+    """Yield a scene about the first property that stays violated until the end, if there is one.
+
+    The properties `accuracy`, `code` and `invariant` are skipped, as they have their own scenes.
+    """
     lasting: dict[str, PropertyChange] = {}
     for change in story.run.properties.changes if story.run.properties else ():
         # False removals, exceptions and invariant violations have their own scenes.
@@ -130,7 +135,7 @@ def _is_about(check: Check, operation: OperationView) -> bool:
 
 
 def _failed_check_scene(check: Check, end: int) -> Scene:
-    """Return a scene, before time `end`, for a failed check that no wrong answer explains."""
+    """Return a scene that reports a failed grading check. It is placed before time `end`."""
     time = max(0, min(end - 1, end if check.tick is None else check.tick + 1))
     title = f"The log fails the check “{check.title}”. {_describe_cost([check])}"
     why = check.explanation

@@ -82,12 +82,11 @@ class WrongResult(Fact, frozen=True):
     Attributes:
         asked: The request, as displayed.
         got: The result, as displayed.
-        refusal: What a refusal of this operation implies about the key, as words to follow "the
-            key".
+        refusal: The words that complete "answered that the key ..." if the operation was refused.
         others: The transaction numbers of the contradicted operations.
         reason: The checker's description of the contradiction.
-        after: The kind of the last write in `others` that was confirmed before this operation
-            began.
+        after: The kind, such as "update", of the last contradicted write that had been confirmed
+            when this operation began. Empty if there is none.
     """
 
     transaction: int

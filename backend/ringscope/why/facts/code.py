@@ -69,7 +69,8 @@ def _change_clauses(
 ) -> Iterator[str]:
     """Yield a clause without a subject for each change, such as `set term to 3`.
 
-    Changes of the same kind with the same long values share one clause.
+    Changes of the same kind with the same long values share one clause. `said` holds the long
+    values that the sentence has already shown, so that they are not repeated.
     """
     alike: dict[object, list[StateChange]] = defaultdict(list)
     for change in changes:
@@ -91,8 +92,9 @@ class Unusual(msgspec.Struct, frozen=True):
     """The reasons why a handler call is marked as suspicious.
 
     Attributes:
-        field: The message field whose value is lower than the peer's own variable of that name.
-        place: The dict entry whose version the call lowered.
+        field: For the reason `stale`, the message field, such as `term`, whose value is lower than
+            the peer's variable of the same name.
+        place: For the reason `lowers`, the dict entry that got an older version.
         since: Always 0. It is kept for clients of release 0.10.
     """
 
@@ -123,7 +125,10 @@ class Sending(msgspec.Struct, frozen=True):
     fields: Fields = ()
 
     def clause(self, said: LongValues) -> str:
-        """Return the message and its receivers in words, such as `vote(term=3) to peer 2`."""
+        """Return the message and its receivers in words, such as `vote(term=3) to peer 2`.
+
+        `said` holds the long values that the sentence has already shown, to avoid repeating them.
+        """
         content = said.call(self.name, self.fields) if self.fields else self.content
         return f"{content} to {peer_set(self.targets)}"
 
@@ -180,7 +185,10 @@ class Trigger(msgspec.Struct, frozen=True):
         return self.clause_in(LongValues())
 
     def clause_in(self, said: LongValues) -> str:
-        """Return `clause`, and record its long values in `said` so that they are not repeated."""
+        """Describe the trigger, as in `handled vote(term=3) from peer 2`, for a longer sentence.
+
+        Long values are recorded in `said`, so that the rest of the sentence does not repeat them.
+        """
         if self.is_restart:
             return f"ran {self.handler} after the restart"
         call = said.call(self.name, self.fields) if self.fields else ""
@@ -198,8 +206,8 @@ class HandlerRan(Fact, frozen=True):
             the crash.
         timers: The handlers for which the call set a timer.
         cancelled: The handlers whose timers the call cancelled.
-        kept: (name, value before the call) for variables that the call tested, or that differ from
-            the message field of the same name.
+        kept: Variables that help to understand the call, such as those that it tested. Each is a
+            pair (name, value before the call).
         error: The location and text of the exception that the call raised, if any.
         is_complete: Whether all variables were compared, so that `changes` is complete.
         goes_on: Whether the exception ended only one thread of a program, and not the peer.
@@ -257,7 +265,10 @@ class StepsOmitted(Fact, frozen=True):
 
 
 class TrailEnded(Fact, frozen=True):
-    """The last handler call that was traced in a failed attempt to add `member` to a list."""
+    """Peer `member` failed to get into a member list, and the attempt ended in this handler call.
+
+    `trigger` is the reason for the call. Only the first few calls of an attempt are traced.
+    """
 
     member: int
     trigger: Trigger
@@ -346,10 +357,11 @@ class PeerWaits(Fact, frozen=True):
     """A peer is stuck after this tick, waiting for a message or a timer.
 
     Attributes:
-        timers: The handlers for which it has a timer set, including `tick` if it has that handler.
-        awaited: The peers from which it has handled nothing since it last sent them a message.
+        timers: The names of the handlers that will run without a message: those with a timer set,
+            and the handler `tick` if the peer has one.
+        awaited: The peers that have not responded since this peer last sent them a message.
         name: The kind of that last message.
-        since: The tick in which it sent that message.
+        since: The tick in which the peer sent that message.
     """
 
     timers: Sequence[str]

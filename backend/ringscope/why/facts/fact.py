@@ -26,7 +26,7 @@ class Fact(msgspec.Struct, frozen=True, tag_field="kind", tag=_kind):
     """A statement about a run that can be checked against the run's events.
 
     Attributes:
-        tick: When it happened. For something that did not happen, the last tick considered.
+        tick: When it happened. For something that did not happen, usually the last tick considered.
         peers: The peers that the statement is about.
     """
 

@@ -1,6 +1,6 @@
 """Build the headline of an explanation: one sentence of the form "<cause>, so <effect>."
 
-To keep it short, it names each tick and each peer at most once.
+To keep it short, it avoids repeating ticks and peer numbers.
 """
 
 from collections import Counter
@@ -77,7 +77,10 @@ class Headline(NamedTuple):
 
     @property
     def text(self) -> str:
-        """The headline. If the first fact describes no effect, this is that fact's own text."""
+        """The headline, usually of the form "<cause>, so <effect>."
+
+        If the answer's first fact cannot be worded as an effect, this is that fact's own text.
+        """
         first = self.said[0]
         effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
         if not effect:
@@ -145,7 +148,10 @@ class Headline(NamedTuple):
             yield deed.replace("one message", count(times, "message"))
 
     def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
-        """Merge the facts for each kind of change, and group them by the phrase for their peers."""
+        """Group crashes, starts and leaves by their peers, so that one phrase can cover a group.
+
+        The keys are phrases such as `peers 1 and 2`. Facts of the same kind are merged first.
+        """
         found: dict[str, list[PeersChanged]] = {}
         for change in dict.fromkeys((fact.change, bool(fact.within)) for fact in facts):
             alike = [fact for fact in facts if (fact.change, bool(fact.within)) == change]
@@ -157,7 +163,7 @@ class Headline(NamedTuple):
         return found
 
     def _name(self, peers: Sequence[int]) -> str:
-        """Return a phrase for `peers`: as replicas of the operation's key, or else by number."""
+        """Return `two of x's three replicas` for replicas of the operation's key, or `peer 3`."""
         asked = self.operation
         if asked and {*peers} <= {*asked.replicas} and not self._find(CoordinatorLost):
             replicas = count(len(asked.replicas), "replica")
@@ -199,7 +205,7 @@ class Headline(NamedTuple):
         return bool(changes) and {*changes} <= {"crashed", "leaving", "left"}
 
     def _peer(self, peer: int) -> str:
-        """Return `peer N`, or `it` if the cause names only this peer and there is no operation."""
+        """Return `peer N`, or `it` if the headline's first half names just this peer."""
         return "it" if self._named == {peer} and not self.operation else f"peer {peer}"
 
     @property
@@ -240,7 +246,10 @@ class Headline(NamedTuple):
         return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
-        """Return a clause for the last suspicion or removal among the facts, or "" if none."""
+        """Return a clause such as `peer 1 removed peer 2` for the last suspicion or removal.
+
+        `is_wrong` adds the word "wrongly". Returns "" if the facts contain neither.
+        """
         found = [fact for fact in (*self.steps, *self.said) if isinstance(fact, MemberDetected)]
         if not found:
             return ""

@@ -115,10 +115,10 @@ class PeersChanged(Fact, frozen=True):
 
 
 class LineApplied(Fact, frozen=True):
-    """The run contains the action `line`, which began no fault and started or stopped no peer.
+    """The run contains the action `line`, which is neither a lasting fault nor a start or stop.
 
-    `is_operation` says whether it is a client operation. `deed` says what a user does by adding
-    this line, in words that follow "you".
+    `is_operation` says whether it is a client operation. `deed` describes the action in words that
+    follow "you", such as `sent READ x`.
     """
 
     line: str
@@ -145,14 +145,14 @@ class NoFaultYet(Fact, frozen=True):
 
 
 class IncidentOrigin(Fact, frozen=True):
-    """The origin of the changes to peers or to the network in this tick.
+    """Says where the crashes, starts or network faults of this tick came from.
 
     Attributes:
-        injected: The lines responsible that the user added during the run.
-        written: The lines responsible that are written in the scenario.
-        of_test: The lines responsible that the course's test generates.
-        by: `lines` if there are such lines, `code` for an exception in the peers' code, or
-            `settings` if the scenario's settings schedule the change.
+        injected: The actions that the user added during the run.
+        written: The actions that are written in the scenario.
+        of_test: The actions that the course's test generates.
+        by: `lines` if one of these actions is responsible, `code` for an exception in the peers'
+            code, or `settings` if the scenario's settings schedule the change.
     """
 
     injected: Sequence[str]

@@ -22,7 +22,10 @@ class LongValues:
         self._known: dict[str, str] = {}
 
     def value(self, shown: str, field: str = "") -> str:
-        """Return `shown`, or a phrase such as `the same log` if an earlier field had that value."""
+        """Return the displayed value `shown`, or a phrase such as `the same log` if it is a repeat.
+
+        `field` is the name of the field that holds the value, if any.
+        """
         same = next(
             (name for name in (field, *self._known) if self._known.get(name) == shown), None
         )

@@ -18,7 +18,10 @@ _LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
 
 
 def _when_and_where(trigger: str, place: str) -> str:
-    """Return a phrase such as `, when it ran tick, in node.py:7`, naming the handler only once."""
+    """Return a phrase such as `, when it ran tick, in node.py:7`, to append to a sentence.
+
+    `trigger` says what the peer was handling, and `place` is a code location. Either may be empty.
+    """
     place = place.removeprefix(f"{trigger.removeprefix('ran ')}, ")
     return (f", when it {trigger}" if trigger else "") + (f", in {place}" if place else "")
 
@@ -40,13 +43,13 @@ class NoHeartbeat(Fact, frozen=True):
 
     `why` is one of:
 
-    - `hindered`: messages to the observer were late or lost (see `fates`).
+    - `hindered`: messages to the observer were late or lost, as counted in `fates`.
     - `stopped`: the member did not increase its heartbeat.
     - `unlisted`: the member did not list the observer.
-    - `far`: messages to peers that could have relayed it were late or lost (see `fates`).
-    - `all-shun`, `most-shun`: all or most peers that had one suspected or did not list the
-      observer.
-    - `chance`: the peers `knowing` had one, but happened not to gossip to the observer.
+    - `far`: messages to peers that could have relayed the heartbeat were late or lost.
+    - `all-shun`: all peers with a newer heartbeat suspected the observer or did not list it.
+    - `most-shun`: the same, but for at least half of the chances to gossip.
+    - `chance`: the peers `knowing` had a newer heartbeat, but randomly chose other targets.
     """
 
     observer: int
@@ -165,10 +168,12 @@ class DetectionJudged(Fact, frozen=True):
 
 
 class LastNews(Fact, frozen=True):
-    """The last update about `member` that an observer running a user's code received.
+    """The last sign of life of `member` that a peer received. Used if peers run a user's code.
 
-    The observer either set its list entry for the member to `entry`, or handled a `message` from
-    the member. `sender` is the sender of the message that it was handling, or 0 if there was none.
+    Attributes:
+        sender: The sender of the message that the peer was handling, or 0 if there was none.
+        entry: The new value of `members[member]`, if the peer updated that entry.
+        message: Otherwise, the message that it received from the member, as displayed.
     """
 
     member: int
@@ -222,13 +227,14 @@ class ListChanged(Fact, frozen=True):
 
 
 class ListState(Fact, frozen=True):
-    """Whether the observer lists `member` after this tick, and how that came about.
+    """Whether a peer has `member` in its member list after this tick, and how that came about.
 
     Attributes:
         is_up: Whether the member is running.
         since: The tick in which the entry was last added or removed. None if it was never added.
-        undid: If that last change reverted a correct change, the tick of the correct one.
-        started: The tick in which the observer last started.
+        undid: Set if the list was correct until the change at `since`. It is the tick in which the
+            list had become correct, for example by removing a crashed member.
+        started: The tick in which the peer that keeps the list last started.
     """
 
     member: int

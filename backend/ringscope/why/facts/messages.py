@@ -61,8 +61,8 @@ class MessageCarried(Fact, frozen=True):
     Attributes:
         message: The id of the message.
         name: The kind of the message.
-        content: A description from the membership protocol or a user's node. Empty for a message of
-            the built-in store, which the fields from `purpose` on describe.
+        content: The content in words. It is empty for a message of the built-in store, which is
+            described by `purpose`, `keys`, `has_copy` and `value` instead.
         trigger: For a user's code, a clause on what the sender was handling.
         purpose: What a message of the store is for, if `name` does not say it.
     """
@@ -146,7 +146,8 @@ class TargetDown(Fact, frozen=True):
 class TargetReacted(Fact, frozen=True):
     """How a peer with a built-in protocol reacted to a message.
 
-    `other` is the third peer or the term that the reaction mentions, or else 0.
+    `other` is a number that some reactions need: a peer for `passed-on` and `unwrapped`, and the
+    store's term for `in-term`. Otherwise it is 0.
     """
 
     message: str
@@ -178,7 +179,7 @@ class ListUpdated(Fact, frozen=True):
 
 
 class ReplyDecided(Fact, frozen=True):
-    """A reply ended an operation."""
+    """The arrival of a replica's reply ended the operation `transaction` with this `outcome`."""
 
     transaction: int
     outcome: Outcome

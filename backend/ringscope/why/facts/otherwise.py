@@ -87,7 +87,7 @@ class PropertyOtherwise(Fact, frozen=True):
 
 
 class ViolatedAnyway(Fact, frozen=True):
-    """The property `name` does not hold even without `lines`, which are all faults so far."""
+    """The property `name` also fails in a run without faults. `lines` are the faults left out."""
 
     lines: Sequence[str]
     name: str
@@ -128,11 +128,13 @@ class CheckOtherwise(Fact, frozen=True):
 
 
 class MaybeLuck(Fact, frozen=True):
-    """Leaving out any one of `lines` gives a better result, but perhaps only by coincidence.
+    """Leaving out any one of the scenario `lines` helps, but perhaps only by coincidence.
 
-    The result is that of the operation `transaction`, or of the property `name`. If neither is set,
-    it is a suspicion or removal, and `peers` holds the observer and the member. `has_roots` says
-    whether there are also proven root causes.
+    Attributes:
+        has_roots: Whether there are also proven root causes.
+        transaction: The operation that is being explained, or 0.
+        name: The property that is being explained, or empty.
+        peers: If a suspicion or removal is being explained, the observer and the member.
     """
 
     lines: Sequence[str]
@@ -217,7 +219,10 @@ class CauseUnknown(Fact, frozen=True):
 
 
 class FailsAnyway(Fact, frozen=True):
-    """The grading check fails even without `lines`, which are all written and injected actions."""
+    """The grading check also fails without the scenario's `AT` lines and the injected actions.
+
+    `lines` lists all these actions.
+    """
 
     lines: Sequence[str]
     check: str

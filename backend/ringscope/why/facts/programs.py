@@ -1,4 +1,4 @@
-"""Facts about ordinary programs: what they print, and what their virtual system observes."""
+"""Facts about ordinary programs: what they print, and what their simulated OS notices."""
 
 from collections.abc import Sequence
 
@@ -21,7 +21,7 @@ class PeerPrinted(Fact, frozen=True):
 
 
 class SystemObserved(Fact, frozen=True):
-    """The virtual system that runs a peer's program observed something worth reporting.
+    """The simulated operating system noticed something about a program, such as a cut datagram.
 
     `sentence` describes the observation, and `tick` is when it was first made.
     """

@@ -120,8 +120,9 @@ class NoReplyReason(msgspec.Struct, frozen=True):
     """Why a replica did not reply to a request that it had received.
 
     Attributes:
+        why: A code for the reason. It determines the meaning of the other fields.
         named: For `not-replica`, the key's replicas according to this replica's own member list.
-            For `hand-over` and `outage`, the peers that it was waiting for.
+            For `hand-over` and `outage`, the peers that this replica was waiting for.
         writer: For `lease`, the operation that held the lease on the key.
         asked: For `not-replica`, the key's replicas according to the request.
     """
@@ -173,7 +174,8 @@ class ReplicasSilent(Fact, frozen=True):
 class RepliesUseless(Fact, frozen=True):
     """Replicas replied, but their replies did not count towards the quorum.
 
-    If they kept a newer copy, `writer` is the operation that wrote it. Otherwise it is 0.
+    If the reason is that they had a newer copy, `writer` is the operation that wrote that copy. It
+    is 0 if it does not apply or is not known.
     """
 
     transaction: int
@@ -365,10 +367,10 @@ class StoreWaits(Fact, frozen=True):
 
 
 class WriteStored(Fact, frozen=True):
-    """Peers stored the value that an operation wrote.
+    """Peers stored the value that the operation `transaction` wrote.
 
-    `quorums` holds the quorum sizes of that write and of the later operation, but only if they are
-    too small to be sure to overlap.
+    `quorums` is normally empty. It holds the quorum sizes of this write and of the operation being
+    explained if these quorums are so small that they need not share a replica.
     """
 
     transaction: int
@@ -488,9 +490,11 @@ class CopyObtained(Fact, frozen=True):
 class CopyRepaired(Fact, frozen=True):
     """A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
 
+    A repair can override a *promise*, by which the replicas had reserved the key for a write.
+
     Attributes:
         repairer: The operation that needed the repair, or None if a replica began it by itself.
-        promised_to: The write whose promise the new version overrides, or None if it is not known.
+        promised_to: The write that held the overridden promise, or None if it is not known.
         promised_outcome: How that write had ended by then, or None if it had not ended.
     """
 

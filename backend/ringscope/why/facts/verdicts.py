@@ -54,8 +54,9 @@ class CheckJudged(Fact, frozen=True):
 
     Attributes:
         lost: The points that were lost.
-        needed: The kind of operation, such as "read", if its wrong outcome explains the verdict.
-        has_to_fail: Whether that operation succeeded but had to fail, instead of the reverse.
+        needed: If the check failed because of an operation's outcome, that operation's kind, such
+            as "read". Otherwise empty.
+        has_to_fail: True if the test needs that operation to fail, and False if to succeed.
     """
 
     check: str

@@ -29,10 +29,13 @@ def claim_steps(
     incidents: CauseTracker,
     is_stuck: bool,
 ) -> list[ExplanationStep]:
-    """Return the steps that show how the values of a counterexample came about.
+    """Return the steps that explain how an invariant or liveness condition came to be false.
 
-    Set `is_stuck` if the problem is that the values did not change, as for a liveness condition.
-    Steps on what the peers are waiting for are then added.
+    Args:
+        found: The peers and values that make the condition false.
+        roots: The proven root causes.
+        is_stuck: Whether the problem is that the values did not change. Steps on what the peers are
+            waiting for are then added.
     """
     ticks = story_ticks(rerun, found.tick)
     handlers = record_story(rerun, ticks, found.peers[:_SYMPTOMS])
@@ -53,7 +56,7 @@ def claim_steps(
 
 
 def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[HandlerCall]:
-    """Yield the calls that last changed the values which the condition reads, latest first."""
+    """Yield the handler calls that last changed the values in `found`, latest first."""
     for change in reversed(found.last_changes(_CHANGES)):
         names = {*map(stem, change.places())}
         calls = [

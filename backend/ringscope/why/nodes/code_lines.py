@@ -33,9 +33,9 @@ class LineMentions(NamedTuple):
     """What the bytecode of one line refers to and does.
 
     Attributes:
-        words: The names of attributes and globals, and the string constants.
-        names: Only the names. So `role == "leader"` does not count as reading the attribute
-            `leader`.
+        words: The names of attributes and globals, plus the string constants.
+        names: The same without the string constants. For `self.role == "leader"`, this has `role`
+            but not `leader`.
         writes: Whether the line sets or deletes an attribute or item, or uses a mutating method.
         tests: Whether the line has a conditional jump.
     """

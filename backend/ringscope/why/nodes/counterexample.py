@@ -46,10 +46,10 @@ _NAMED = 6
 
 
 class ValueChange(NamedTuple):
-    """A change, in `tick`, of the values that the condition reads from `peer`.
+    """A change, in `tick`, of those variables of `peer` that a user's invariant reads.
 
-    `old` is None if the peer had just started. `sets` maps the label of a set element, such as
-    `3 in votes`, to the name of its set.
+    The same goes for a liveness condition. `old` is None if the peer had just started. `sets` maps
+    the label of a set element, such as `3 in votes`, to the name of its set.
     """
 
     tick: int
@@ -67,7 +67,10 @@ class ValueChange(NamedTuple):
         )
 
     def places(self) -> list[str]:
-        """Return the variables and entries that changed. A set element is reported as its set."""
+        """Return the names of the changed variables and entries, such as `role` or `chosen['x']`.
+
+        For a changed element of a set, the name of the set is returned.
+        """
         news = self.as_fact()
         return [self.sets.get(label, label) for label in (*news.values, *news.missing)]
 
@@ -92,7 +95,10 @@ class Counterexample(NamedTuple):
         return [*dict.fromkeys([*self.values, *(peer for peer, _ in self.remains)])]
 
     def held(self) -> list[ValuesHeld]:
-        """Return the values as facts. Peers with equal values share one fact."""
+        """Return facts that state the peers' values, at most `_NAMED` of them.
+
+        Peers with equal values share one fact.
+        """
         every = [
             *((*item, True) for item in self.remains),
             *((*item, False) for item in self.values.items()),
@@ -145,7 +151,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
 
 
 class _Scene:
-    """The nodes after one tick, on which a condition can be evaluated with parts hidden.
+    """The nodes after one tick, for evaluating a user's condition on a subset of their state.
 
     Attributes:
         nodes: The running nodes, by peer. If the condition also takes crashed nodes, they are
@@ -170,9 +176,10 @@ class _Scene:
         return self._evaluate(self.nodes)
 
     def refute(self, peers: Sequence[int], kept: _Kept) -> str | None:
-        """Evaluate the condition on proxies of `peers` that show only the `kept` keys.
+        """Evaluate the user's condition on `peers` only, hiding all but the `kept` keys.
 
-        Returns None if it is true, an empty string if it is false, or the text of its exception.
+        `kept` lists the dict keys and set elements that stay visible, or is None to show all.
+        Returns None if the condition is true, "" if it is false, or the text of its exception.
         """
         self.read = defaultdict(list)
         visible = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
@@ -202,7 +209,11 @@ class _NodeProxy:
 
 
 def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept]:
-    """Return minimal peers and keys with which the invariant still turns from true to false."""
+    """Return a minimal set of peers and dict keys that still shows an invariant's violation.
+
+    With only these visible, the invariant is true in `before`, and fails with `error` in `after`.
+    The keys are None if none can be hidden.
+    """
 
     def shows(peers: Sequence[int], kept: _Kept) -> bool:
         return after.refute(peers, kept) == error and before.refute(peers, kept) is None
@@ -222,10 +233,9 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
 def _find_unsatisfied(scene: _Scene) -> list[int]:
     """Return the peers that make a liveness condition false, or all peers if that is unclear.
 
-    Take "every peer has had its turn". It is true for each peer that has finished, and for these
-    together. Adding a peer that still waits makes it false. This does not work for every condition:
-    "there is a leader" may be true for no peer, and "there is one leader" is false for two leaders
-    together.
+    We form a group of the peers for which the condition is true, and blame each peer whose addition
+    makes it false. This works for "every peer has had its turn". It does not work for "there is a
+    leader", which may be true for no peer.
     """
     everyone = [*scene.nodes]
     if len(everyone) > _MAX_TRIED:
@@ -268,10 +278,12 @@ def _hide_other_keys(value: Any, kept: Collection[object], depth: int = _DEPTH) 
 
 
 class _View:
-    """Formats the attributes `names` of a node for display, showing only the `kept` keys.
+    """Formats the attributes `names` of a node for display, showing only the `kept` dict keys.
 
-    Long lists are shown from the first index at which they differ between `nodes`. `sets` maps the
-    label of each set element shown so far, such as `3 in votes`, to the name of its set.
+    A long list is shown from the first index at which it differs between `nodes`.
+
+    Attributes:
+        sets: Maps the label of a shown set element, such as `3 in votes`, to the name of its set.
     """
 
     def __init__(self, names: Sequence[str], kept: _Kept, nodes: Sequence[Node]) -> None:
@@ -357,9 +369,9 @@ def _host(cluster: Cluster) -> NodeHost:
 
 
 def _cluster_after(rerun: Rerun, tick: int) -> Cluster:
-    """Return a fresh cluster in the state that the conditions saw after `tick`.
+    """Return a fresh cluster in its state after `tick`, just before invariants are checked.
 
-    The conditions are not evaluated in that last tick, because they may modify what they read.
+    The user's conditions are skipped in that last tick, because they may modify what they read.
     """
     with replace(rerun, cache=RerunCache()).cluster_at(tick) as cluster:
         _host(cluster).claims.forget()

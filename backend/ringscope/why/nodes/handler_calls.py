@@ -221,9 +221,9 @@ class HandlerTracker:
         return deque(self.ticks(rerun, until), maxlen=1)[0].cluster
 
     def record(self, call: HandlerCall, sent: Sequence[Envelope[Any]]) -> None:
-        """Store a call and note the messages that it sent.
+        """Store a call together with the messages that it `sent`.
 
-        A periodic call such as `tick` is skipped if it had no effect.
+        A periodic call, such as that of the handler `tick`, is skipped if it had no effect.
         """
         is_called_for = call.handled or call.transaction or call.is_restart or call.setter
         if is_called_for or call.changes or call.events or call.timers or sent:
@@ -240,10 +240,10 @@ class HandlerTracker:
         return [call for call in every if with_routine or not call.is_routine]
 
     def lineage(self, started: OperationStarted, last: int) -> Lineage:
-        """Return an operation's calls up to tick `last`, and the calls that led to its answer.
+        """Return the handler calls that worked on the operation `started`, up to tick `last`.
 
-        The latter need not belong to the operation. For example, a timer may send a log that
-        contains many operations.
+        This includes the chain of calls that led to its answer, even if they belong to no
+        operation. For example, a timer may send a log that contains many operations.
         """
         calls, number = self.calls(started.tick, last), started.transaction
         answers = (

@@ -64,7 +64,7 @@ class NodeDetection(FoundDetection):
         return source == self._member or (source, target) == (self._observer, self._member)
 
     def _decides(self, call: HandlerCall) -> bool:
-        """Return whether this call made the detection, by changing `members` or `suspects`."""
+        """Return whether `call` made the suspicion or removal that is being explained."""
         if call.tick != self._tick:
             return False
         if self._verb == "remove":

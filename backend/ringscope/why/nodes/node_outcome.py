@@ -43,9 +43,9 @@ def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[Explan
 
 
 def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
-    """Return steps for the client's request, the calls for it, and its missing messages.
+    """Return steps for an operation's request, its handler calls and its missing messages.
 
-    `part` is the role of the request's step.
+    `part` is the role of the request's step in the explanation, such as "root".
     """
     started = traced.started
     asked = ClientAsked(
@@ -135,7 +135,7 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _errors(self) -> list[ExplanationStep]:
-        """Steps for the exceptions that crashed peers which the operation needed.
+        """Steps for exceptions that crashed a peer and so may have affected the operation.
 
         They cannot be proven as root causes, because no rerun can leave out an exception.
         """
@@ -152,7 +152,10 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _logged(self) -> ReplicasLogged | None:
-        """A fact on what the replicas logged for the operation, or None if they logged nothing."""
+        """A fact on the results that the replicas wrote to the course's log for this operation.
+
+        None if they logged nothing, or if this kind of peer writes no log.
+        """
         traced, started = self._traced, self._traced.started
         capabilities = self._run.rerun.scenario.capabilities
         events = (event for call in traced.lineage.calls for event in call.events)
@@ -232,10 +235,11 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _other_messages(self) -> dict[int, MissingMessages]:
-        """Missing messages outside the operation's own calls that it may have depended on.
+        """Messages that did not arrive and may have affected the operation, but are not its own.
 
-        The keys are the numbers of the writes that a wrong answer contradicts. For a timeout, the
-        key 0 has the messages to and from the last peer that worked on the operation.
+        For a wrong answer, these are the messages of each write that it contradicts, by transaction
+        number. For a timeout, the only entry, 0, may hold messages to and from the last peer that
+        worked on the operation.
         """
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
@@ -309,7 +313,8 @@ class NodeOutcome(ExplainedOutcome):
     def _copy_steps(self) -> Iterator[ExplanationStep]:
         """Yield steps on how the key's copies changed, and on crashes and leaves of their holders.
 
-        They begin at the operations that a wrong answer contradicts, or else at the last write.
+        For a wrong answer, the steps go back to the operations that it contradicts. Otherwise they
+        go back to the last write.
         """
         traced, key = self._traced, self._traced.started.key
         writes = [event.version[1] for event in traced.stored if event.tick < self._started]
@@ -335,9 +340,9 @@ class NodeOutcome(ExplainedOutcome):
 
 
 def _gained(call: HandlerCall) -> list[str]:
-    """Return the new values that a call wrote, keeping only those that contain a quoted string.
+    """Return the displayed values that a call wrote, if they contain a string.
 
-    Other values, such as numbers, are too common to be recognised when they are lost later.
+    We later look for calls that lost these values. Numbers are too common to be traced like that.
     """
     changes = (*call.changes, *store_changes(call))
     values = [repr(change.new) if change.how == "stored" else change.new for change in changes]

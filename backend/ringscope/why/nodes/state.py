@@ -54,8 +54,10 @@ class _Variables(dict[str, Any]):
 def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
     """Return a snapshot of a node's attributes and disk.
 
-    If `is_whole` is true, containers are copied and the store is included. Otherwise only the sizes
-    of containers are recorded, under names such as `len(log)`.
+    Args:
+        has_members: Whether to include the node's member list.
+        is_whole: Whether to copy containers and include the store. Otherwise only the sizes of
+            containers are recorded, under names such as `len(log)`.
     """
     values = {name: value for name, value in vars(node).items() if not callable(value)}
     doubles = {}  # Maps a disk entry to the variable that is the same object.
@@ -86,7 +88,10 @@ def state_of(node: Node, has_members: bool, is_whole: bool) -> NodeState:
 
 
 def is_alias(state: NodeState, name: str) -> bool:
-    """Return whether `name` is a disk entry that is only an alias of another variable."""
+    """Return whether `name` is a disk entry that is the same object as a variable of the node.
+
+    For example, `disk['log']` is an alias after `self.disk["log"] = self.log`.
+    """
     return isinstance(state, _Variables) and name in state.doubles
 
 

@@ -56,8 +56,8 @@ def record_story(rerun: Rerun, ticks: Collection[int], peers: Collection[int]) -
 class Story:
     """Selects the few handler calls that an explanation of a violation shows as steps.
 
-    Add the essential calls with the `show` methods. Then `steps` fills the remaining slots with the
-    highest-ranked calls.
+    Add the essential calls with the `show` methods. Then `steps` adds the most suspicious other
+    calls, up to a total of `STEPS`.
 
     Args:
         calls: All candidate calls, in order.
@@ -91,7 +91,10 @@ class Story:
         return [call for group in self._shown.values() for call in group]
 
     def show(self, calls: Iterable[HandlerCall | None], most: int = STEPS) -> None:
-        """Select the first `most` of these calls that are not selected yet, if slots are left."""
+        """Add up to `most` of `calls` to the explanation, in order, until it has `STEPS` steps.
+
+        Calls that it already has are skipped.
+        """
         end = min(STEPS, len(self._shown) + most)
         for call in calls:
             if len(self._shown) >= end:
@@ -101,14 +104,14 @@ class Story:
                 self._ranking.mark_as_shown(call)
 
     def show_best(self, calls: Iterable[HandlerCall], most: int) -> None:
-        """Select up to `most` of these calls as steps, the highest-ranked first."""
+        """Add up to `most` of `calls` to the explanation, the most suspicious first."""
         self.show(self._ranking.best_of(calls), most)
 
     def show_causes(self, roots: Collection[Incident], causes: CauseTracker, until: int) -> None:
-        """Select calls that show the effect of the root causes.
+        """Add calls to the explanation that show the effect of the root causes `roots`.
 
-        These are up to two calls that a root cause triggered or delayed, and one call whose message
-        a root cause blocked, unless such a call is already selected.
+        Up to two are calls that a root cause triggered or delayed. One more may be a call whose
+        message a root cause kept from arriving by tick `until`.
         """
         calls = [call for group in self._by_tick.values() for call in group]
         self.show_best(_calls_affected_by(calls, roots, causes), 2)
@@ -118,12 +121,12 @@ class Story:
 
     @property
     def missed(self) -> list[TracedMessage]:
-        """The messages that selected calls sent and that a root cause blocked."""
+        """The messages that a root cause blocked, among those sent by the calls that are shown."""
         shown = {*self.calls}
         return [message.traced for message in self._missed if message.sender in shown]
 
     def steps(self) -> list[ExplanationStep]:
-        """Fill the remaining slots with the highest-ranked calls, and return all steps in order."""
+        """Add the most suspicious remaining calls, up to `STEPS`, and return all steps in order."""
         suspects = [
             candidate for candidate in self._ranking.first(SUSPECTS) if candidate.is_handler
         ]
@@ -181,8 +184,8 @@ class Story:
 def place_of(call: HandlerCall, name: str = "") -> str:
     """Return the code location where a call changed the variable `name`: `handler, file:line`.
 
-    Without a name, pick the line of the call's most unusual effect, or else its last condition. If
-    no lines were recorded, return only the handler's name, or "" for a program's step.
+    Without a name, prefer a line that lost data, then one that changed or sent something. If no
+    lines were recorded, return only the handler's name, or "" for an ordinary program.
     """
     line = _deciding_line(call, name)
     if line is None:
@@ -200,11 +203,13 @@ def calls_leading_to(call: HandlerCall | None, most: int) -> Iterator[HandlerCal
 def _calls_affected_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker
 ) -> Iterator[HandlerCall]:
-    """Yield the calls that a root cause triggered or affected.
+    """Yield the calls that one of the root causes `roots` triggered or affected.
 
-    Such a call is a restart among `roots`, or handles a message that a root cause delayed or that a
-    peer sent just as it crashed. If any root cause is a lasting fault, every call that handles a
-    duplicate counts too.
+    These are:
+
+    - a restart that is a root cause;
+    - a call whose message a root cause delayed, or whose sender crashed while sending it;
+    - a call that handles a duplicate message, if any root cause is a lasting fault.
     """
     last_words = {(root.peer, root.began, root.within.kind) for root in roots if root.within}
     restarts = {(root.peer, root.began) for root in roots if root.kind == "returned"}

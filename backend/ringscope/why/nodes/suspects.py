@@ -51,7 +51,8 @@ def stem(name: str) -> str:
 def losses(call: HandlerCall) -> list[StateChange]:
     """Return the changes in which a call removed data or lowered a value.
 
-    Log compaction does not count. Nor does deleting an entry whose key the handler received.
+    Two harmless cases are left out: compacting a log, and deleting a dict entry whose key was an
+    argument of the handler.
     """
     given = [f"[{value!r}]" for value in _inputs(call).values() if isinstance(value, int | str)]
     compacted, lowered = compaction(call), {*_lowered(call)}
@@ -67,10 +68,10 @@ def losses(call: HandlerCall) -> list[StateChange]:
 
 
 def compaction(call: HandlerCall) -> list[StateChange]:
-    """Return the two changes of a log compaction in this call, or [] if there is none.
+    """If the call compacted a log, return the two changes that did so, and otherwise [].
 
-    A compaction removes several entries from the start of a list, and increases a number by their
-    count. It does not count as a loss of data.
+    The first change removes several entries from the start of a list. The second increases a number
+    by their count.
     """
     for cut in call.changes:
         if cut.how == "cut" and not (cut.entry or call.is_restart):
@@ -116,11 +117,11 @@ def _inputs(call: HandlerCall) -> dict[str, object]:
 
 
 def unusual(call: HandlerCall) -> Unusual | None:
-    """Return the reasons to mark a high-ranking call as suspicious, or None if there are none.
+    """Return the reasons why a call looks suspicious, or None if there are none.
 
-    In tests with planted bugs, each of these reasons pointed at the faulty line more often than
-    not. A late message, a loss, a rare code path or a mere dependency did not, so those traits only
-    affect the ranking.
+    The reasons are a restart, acting on a duplicate or stale message, and lowering a version. In
+    tests with planted bugs, each pointed at the faulty line more often than not. Weaker signs, such
+    as a late message or a rare code path, only affect the `Ranking`.
     """
     acts = _has_effect(call)
     field = _stale_field(call) if acts else ""
@@ -140,7 +141,12 @@ def unusual(call: HandlerCall) -> Unusual | None:
 class Ranking:
     """Scores handler calls by how likely they are to explain a violation.
 
-    `calls` must be in order. See `Story` for the other arguments.
+    Args:
+        calls: All candidate calls, in order.
+        symptoms: The calls in which the violation becomes visible.
+        written: The displayed values that should not have been lost.
+        is_stuck: Whether something failed to happen. Then calls that sent nothing score higher.
+        aside: Calls that are unrelated to the violation, and get no score.
     """
 
     def __init__(
@@ -186,10 +192,10 @@ class Ranking:
             yield best
 
     def not_yet_shown(self) -> Iterator[HandlerCall]:
-        """Yield all calls that are not shown yet, the highest score first.
+        """Yield the calls that the explanation does not show yet, the highest score first.
 
-        Stops at the first call that handled no message, had no effect, and took the same code path
-        as a call that is already shown.
+        Stops at the first idle call (no message and no effect) that repeats a shown call's code
+        path.
         """
         for call in self.best_of(self._scores):
             shown_paths = (self._paths.get(shown_call) for shown_call in self._shown)
@@ -198,7 +204,10 @@ class Ranking:
             yield call
 
     def writer_of_loss(self, call: HandlerCall) -> HandlerCall | None:
-        """Return the last earlier call that changed a variable in which `call` lost data."""
+        """If `call` lost data from a variable, return the previous call that changed that variable.
+
+        Returns None if there is no such call.
+        """
         writers = self._writers.get(call, {})
         return next(
             (writers[change.name] for change in losses(call) if change.name in writers), None
@@ -224,10 +233,11 @@ class Ranking:
     def _slice(
         self, calls: Sequence[HandlerCall], symptoms: Sequence[HandlerCall]
     ) -> dict[HandlerCall, int]:
-        """Return the calls that the symptoms depend on, each with its distance in dependencies.
+        """Return the calls that led to the calls `symptoms`, each with its distance from them.
 
         A call depends on the sender of its message, the call that set its timer, and the last
-        writer of each variable that it mentions. This also fills `_writers`.
+        writer of each variable that it mentions. The distance counts such links. This also fills
+        `_writers`.
         """
         writers: dict[int, dict[str, HandlerCall]] = defaultdict(dict)
         for call in calls:
@@ -272,9 +282,9 @@ class Ranking:
 
 
 def _stale_field(call: HandlerCall) -> str:
-    """Return the name of a message field that is lower than the peer's variable of that name.
+    """Return the name of a message field that shows the handled message is outdated, or "".
 
-    Returns an empty string if there is none.
+    For example, return "term" if the message's `term` is lower than the peer's own `term`.
     """
     variables = {stem(name): value for name, value in call.before.items()}
     for name, value in _inputs(call).items() if call.handled else ():

@@ -10,10 +10,10 @@ from ringscope.why.nodes.handler_calls import HandlerTracker
 def waiting_step(
     handlers: HandlerTracker, peer: int, since: int, last: int
 ) -> Iterator[ExplanationStep]:
-    """Yield one step on what `peer` is waiting for after tick `last`, unless it is down.
+    """Yield one step on what `peer` is waiting for after tick `last`, or nothing if it is down.
 
-    The step lists the peer's timers, and the peers that have not replied to the last message that
-    it sent in or after tick `since`.
+    The step lists the peer's timers, and the peers that have not replied to its latest request.
+    Requests before tick `since`, and those too recent for a reply, are ignored.
     """
     if (timers := handlers.timers.get((last, peer))) is None:
         return  # The peer is down.

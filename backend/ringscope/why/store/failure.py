@@ -25,8 +25,8 @@ class FailureReason(NamedTuple):
 def failure_reasons(traced: TracedOperation) -> list[FailureReason]:
     """Return the reasons why the store refused an operation.
 
-    The reason is the write whose copy did not allow the operation, or that the key was never
-    written. Otherwise there is one reason for each replica that wrongly had no copy.
+    Usually there is one: an earlier write, such as a delete before a read, or a key that was never
+    written. If the key should have existed, there is one for each replica that had no copy.
     """
     started, last = traced.started, traced.rounds[-1]
     if isinstance(last.message, WriteRequest):
@@ -53,7 +53,7 @@ def _value(copy: Copy | None) -> str | None:
 
 
 def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
-    """Return the reason that names the earlier delete, create or update behind `copy`."""
+    """Return a reason for a refusal that names the earlier operation which produced `copy`."""
     started, value = traced.started, copy.value
     state: KeyState = "absent" if value is None else "differs"
     if value is not None and not OPERATIONS[started.kind].compares:

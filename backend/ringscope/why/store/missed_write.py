@@ -65,7 +65,10 @@ def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWri
 
 
 def _shows(call: Call, write: CopyStored) -> bool:
-    """Return whether `call` made `write`, or has a result that can come from `write`."""
+    """Return whether the operation `call` is evidence that `write` took effect.
+
+    It is if it made that write, or if its result can come from the written value.
+    """
     if not call.observes:
         return write.version[1] == call.transaction
     if write.tick > (call.ended or 0):
@@ -76,9 +79,9 @@ def _shows(call: Call, write: CopyStored) -> bool:
 
 
 class MissedWrite:
-    """Traces the replies to an operation back to where an earlier write went missing.
+    """Explains why the replicas that answered an operation did not have an earlier `write`.
 
-    `incidents` lists the incidents found along the way, which are candidates for root causes.
+    The attribute `incidents` lists the crashes, starts and faults involved, as possible causes.
     """
 
     def __init__(self, traced: TracedOperation, write: CopyStored) -> None:
@@ -120,7 +123,7 @@ class MissedWrite:
             yield HoldersUnlisted(started.tick, (started.coordinator,), *about)
 
     def _chain(self) -> Iterator[_Link]:
-        """Yield why the replying replicas lacked the write, and how its other holders lost it."""
+        """Yield facts on why the replicas that replied lacked the write, and how others lost it."""
         traced, started = self._traced, self._traced.started
         query = next((round_ for round_ in reversed(traced.rounds) if round_.is_query), None)
         replies = query.counted_replies() if query else {}
@@ -172,7 +175,11 @@ class MissedWrite:
             yield from self._copied(got[-1], copy)
 
     def _lost(self, had: CopyStored, stored: list[CopyStored], until: int) -> Iterator[_Link]:
-        """Yield the first crash, leave, drop or overwrite that took the write from a peer."""
+        """Yield a fact on how a peer lost the write by tick `until`, if it did.
+
+        `had` is the event in which the peer stored the write, and `stored` has all events in which
+        it stored the key. The fact names the first crash, leave, drop or overwrite after `had`.
+        """
         peers, copy = (had.peer,), (had.key, had.value)
         ends = [
             WriteLost(
@@ -238,9 +245,11 @@ class MissedWrite:
         yield _Link(fact, to_peer)
 
     def _copied(self, got: CopyStored, copy: Copy) -> Iterator[_Link]:
-        """Yield where a peer got a competing copy from, and continue with the peer that sent it.
+        """Yield facts on where a peer got `copy`, which it had instead of the missed write.
 
-        Yields nothing if the peer got the copy before the write began, or from an earlier write.
+        `got` is the event in which it stored `copy`. If another peer sent it, that peer is
+        explained too. Copies that are older than the missed write need no explanation and yield
+        nothing.
         """
         is_earlier_write = got.cause == "write" and copy.version[1] < self._writer.transaction
         if got.tick < self._writer.tick or is_earlier_write:

@@ -45,7 +45,7 @@ class MissingReply(NamedTuple):
 
 
 def missing_replies(traced: TracedOperation, round_: Round) -> list[MissingReply]:
-    """Return an entry for each replica of the round whose reply was late or did not count."""
+    """Return an entry for each replica whose reply in this round was late, missing or unusable."""
     counted = round_.counted_replies()
     found = []
     for replica, exchange in round_.exchanges.items():

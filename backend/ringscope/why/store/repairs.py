@@ -1,4 +1,4 @@
-"""Find out which operation repaired a copy, and whose promise forced a new version.
+"""Find the repair that gave an old value a new version, and the operation that caused it.
 
 A repair stores an old value again. If it has a new version, it can replace a later write, and then
 an explanation has to name the operation that caused it.
@@ -25,10 +25,12 @@ from ringscope.why.facts.store import CopyRepaired
 
 
 class _RepairQuery(NamedTuple):
-    """The query round of a repair.
+    """What the query round of a repair revealed.
 
-    `settles` is true if a replica began the repair without a client. `overridden` maps each replica
-    to the version that it had promised to a client, which the repair overrides.
+    Attributes:
+        settles: Whether a replica began the repair by itself, and not for a client.
+        overridden: By replica, the version of the write for which it had reserved ("promised") the
+            key. The repair overrides these promises.
     """
 
     settles: bool
@@ -66,9 +68,10 @@ def find_repair(
 def _find_promises(
     cluster: Cluster, query: QueryRequest, earlier: Mapping[Version, _RepairQuery]
 ) -> Iterator[tuple[int, Version]]:
-    """Yield (replica, last version promised to a client) for the replicas with a promise.
+    """Yield (replica, version) for each replica that has reserved the key for a client's write.
 
-    If the promise was to an earlier repair, the version that this repair overrode is used.
+    If a replica reserved it for one of the `earlier` repairs instead, yield the version of the
+    write which that earlier repair overrode.
     """
     for peer in query.replicas:
         if promise := cluster.store_node(peer).replica.promises.get(query.key):

@@ -67,7 +67,8 @@ class Round:
     Args:
         all_replies: The replies to the whole operation, by replica. A late reply may count in the
             next round.
-        counts_declines: Whether a reply that declines a repair counts, as it does from rules 9 on.
+        counts_declines: Whether a reply that declines a repair counts towards the quorum. This is
+            so if the scenario's protocol version `RULES` is 9 or higher.
     """
 
     def __init__(
@@ -157,7 +158,10 @@ class RoundTracker:
         self._replies: dict[int, list[DeliveredReply]] = defaultdict(list)  # by replica
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Add the operation's messages of this tick to its rounds. The tick must be traced."""
+        """Add the operation's messages in `tick` to its rounds.
+
+        The tick must have been computed with message events switched on.
+        """
         coordinator = tick.cluster.store_node(self._started.coordinator).coordinator
         running = coordinator.pending.get(self._started.transaction)
         self._pending = running or self._pending
@@ -205,7 +209,10 @@ class RoundTracker:
         ]
 
     def _round(self, message: RoundMessage, tick: ComputedTick) -> Round:
-        """Return the last round if it has the same request and replicas, or else add a round."""
+        """Return the round that `message` belongs to, starting a new round if necessary.
+
+        A repeated request to the same replicas belongs to the current round.
+        """
         replicas, quorum = self._started.replicas, self._started.quorum
         if self._pending:
             replicas, quorum = self._pending.request.replicas, self._pending.quorum
@@ -248,7 +255,7 @@ def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> 
 
 
 def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait | None:
-    """Return how `replicas` are waiting for crashed peers, or None if they are not."""
+    """Return which crashed peers keep `replicas` from answering, or None if there are none."""
     nodes = [cluster.store_node(peer) for peer in replicas]
     wiped: list[int] = []
     ends_at = None

@@ -44,9 +44,9 @@ class StoreOutcome(ExplainedOutcome):
 
     @cached_property
     def _reasons(self) -> list[FailureReason]:
-        """The reasons why the operation was correctly refused. Empty if it was not.
+        """The reasons why the operation was refused, or [] if it was not correctly refused.
 
-        A buggy store can report a failure without a quorum, which is not such a refusal.
+        The list is also empty if a buggy store reported a failure without a quorum.
         """
         ended = self._ended
         is_refused = ended.outcome == "failure" and ended.answered >= self._traced.started.quorum
@@ -119,10 +119,10 @@ class StoreOutcome(ExplainedOutcome):
         return in_order(earlier, round_steps(self._traced, "root" if self._is_plain else "cause"))
 
     def _reason_steps(self) -> Iterator[ExplanationStep]:
-        """Yield a step for each reason for a refusal.
+        """Yield a step for each reason why the operation was refused.
 
-        An earlier operation is a root cause only if no fault is, and this operation succeeds
-        without it. A key that was never written is always a root cause.
+        Two reasons are marked as root causes. One is a key that was never written. The other is an
+        earlier operation without which this one succeeds, provided that no fault is to blame.
         """
         for fact in merge_facts(reason.fact for reason in self._reasons):
             writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
@@ -131,11 +131,18 @@ class StoreOutcome(ExplainedOutcome):
             yield new_step(fact, "root" if is_root else "cause")
 
     def notes(self) -> list[AnyFact]:
-        """Return the base notes, plus notes on ignored peers and on the state of a failed write."""
+        """Return the notes to show after the steps, such as caveats and suggested fixes.
+
+        For the built-in store, they also say whether an unsuccessful write can still take effect,
+        and whether the coordinator had removed all peers with the newest value.
+        """
         return [*self.left_out(), *self._write_state(), *super().notes()]
 
     def left_out(self) -> list[AnyFact]:
-        """Return a fact if the coordinator listed none of the peers that had the missed write."""
+        """Return a fact if a wrong answer ignored a write that only unlisted peers had.
+
+        Unlisted peers are those missing from the coordinator's member list.
+        """
         return [*self._missed.unlisted_holders()] if self._missed else []
 
     def cures(self) -> list[AnyFact]:
