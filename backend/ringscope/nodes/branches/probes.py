@@ -26,9 +26,12 @@ _JUMPS = ast.Return, ast.Raise, ast.Break, ast.Continue
 
 
 class Statement(NamedTuple):
-    """A statement of the user's code, and the branches (`ways`) that lead to it.
+    """A statement of the user's code, as listed for branch coverage.
 
-    `lines` excludes the lines of nested statements. `text` is the source of the first line.
+    Attributes:
+        lines: Its line numbers, without those of nested statements.
+        text: The source of its first line.
+        ways: The numbers of the branches that lead to it.
     """
 
     lines: range
@@ -37,7 +40,10 @@ class Statement(NamedTuple):
 
 
 class Condition(NamedTuple):
-    """A test, or one operand of `and` or `or` in a test, with the numbers of its two branches."""
+    """A condition in the user's code. In `if a and b`, `a` and `b` are separate conditions.
+
+    `if_true` and `if_false` are the branch numbers that are recorded for its two outcomes.
+    """
 
     line: int
     text: str
@@ -65,11 +71,11 @@ class Function:
 
 
 def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> list[Function]:
-    """Insert probes into all functions of `tree`, parsed from `text`, and return the functions.
+    """Insert calls that record branches (probes) into `tree`, and return its functions.
 
-    `names` counts the functions of each name across all files, and is updated here. Branch numbers
-    are derived from the name and this count instead of line numbers, because a class from a
-    notebook is still the same node after a comment is edited.
+    `text` is the source of `tree`. `names` counts the functions of each name across all files, and
+    is updated here. Branch numbers are derived from the name and this count, so they stay the same
+    if only a comment is edited.
     """
     functions, lines = [], text.encode().splitlines()
     assigned = _assigned_globals(tree)
@@ -86,7 +92,7 @@ def add_probes(tree: ast.Module, file: str, text: str, names: Counter[str]) -> l
 
 
 def _assigned_globals(tree: ast.Module) -> dict[str, frozenset[str]]:
-    """Map each global variable to the names in its value, such as the functions in a table."""
+    """Map each global variable to the names that occur in the statement that assigns it."""
     return {
         target.id: _mentions(stmt)
         for stmt in tree.body
@@ -111,7 +117,10 @@ def _functions(node: ast.AST, prefix: str) -> Iterator[tuple[str, _Function]]:
 
 
 class _Prober:
-    """Inserts probes into one function, and fills in its `statements` and `conditions`."""
+    """Inserts calls that record branches (probes) into one function.
+
+    It also fills in the `statements` and `conditions` of that `Function`.
+    """
 
     def __init__(self, function: Function, lines: Sequence[bytes], first_branch: int) -> None:
         self._function, self._lines, self._branches = function, lines, count(first_branch)
@@ -123,7 +132,10 @@ class _Prober:
         body.insert(_is_docstring(first), _probe_at(first, branch))
 
     def _block(self, body: list[ast.stmt], ways: Ways) -> Ways:
-        """Add probes to a block entered by the branches `ways`. Return those reaching its end."""
+        """Add probes to the statements in `body`, and return the branches that reach its end.
+
+        `ways` has the numbers of the branches that lead into `body`.
+        """
         statements, body[:] = [*body], []
         for statement in statements:
             body.append(statement)

@@ -18,7 +18,10 @@ from ringscope.parallel.locks import USERS_CODE
 
 
 class _Recorder:
-    """The object that probes call. `add` takes a branch number and must return None."""
+    """Receives the branches that a node takes. The instrumented code calls `add(branch)`.
+
+    `add` must return None.
+    """
 
     __slots__ = ("add",)
 
@@ -33,11 +36,13 @@ RECORDER = _Recorder()
 
 
 class ProbedCode:
-    """A node's functions compiled with probes. Functions whose source is unknown are skipped.
+    """A node's functions, recompiled with calls that record the branches taken (probes).
+
+    Lambdas, invariants, liveness conditions and functions without a known source are skipped.
 
     Attributes:
         functions: All functions that the instrumented files define.
-        replacements: Maps each function of the node to its code object with probes.
+        replacements: Maps each instrumented function to its new code object.
         places: The file and first line of each function in `replacements`.
     """
 
@@ -75,9 +80,10 @@ def probed_code(code: NodeCode) -> ProbedCode:
 
 
 def exclusively(code: NodeCode | None) -> AbstractContextManager[object]:
-    """Return the lock to hold while running `code`, in case another thread is `probing` it.
+    """Return the lock to hold while running `code`.
 
-    If `code` has no Python functions, return a context manager that does nothing.
+    The lock is needed because `probing` in another thread temporarily replaces the node's
+    functions. If `code` has no Python functions, the result is a context manager that does nothing.
     """
     return USERS_CODE if code and code.functions else nullcontext()
 
@@ -117,7 +123,7 @@ def _key(code: CodeType) -> tuple[str, int]:
 
 
 def _with_recorder(code: CodeType, filename: str) -> CodeType:
-    """Return `code` with the `RECORDER` in place of the placeholder."""
+    """Return a copy of `code` in which the constant `PLACEHOLDER` is replaced by `RECORDER`."""
 
     def replaced(constant: object) -> object:
         if isinstance(constant, CodeType):

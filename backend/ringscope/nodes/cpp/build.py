@@ -117,7 +117,7 @@ class _Build:
         return Built(program, self._compiler.name, flags, warnings, slips)
 
     def _make(self, program: Path, folder: Path) -> str:
-        """Build in `folder` with the Makefile's flags, and return the same JSON as `_link`.
+        """Build `program` in `folder`, and return the flags and the compiler's output as JSON.
 
         If the build fails and the Makefile names no C++ standard, try again with C++11. Code for
         the course may use features that were later removed, such as `throw(int)`.
@@ -183,7 +183,8 @@ class _Build:
     def _unit(self, unit: str | Path, roots: Sequence[str], flags: list[str], *more: str) -> Job:
         """Return the job that compiles the source file `unit`, with `more` as extra flags.
 
-        The cache key covers the student's files in `roots` and every file that they include.
+        `roots` names the student's files on which the result depends. The cached result is reused
+        until one of them, or a file that it includes, changes.
         """
         texts, tolerance = self._sources.modules, self._compiler.flags
         command = [*self._compiler.command, *_LINE_INFO_FLAGS, *flags]
@@ -203,7 +204,7 @@ class _Build:
     def _prelude(self, command: Sequence[str]) -> Path:
         """Write `prelude.h`, which is included before each source file, and return its path.
 
-        If precompiling is enabled, this also adds the job for it to `_headers`.
+        If precompiling is enabled, also add a job to `_headers` that precompiles it with `command`.
         """
         text = self._driver_texts["prelude.h"]
         prelude = self._entry(command, text) / "prelude.h"

@@ -109,7 +109,10 @@ class CppCode(NodeCode):
             self._asked.prepare(keys)
 
     def check_takes_members(self) -> None:
-        """Raise `ScenarioError` if the solution cannot run on a built-in membership protocol."""
+        """Raise `ScenarioError` if Ringscope cannot supply the solution's member list.
+
+        That is needed to run the student's store on a built-in membership protocol.
+        """
         if self._takes_members() == [[False]]:
             raise ScenarioError(
                 f"{self.name} cannot play on a built-in membership, which needs the template's "
@@ -145,7 +148,10 @@ class CppCode(NodeCode):
         return self._layouts[channel]
 
     def missing_return(self, stack: Sequence[Place]) -> Place | None:
-        """Find the end of a method whose missing `return` may explain a crash at `stack`."""
+        """Find a missing `return` that may have caused a crash with the call stack `stack`.
+
+        Returns the end of the method that lacks the `return`, or None if there is no such method.
+        """
         return next(missing_returns(self._sources.modules, self.built().warnings, stack), None)
 
     def describe_build(self) -> str:
@@ -159,7 +165,7 @@ class CppCode(NodeCode):
         return "".join(map(str, self.review.errors[:1]))
 
     def obstacles(self) -> list[str]:
-        """Return a message for each problem with the student's `make` or with submission."""
+        """Return a message for each problem that could make a submission lose points."""
         return self.review.obstacles
 
     def warnings(self) -> list[str]:

@@ -103,7 +103,8 @@ def build_error(name: str, printed: str, sources: NodeSources) -> BuildError:
 def _outdated_log_errors(glue_output: str, sources: NodeSources) -> list[Diagnostic]:
     """Return an error if the student's `Log` class does not match the current MP2 template.
 
-    This happens if it comes from MP1, or from an early version of MP2.
+    `glue_output` is the compiler's output for `glue.cpp`, where Ringscope implements that class.
+    The usual cause is a `Log.h` from MP1, or from an early version of MP2.
     """
     if (found := _OTHER_LOG.search(glue_output)) is None:
         return []
@@ -120,7 +121,7 @@ def _outdated_log_errors(glue_output: str, sources: NodeSources) -> list[Diagnos
 
 
 def _split_glue_output(printed: str) -> tuple[str, str]:
-    """Split compiler output where the messages for `glue.cpp`, the last file, begin."""
+    """Split compiler output into the parts about the student's files and about `glue.cpp`."""
     found = re.search(r"^.*glue\.cpp:", printed, re.MULTILINE)
     return (printed[: found.start()], printed[found.start() :]) if found else (printed, "")
 
@@ -171,9 +172,10 @@ def _place(text: str, files: Mapping[str, str]) -> _Place | None:
 def _find_mention(
     symbol: str, sources: NodeSources, use: str = r"(?<!\w){}\s*[(;=]"
 ) -> _Place | None:
-    """Return the first line where the unqualified name of `symbol` matches the pattern `use`.
+    """Return the first location in `sources` that mentions the C++ `symbol`, or None.
 
-    Files named after the symbol's class are searched first, and headers before other files.
+    `use` is the regular expression to search for, with `{}` for the name without its class. Files
+    named after the class are searched first, and headers before other files.
     """
     owner, _, word = symbol.rpartition("::")
     for path in sorted(

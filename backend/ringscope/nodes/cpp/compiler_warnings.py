@@ -49,7 +49,8 @@ _LIKELY_TYPOS = {
 def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
     """Return the warnings in compiler output about code that may fail on another machine.
 
-    Only the files in `paths` count, except for the course's framework. Duplicates are removed.
+    `paths` lists the solution's files. Duplicates and warnings about the course's framework files
+    are left out.
     """
     return _found(printed, paths, _HAZARDS)
 
@@ -57,16 +58,17 @@ def warnings_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
 def likely_typos_in(printed: str, paths: Iterable[str]) -> list[Diagnostic]:
     """Return the warnings in compiler output about likely typing mistakes, such as `=` for `==`.
 
-    Only the files in `paths` count, except for the course's framework. Duplicates are removed.
+    `paths` lists the solution's files. Duplicates and warnings about the course's framework files
+    are left out.
     """
     return _found(printed, paths, _LIKELY_TYPOS)
 
 
 def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[Diagnostic]:
-    """Return the warnings that may explain lost points. `texts` has the source files by path.
+    """Return the compiler warnings that may explain why a solution has lost points.
 
-    A missing `return` counts only if the result is used, because the course's template itself has
-    such functions, whose results are ignored.
+    All `warnings` are kept, except for a missing `return` whose result no caller uses. The course's
+    template itself has such functions. `texts` has the source files by path.
     """
     return [
         warning._replace(text="This line ends a function without `return`, and its result is used.")

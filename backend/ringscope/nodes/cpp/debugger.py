@@ -1,8 +1,8 @@
 """Replay a run of a C++ solution under gdb or lldb.
 
-The driver's only input is its pipe. A recording of everything that Ringscope sent through the pipe,
-called the *tape*, therefore repeats the run without Ringscope. Breakpoint conditions use the
-driver's variables `ringscope_tick`, `ringscope_peer` and `ringscope_message`.
+The C++ process receives all its requests through one pipe. A recording of these requests, called
+the *tape*, therefore repeats the run without Ringscope. Breakpoint conditions use the C++ variables
+`ringscope_tick`, `ringscope_peer` and `ringscope_message`.
 """
 
 import json
@@ -86,7 +86,10 @@ def write_replay(replay: Replay, program: Path, folder: Path) -> None:
 
 
 def debugger_command(name: str) -> list[str]:
-    """Return the command that starts "gdb" or "lldb". Run it in the folder of `write_replay`."""
+    """Return the command line that replays a run in the debugger `name`, "gdb" or "lldb".
+
+    Run it in the folder that `write_replay` has filled.
+    """
     script = ["-quiet", "-x"] if name == "gdb" else ["--source"]
     return [name, *script, SCRIPTS[name], f"./{PROGRAM}"]
 

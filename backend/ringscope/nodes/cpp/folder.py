@@ -83,7 +83,7 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
 
 
 def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
-    """Raise `ScenarioError` if `texts` include framework or node files that are missing."""
+    """Raise `ScenarioError` if a file in `texts` has an `#include` of a missing course file."""
     if any(_OWN_FRAMEWORK.search(without_comments(text)) for text in texts.values()):
         # The solution has its own framework. An unused include may remain in a comment or behind
         # `#if`.
@@ -100,7 +100,10 @@ def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
 
 
 def included(unit: str, files: Mapping[str, object], read: Callable[[str], str]) -> Iterator[str]:
-    """Yield the path `unit`, and each path in `files` that it includes directly or indirectly."""
+    """Yield the source file `unit`, and every file that it `#include`s directly or indirectly.
+
+    Only paths in `files` are followed. `read` returns the text of a path.
+    """
     found, waiting = {unit}, [unit]
     while waiting:
         yield (name := waiting.pop())
@@ -123,9 +126,10 @@ def units_of(sources: NodeSources) -> list[str]:
 
 
 def folder_of(sources: NodeSources, path: Path) -> Path | None:
-    """Return the folder on disk, at or below `path`, to which the paths in `sources` are relative.
+    """Return the folder on disk to which the paths in `sources` are relative.
 
-    Returns None if `path` is not a folder, or if its files no longer match `sources`.
+    `path` is where `sources` was loaded from. Returns None if `path` is not a folder, or if the
+    source files have changed since.
     """
     with suppress(ScenarioError):
         if path.is_dir() and read_solution(path, set()) == sources:
@@ -135,9 +139,10 @@ def folder_of(sources: NodeSources, path: Path) -> Path | None:
 
 
 def files_of(sources: NodeSources, path: Path) -> dict[str, UserFile]:
-    """Return all files of the folder or zip that `sources` came from, even if they are not built.
+    """Return all files in the solution's folder, including those that are not compiled.
 
-    Their paths are relative to the same folder as the paths in `sources`.
+    `path` is the folder or zip file that `sources` was loaded from. The keys are relative to the
+    same folder as the paths in `sources`.
 
     Raises:
         IntakeError, OSError, ScenarioError: If `path` can no longer be read.
@@ -185,7 +190,7 @@ def _is_built(name: str, recipe: str) -> bool:
 
 
 def is_for_mp1(recipe: str) -> bool:
-    """Return whether the Makefile text `recipe` builds MP1Node, and clearly not MP2Node."""
+    """Return whether the Makefile text `recipe` clearly builds only the first assignment, MP1."""
     text = strip_makefile_comments(recipe)
     return "MP1Node" in text and not (
         re.search(r"MP2Node|\*\.c", text) or _MAKE_INCLUDE.search(text)

@@ -87,7 +87,10 @@ _MEMBER = re.compile(r"\b(?!return|else|new|delete|using)\w+(?:[ \t>*&]+)([A-Za-
 
 
 def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
-    """Yield a diagnostic for each file or declaration that is needed but would not be handed in."""
+    """Yield a diagnostic for each needed file or declaration that would be lost on submission.
+
+    The course's script submits only the `MP1Node` and `MP2Node` files.
+    """
     texts = sources.modules
     if not _has_framework(texts):
         return
@@ -116,7 +119,8 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
 def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
     """Yield a diagnostic for each framework method that the student seems to have changed or added.
 
-    The course uses its own framework files, so these changes are lost when handing in.
+    Only the files in `_COMPARED` are checked. The course uses its own framework files, so these
+    changes are lost when handing in.
     """
     texts = sources.modules
     compared = (path for path in sorted(texts) if basename(path) in _COMPARED)

@@ -28,7 +28,9 @@ class CompilerError(Exception):
 
 
 def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
-    """Run the jobs that are not cached in `folder`, and return the output of all, cached or not.
+    """Run compiler `jobs` in parallel, with `folder` as the working folder. Return their output.
+
+    A job whose result is cached is not run again, and its stored output is used.
 
     Raises:
         CompilerError: If any command fails (after all have run), or if a command times out.

@@ -2,7 +2,7 @@
 
 `ENsend` receives only bytes, so the type of a message has to be guessed. A struct matches if its
 first field is the enum of message kinds, and its size equals that of the message. If there is no
-unique match, only the header that all messages share is decoded.
+unique match, at most the header that all messages share is decoded.
 """
 
 import re
@@ -74,8 +74,9 @@ def message_layouts(
 ) -> list[Layout]:
     """Return the layouts of the structs in the source file `unit` that may be messages.
 
-    Such a struct starts with an enum that has all names in `kinds`. Unless the result is cached,
-    the file is compiled again with full debug information. Returns an empty list if that fails.
+    A struct qualifies if its first field is an enum with all the message names in `kinds`. Unless
+    the result is cached, the file is compiled again with full debug information. Returns an empty
+    list if that fails.
     """
     compiler, texts = find_compiler(), sources.modules
     source_files = sorted((path, texts[path]) for path in included(unit, texts, texts.__getitem__))

@@ -33,7 +33,10 @@ class Place(NamedTuple):
 
 
 class Lines:
-    """Looks up and quotes source lines of a solution. `program` returns its executable's path."""
+    """Looks up and quotes the source lines of a C++ solution.
+
+    `program` is a function that returns the path of the solution's executable.
+    """
 
     def __init__(self, sources: NodeSources, program: Callable[[], Path]) -> None:
         self._texts, self._program = sources.modules, program
@@ -82,9 +85,11 @@ class Lines:
         return text[max(0, text.rfind(f"::{place.function}")) :]
 
     def endless_loop(self, samples: Sequence[bytes]) -> Place | None:
-        """Return the first line of the innermost loop that contains all the sampled stacks.
+        """Return the first line of the loop in which the student's code is stuck.
 
-        If no such loop is found, return a sampled line, or None if none is in the student's code.
+        `samples` has call stacks taken while the code was stuck, and the innermost loop around all
+        of them is chosen. Without such a loop, return a sampled line of the student's code, or else
+        None.
         """
         self._look_up(array("I", b"".join(samples)))
         stacks = [places[::-1] for places in map(self.of, samples) if places]

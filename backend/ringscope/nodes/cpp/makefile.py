@@ -1,7 +1,7 @@
 """Find the flags with which a plain `make` would compile each file of a solution.
 
-The flags come from `make --dry-run`. Its shell is replaced by `true`, so that no command in the
-Makefile is executed.
+The flags come from `make --dry-run`. Its shell is replaced by `true`, so that an ordinary Makefile
+executes no commands. This is not a sandbox, because a Makefile can override the shell.
 """
 
 import re
@@ -55,7 +55,7 @@ def make_flags(
 
 
 def forces_headers(sources: NodeSources) -> bool:
-    """Return whether the build file adds headers to the sources, as with `-include`."""
+    """Return whether the build file makes the compiler add a header, as `-include` does."""
     recipes = (text for name, text in sources.modules.items() if basename(name) in BUILD_FILES)
     return any(_FORCED_HEADER.search(strip_makefile_comments(recipe)) for recipe in recipes)
 

@@ -35,7 +35,7 @@ class CppMessage:
 
     Attributes:
         channel: The network that carries the message, `wire.MP1` or `wire.MP2`.
-        payload: The raw bytes. They may contain pointers and padding, so only text is compared.
+        payload: The raw bytes. They may contain pointers and padding.
         stack: The call stack at the time of sending.
         transaction: The client operation that the sender was handling, or 0 for none.
     """
@@ -64,7 +64,10 @@ class CppMessage:
 
     @property
     def keys(self) -> tuple[str, ...]:
-        """A tuple with the key of a request in the course's text format. Otherwise empty."""
+        """The store key that this message is about, as a tuple with one item, or `()` if unknown.
+
+        A key is only recognised in a request that `Message::toString` has formatted.
+        """
         found = _COURSE_TEXT.match(self.payload) if self.channel == MP2 else None
         return (
             (found[3].decode(errors="replace"),)
@@ -84,7 +87,7 @@ class CppMessage:
         return {"bytes": len(self.payload)}
 
     def contents(self) -> dict[str, str]:
-        """Return the decoded fields by name, with any bytes that cannot be decoded in hex.
+        """Return the decoded fields by name. Bytes that cannot be decoded are shown in hex.
 
         Use this only for display. The first call may run the compiler, and the result may contain
         padding or uninitialised values.

@@ -19,9 +19,11 @@ _OBJECT = re.compile(r"string|[*&<]")
 def missing_returns(
     texts: Mapping[str, str], warnings: Sequence[Diagnostic], stack: Sequence[Place]
 ) -> Iterator[Place]:
-    """Yield the last line of each method whose missing `return` may explain a crash at `stack`.
+    """Yield the last line of each method whose missing `return` may have caused a crash.
 
-    Such a method should return an object, and is called by a function in `stack`.
+    `stack` is the call stack of the crash, and `warnings` come from the compiler. A method
+    qualifies if it is declared to return a string, pointer or similar, and a function in `stack`
+    calls it.
     """
     callers = "".join(_method_at(texts.get(frame.file, ""), frame.line)[2] for frame in stack)
     for warning in warnings:
@@ -33,14 +35,17 @@ def missing_returns(
 
 
 def is_used(texts: Mapping[str, str], warning: Diagnostic) -> bool:
-    """Return whether any caller uses the result of the method whose `return` is missing."""
+    """Return whether any code seems to use the result of a method that lacks a `return`.
+
+    `warning` is the compiler's warning about that method. `texts` has the source files by path.
+    """
     name = _method_at(texts[warning.file], warning.line)[1]
     use = re.compile(rf"[=(,!&|?<]\s*(?:\w+\s*(?:->|\.)\s*)?{re.escape(name)}\s*\(")
     return bool(name) and any(use.search(without_comments(text)) for text in texts.values())
 
 
 def _method_at(text: str, line: int) -> tuple[str, str, str]:
-    """Return `(return type, name, remaining code)` of the last method that starts by `line`."""
+    """Return `(return type, name, code after the name)` for the method around `line`."""
     for name, first, code in reversed([*methods(text)]):
         if first <= line:
             returned, _, rest = code.partition(name)

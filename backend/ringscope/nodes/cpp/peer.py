@@ -74,7 +74,10 @@ class CppPeer(StoreWatcher):
 
     @property
     def disk(self) -> dict[str, Any]:
-        """The values in the peer's hash table, which a restart with `KEEP` restores."""
+        """The values in the peer's hash table, by key.
+
+        They survive a crash if the scenario restarts the peer with the option `KEEP`.
+        """
         return {key: copy.value for key, copy in self.copies.items()}
 
     @property
@@ -89,14 +92,18 @@ class CppPeer(StoreWatcher):
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
         """Make the peer start with the hash table that it had when it crashed.
 
-        `disk` is ignored, because the driver keeps its own copy of the table.
+        `disk` is ignored, because the C++ process keeps its own copy of the table.
         """
         self.keeps_keys = True
 
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Queue a call such as `clientCreate`, and return `now`, the tick to make it in."""
+        """Start a client operation by queuing a call such as `clientCreate`.
+
+        `shown` is the value for the operation's log line. Returns `now`, because the call is due in
+        this tick.
+        """
         number, kind, key, value = request.transaction, request.kind, request.key, request.value
         replicas = ring.replicas(key)
         started = OperationStarted(now, number, kind, key, shown, self._peer, replicas, quorum)
@@ -111,7 +118,7 @@ class CppPeer(StoreWatcher):
         self.is_leaving = True
 
     def abort_pending(self, now: int) -> None:
-        """End all operations that this peer coordinates as `lost`, because it is going down."""
+        """End all operations that this peer coordinates with the outcome "lost"."""
         for transaction in self._clients.waiting_at(self._peer):
             self._clients.end(now, transaction, "lost")
 
@@ -142,9 +149,10 @@ class CppPeer(StoreWatcher):
             self._emit(NodePrinted(self.now, self._peer, line.rstrip()))
 
     def _on_member(self, address: bytes, member: bytes, is_added: int, _stack: bytes) -> None:
-        """Log a join or removal, and update the member list.
+        """Handle a call of `logNodeAdd` or `logNodeRemove`, and write its log line.
 
-        Like the course's grader, this trusts the log even if the student's `memberList` differs.
+        If the solution uses both functions, these calls also define the peer's member list, as they
+        do for the course's grader.
         """
         verb = "joined" if is_added else "removed"
         self._log(address, f"Node {_address(member)} {verb} at time {self._host.clock(self._peer)}")

@@ -16,9 +16,10 @@ _BATCH = 256
 
 
 class SolutionPositions:
-    """Computes and caches ring positions by running the solution's hash functions.
+    """Computes and caches ring positions by running a C++ solution's hash functions.
 
-    If the solution crashes, the remaining positions of that request are 0.
+    Positions are computed in batches. If the solution crashes, the rest of the batch gets position
+    0.
     """
 
     def __init__(self, program: Callable[[], Path]) -> None:
@@ -40,7 +41,7 @@ class SolutionPositions:
         return self._keys[key]
 
     def prepare(self, keys: Sequence[str]) -> None:
-        """Cache the positions of many keys at once, because each request starts a process."""
+        """Compute and cache the positions of `keys`. This starts one process for all of them."""
         if new := [*dict.fromkeys(key for key in keys if key not in self._keys)]:
             if len(self._keys) > 8 * CACHED_KEYS:
                 self._keys, new = {}, [*keys]

@@ -108,9 +108,10 @@ class Process:
     def exchange(
         self, now: int, peers: int, options: int, calls: Sequence[Call], scale: int = 0
     ) -> list[Record]:
-        """Execute `calls` in the process, and return the records of what happened.
+        """Execute `calls` in the C++ process at tick `now`, and return records of what happened.
 
-        The module `wire` describes the arguments and the records.
+        `peers` is the number of peers, and `options` is a sum of the option bits in `wire`. The
+        resource limits grow with `scale`, and 0 disables them.
 
         Raises:
             ProcessEndedError: If the process has exited or does not respond.
@@ -156,9 +157,10 @@ class Process:
 
 
 def ask(program: Path, calls: Sequence[Call], options: int = 0) -> list[list[int]]:
-    """Execute `calls` on a fresh peer 1, and return their answers up to the first crash.
+    """Query a C++ solution outside any run, for example for the ring position of a key.
 
-    This starts a separate process, because the calls would change the memory of a run's process.
+    `calls` are executed on peer 1 in a new process, so that they cannot affect a run. Returns the
+    numbers that each call answers with. The list is shorter if the solution crashes.
     """
     process = Process(program, 0, "MAX_NNB: 10\nCRUD_TEST: CREATE\n", Launch())
     try:

@@ -54,7 +54,7 @@ class KeyPresence:
         met[started.transaction] = before
 
     def existed_during(self, started: OperationStarted) -> bool | None:
-        """Return whether the key of a pending operation has existed since that operation started.
+        """Return whether the key has existed during the pending operation `started`.
 
         True means all the time, False means never, and None means that it is uncertain.
         """
@@ -123,10 +123,10 @@ class LoggedClients(NodeClients):
         return next(filter(known.__contains__, re.split(r"\W+", entry)), entry) if known else entry
 
     def on_replica(self, answer: ReplicaAnswered, student_id: int) -> None:
-        """Record a result that a replica logged with the `transID` `student_id`.
+        """Record a result that a replica has logged, and report it as an event.
 
-        `answer.transaction` is the operation whose messages led to the log call. The result is
-        ignored unless that operation has the same kind and key.
+        The result is ignored if its kind or key differs from that of the operation
+        `answer.transaction`. `student_id` is the `transID` in the log line.
         """
         if answer.transaction in self._by_kind_and_key.get((answer.kind, answer.key), ()):
             self.record_student_id(answer.transaction, student_id)
@@ -134,10 +134,16 @@ class LoggedClients(NodeClients):
             self._emit(answer)
 
     def on_coordinator(self, answer: ReplicaAnswered, student_id: int) -> None:
-        """End the operation that matches a result which a coordinator has logged.
+        """End the client operation for which a coordinator has logged the result `answer`.
 
-        The match is by `student_id` (the logged `transID`), else by the operation that led to the
-        log call, else by age. Re-replication often logs as a coordinator too, and matches nothing.
+        The candidates are that coordinator's operations with the same kind and key. In order of
+        preference, choose:
+
+        1. The one whose `transID` is `student_id`.
+        2. The one that the peer was handling when it logged the result.
+        3. The oldest pending one whose `transID` is unknown.
+
+        There may be no match, because re-replication often logs as a coordinator too.
         """
         alike = filter(
             self.recent.__contains__, self._by_kind_and_key.get((answer.kind, answer.key), ())
@@ -157,9 +163,10 @@ class LoggedClients(NodeClients):
                 self.end(answer.tick, number, self._outcome_of_fail(self.pending[number]))
 
     def _note_stray(self, answer: ReplicaAnswered, student_id: int) -> None:
-        """Mark this peer's pending operations with the same `transID` as "unclear".
+        """Handle a logged result that matches no operation.
 
-        A result that was logged with the wrong kind or key may still be meant for them.
+        The student may have logged the wrong kind or key. So the peer's pending operations whose
+        `transID` is `student_id` are marked as "unclear".
         """
         for number in self.waiting_at(answer.peer):
             if self._ids.get(number) == student_id:
@@ -168,8 +175,10 @@ class LoggedClients(NodeClients):
     def _outcome_of_fail(self, call: ClientCall) -> Outcome:
         """Decide whether a logged "fail" means a missing key ("failure") or no quorum ("timeout").
 
-        It is a "failure" if the operation needs a key that is known to be absent. Otherwise it is a
-        "failure" only if the replicas refused, and no running peer has the key.
+        The result is "failure" in two cases:
+
+        - A read, update or delete is for a key that is known to be absent.
+        - At least two replicas have answered, all have refused, and the key is stored nowhere.
         """
         started = call.started
         exists, needs_key = self._presence.existed_during(started), started.kind != "create"

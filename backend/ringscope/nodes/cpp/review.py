@@ -74,9 +74,9 @@ def review(sources: NodeSources, built: Built) -> Review:
 
 
 def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
-    """Turn the first error into a "hand-in" diagnostic, with `advice` appended.
+    """Return the first of `errors` as a diagnostic of the kind "hand-in", with `advice` appended.
 
-    The errors come from a missing header, so the others only repeat the first or follow from it.
+    The other errors are dropped, because they follow from the same missing header.
     """
     return [error._replace(kind="hand-in", text=f"{error.text} {advice}") for error in errors[:1]]
 
@@ -91,7 +91,7 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def _errors(sources: NodeSources, has_stdint: bool = False) -> list[Diagnostic]:
-    """Compile the student's own files without Ringscope's prelude, and return the errors.
+    """Compile the student's files as their own `make` would, and return the errors.
 
     Returns an empty list if the check is not possible. `has_stdint` adds `<stdint.h>` to each file.
     """

@@ -29,7 +29,7 @@ class RunawayWatch:
         self._sent, self._logged = Allowance("messages", scale), Allowance("log", scale)
 
     def end_tick(self) -> None:
-        """Finish the counts of this tick, and start those of the next."""
+        """Start a new tick in the counts of sent messages and of log lines."""
         self._sent.end_tick()
         self._logged.end_tick()
 
@@ -40,9 +40,10 @@ class RunawayWatch:
         inboxes: Mapping[int, Sequence[Envelope[Any]]],
         records: Sequence[wire.Record],
     ) -> NodeFailed | None:
-        """Count the messages and log lines in `records`, which are the driver's reply to `calls`.
+        """Return the event that stops the run if the peers exceed a resource limit, or else None.
 
-        Returns the event that stops the run if any limit is exceeded, and None otherwise.
+        `records` is the C++ process's reply to `calls`. Its messages and log lines are added to the
+        counts. `inboxes` is used to name the messages that the peers were handling.
         """
         if not records:
             return None

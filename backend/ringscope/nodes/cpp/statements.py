@@ -1,9 +1,9 @@
 """Split the functions in a C++ file into statements, without a compiler.
 
-Advice needs to know which conditions and jumps decide whether a line runs. That takes only the
-nesting of statements, so expressions, declarations and lambdas are not parsed. Macros are not
-expanded, and both sides of an `#if` are read. Code that confuses this parser gives fewer
-statements, or an instrumented copy that does not compile, and the advice then names no branch.
+To explain a failure, Ringscope needs to know which conditions and jumps decide whether a line runs.
+The nesting of statements is enough for that, so expressions, declarations and lambdas are not
+parsed. Macros are not expanded, and both sides of an `#if` are read. If unusual code confuses this
+parser, the explanation just names no branch.
 """
 
 import re
@@ -37,16 +37,15 @@ class Span(NamedTuple):
 
 @dataclass(eq=False)
 class Statement:
-    """A statement in the body of a function.
+    """A statement in the body of a C++ function.
 
     Attributes:
         function: The name of the function, without its class.
-        code: The statement's own text without comments and literals. That of an `if`, a loop or a
-            `switch` is only its head, and that of a block is empty.
+        code: The statement's text, with comments and quoted literals masked. For an `if`, a loop or
+            a `switch` it is only the head, such as `if (x > 0)`. For a block it is empty.
         condition: The expression that an `if`, a loop or a `switch` tests, if it has one.
-        parent: None for the body of the function.
-        children: The statements of a block, the body of a loop or a `switch`, or the one or two
-            branches of an `if`.
+        parent: The enclosing statement, or None for the body of the function.
+        children: The statements that are nested directly in this one.
     """
 
     kind: StatementKind

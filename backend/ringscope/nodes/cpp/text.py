@@ -53,7 +53,7 @@ def enum_constants(text: str) -> Iterator[str]:
 
 
 def _evaluate(expression: str, constants: Mapping[str, int]) -> int | None:
-    """Return the value of a literal, of a shift of literals or of an earlier constant, or None."""
+    """Evaluate a C++ expression like `0x10`, `1 << 3` or a name in `constants`. None if unknown."""
     if not (literal := _INTEGER.fullmatch(expression)):
         return constants.get(expression)
     sign, digits, shift = literal.groups()

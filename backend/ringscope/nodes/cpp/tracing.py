@@ -44,9 +44,8 @@ class Probe(NamedTuple):
     """A call inserted into the student's code, which records an event whenever it runs.
 
     Attributes:
-        kind: A "statement" probe records that a statement starts. A "test" probe records the
-            outcome of one part of a condition between `&&` and `||`. A "value" probe records an
-            operand of the test whose event comes next.
+        kind: For `if (a < b && c)`, a "statement" probe records that the `if` starts. Two "test"
+            probes record the outcomes of `a < b` and `c`. Two "value" probes record `a` and `b`.
         text: The source text of a test or a value.
     """
 
@@ -56,7 +55,10 @@ class Probe(NamedTuple):
 
 
 class TraceEvent(NamedTuple):
-    """One execution of a probe. `value` is an operand, a test's outcome (1 or 0), or else 0."""
+    """One execution of a tracing call (a `Probe`) in the student's code.
+
+    `value` is the value of an operand, or the outcome of a test as 1 or 0. It is 0 for a statement.
+    """
 
     probe: Probe
     value: float

@@ -31,7 +31,11 @@ class PeerVariables(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, numbers: Sequence[int], table: Mapping[str, str]) -> "PeerVariables":
-        """Create an instance from the driver's answer to `SHOW_MEMBER` and the hash table."""
+        """Create an instance from the `numbers` that the C++ process reports, and the hash `table`.
+
+        `numbers` has `inGroup`, `heartbeat`, and then the id, heartbeat and timestamp of each
+        member.
+        """
         starts = range(2, len(numbers), 3)
         members = [ListEntry(*numbers[at : at + 3]) for at in starts[:MAX_ROWS]]
         rows = sorted(table.items())[:MAX_ROWS]

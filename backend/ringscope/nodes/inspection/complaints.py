@@ -11,10 +11,10 @@ from ringscope.phrasing import join_words
 
 
 def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | None:
-    """Return a message about the first use of the real clock or of unseeded randomness.
+    """Return an error message about the first use of the real clock or of unseeded randomness.
 
-    The message also lists the lines of similar calls. Calls whose result is only printed are
-    ignored. Returns None if no other call remains.
+    Calls whose result is only printed are harmless. Returns None if all `calls` are harmless. The
+    message also lists up to five lines with similar calls.
     """
     used = [call for call in calls if not _only_prints(code, call)]
     if not used:
@@ -63,7 +63,10 @@ def _only_prints(code: NodeCode, call: OutsideCall) -> bool:
 
 
 def _definition(source: str, label: Label) -> int | None:
-    """Return the line that defines `label.word`: the nearest to `label.near`, or the outermost."""
+    """Return the number of the line in `source` that defines the name `label.word`, or None.
+
+    Among several, choose the nearest to line `label.near`, or the least indented if that is 0.
+    """
     try:
         nodes = ast.walk(ast.parse(source))
     except SyntaxError:

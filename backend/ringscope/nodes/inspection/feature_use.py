@@ -1,7 +1,8 @@
 """Detect whether a node uses `members`, `replicas` and `disk`. This decides which checks apply.
 
-The class may declare its use. Otherwise a few peers are observed in a short trial run. Code that
-the trial does not reach may still run in another scenario, so there it is enough to mention a name.
+The class may declare its use. Otherwise a few peers are observed in a short trial run. A feature
+also counts as used if its name occurs in code that the trial did not reach, because another
+scenario may reach that code.
 """
 
 import warnings
@@ -51,7 +52,11 @@ class FeatureUse(NamedTuple):
 
     @classmethod
     def of(cls, uses: Iterable[str], are_observed: bool = True) -> "FeatureUse":
-        """Build the features from strings such as "disk" and "members=". See `Mentions.uses`."""
+        """Create an instance from the names of the features that a node uses.
+
+        The names are "members" (read), "members=" (assigned), "replicas", "disk" and "ages". The
+        last one sets `leaves_suspicion`.
+        """
         found = {*uses}
         reads = not found.isdisjoint(("members", "replicas"))
         used = "members=" in found, reads, "replicas" in found, "disk" in found
@@ -61,9 +66,11 @@ class FeatureUse(NamedTuple):
 def features_of(
     cls: type[Node], members: Mapping[str, Any], operations: Iterable[str], mentions: Mentions
 ) -> FeatureUse:
-    """Detect which features a node class uses, by running it in a short trial.
+    """Detect which features of `Node` the class `cls` uses, by running a few peers briefly.
 
-    The trial executes the user's code, so it may modify state that the class shares.
+    `members` has the attributes and methods of the class. A declaration among them, such as
+    `uses_disk = True`, takes precedence. The user's code is executed, so it may modify shared
+    state.
     """
     # If the node's own code uses such a name, it is not a declaration. Nodes for release 0.8 may do
     # so.
@@ -96,10 +103,10 @@ def features_of(
 
 
 class _Trial:
-    """A short run on a fault-free network, in which clients try each operation and a peer crashes.
+    """A short run that shows which features of `Node` a class uses.
 
-    `uses` collects the features seen, named as in `Mentions.uses`, plus "ages" for
-    `leaves_suspicion`.
+    The network has no faults. Clients try each operation, and one peer crashes. `uses` collects the
+    names of the features, in the form that `FeatureUse.of` takes.
     """
 
     def __init__(self, members: Mapping[str, Any], operations: Iterable[str], keeps: bool) -> None:
@@ -134,9 +141,10 @@ class _Trial:
         self._call(peers[1].handler("leave"))
 
     def _leaves_suspicion(self, node: Node) -> bool:
-        """Return whether `members` may hold last-heard ticks, and the node has no `suspects`.
+        """Return whether Ringscope should derive the node's suspects from its `members`.
 
-        This must neither run the node's code nor be recorded as a use of `members`.
+        That is the case if the node has no `suspects`, and `members` seems to map peers to ticks.
+        This check must not run the node's code, or count as a use of `members`.
         """
         is_own = "members" in self.members
         members = getattr_static(node, "members") if is_own else vars(Node)["members"].__get__(node)

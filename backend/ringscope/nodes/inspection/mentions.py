@@ -1,6 +1,7 @@
 """Search the bytecode of a node and its helpers for `members`, `replicas` and `disk`.
 
-Release 0.8 decided from these mentions alone which features a node uses. Its stored runs still do.
+The result helps to decide which features of `Node` a class uses. For runs that release 0.8 has
+stored, it is the only evidence.
 """
 
 from collections.abc import Collection, Container, Iterator
@@ -21,8 +22,8 @@ class _Mention(NamedTuple):
     """One occurrence of `members`, `replicas` or `disk` in the bytecode.
 
     Attributes:
-        is_set: It is an assignment to an attribute of `self`, or of the first parameter.
-        is_conditional: Its line can be executed without reaching it.
+        is_set: Whether it is an assignment, such as `self.members = ...`.
+        is_conditional: Whether its line may run without reaching it, as in `x and self.disk`.
     """
 
     name: str
@@ -53,10 +54,11 @@ class Mentions:
         return code in self._codes
 
     def uses(self, executed: Container[tuple[object, int | None]] = ()) -> set[str]:
-        """Return the mentioned features: "members", "replicas", "disk" or "members=" (assigned).
+        """Return the features that the code names: "members", "members=", "replicas" or "disk".
 
-        Mentions on the (code, line) pairs in `executed` are ignored, because a trial has already
-        shown what these lines do.
+        "members=" means that `members` is assigned. `executed` has the (code, line) pairs that a
+        trial run has already observed. Names on those lines are skipped, unless a condition in the
+        line may have bypassed them.
         """
         left = [m for m in self._found if m.is_conditional or (m.code, m.line) not in executed]
         assigned = {mention.name for mention in left if mention.is_set} | {*self._members}

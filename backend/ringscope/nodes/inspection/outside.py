@@ -37,8 +37,8 @@ class OutsideCall(NamedTuple):
 class OutsideWatch:
     """Records uses of the real clock and of unseeded randomness. It is too slow for real runs.
 
-    Pass `is_loading=True` while the user's files are imported. Random values that follow a call
-    like `random.seed(1)` are then treated as constants.
+    Pass `is_loading=True` while the user's files are imported. After a call like `random.seed(1)`,
+    uses of the `random` module are then not recorded.
 
     Attributes:
         calls: The recorded calls, in order.
@@ -52,7 +52,10 @@ class OutsideWatch:
 
     @contextmanager
     def watching(self, is_on: bool = True) -> Iterator[None]:
-        """Record calls inside the block, or suspend recording if `is_on` is False."""
+        """Record uses of the real clock and of unseeded randomness inside the `with` block.
+
+        If `is_on` is False, suspend the recording inside the block instead.
+        """
         before: Any = sys.getprofile()
         sys.setprofile(self._on_event if is_on else None)
         try:
@@ -129,9 +132,10 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
 
 
 def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.stmt], bool]:
-    """Return a predicate for whether a statement of one scope affects only printed output.
+    """Return a function that tells whether a statement affects nothing but printed output.
 
-    `outer` names the variables that code outside the scope may read.
+    `statements` has all statements of one function or module. `outer` names its variables that
+    other code may read.
     """
     begun: set[ast.stmt] = set()
 

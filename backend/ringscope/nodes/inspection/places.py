@@ -13,7 +13,7 @@ from typing import Any, NamedTuple
 
 
 class Label(NamedTuple):
-    """How messages name an object, and where to look for its definition.
+    """The `name` of a shared object for error messages, and hints for finding its definition.
 
     Attributes:
         module: The module that defines the object.
@@ -32,8 +32,9 @@ class MutableObject:
 
     Attributes:
         can_be_written: Whether `write` can restore the object.
-        is_endless: The object cannot be restored, but never repeats a value, like a counter.
-            Repeating the run therefore shows whether it has an effect.
+        is_endless: Whether the object keeps producing new values and cannot be restored, like
+            `itertools.count`. If such an object affects a run, a second run gives a different
+            result.
     """
 
     can_be_written, is_endless = True, False
@@ -61,7 +62,7 @@ class MutableObject:
 
 
 class _Container(MutableObject):
-    """A list, dict, set, deque, bytearray or array."""
+    """Saves and restores the items of a list, dict, set, deque, bytearray or array."""
 
     def read(self) -> list[Any]:
         return [*self.holder, *self.holder.values()] if self._is_dict else [*self.holder]
@@ -134,7 +135,7 @@ class Namespace(MutableObject):
                 (holder if self._is_dict else vars(holder))[name] = value
 
     def label_of(self, name: str) -> Label:
-        """Return the label of the variable or attribute `name`."""
+        """Return the `Label` that error messages use for the variable or attribute `name`."""
         whole = f"{self.label.name}.{name}".lstrip(".")
         if self._is_dict or self._is_class:
             return Label(whole, self.label.module, name)
@@ -148,7 +149,10 @@ class Namespace(MutableObject):
 
 
 class LibraryNamespace(Namespace):
-    """The globals of a library module, without functions and submodules, which may load lazily."""
+    """The global variables of a library module.
+
+    Functions, classes and submodules are ignored, because a library may add them on first use.
+    """
 
     def read(self) -> dict[str, Any]:
         """Return the module's variables, except for callables and modules."""
@@ -159,7 +163,7 @@ class LibraryNamespace(Namespace):
 
 
 class _Cell(MutableObject):
-    """A variable of a closure."""
+    """Saves and restores a variable of a closure."""
 
     def read(self) -> list[Any]:
         return gc.get_referents(self.holder)
@@ -172,7 +176,7 @@ class _Cell(MutableObject):
 
 
 class _Generator(MutableObject):
-    """A `random.Random`."""
+    """Saves and restores the state of a `random.Random`."""
 
     def read(self) -> object:
         return self.holder.getstate()
@@ -230,9 +234,9 @@ _KEPT_BY_PYTHON = frozenset({
 
 
 def mutable_parts_of(value: Any, label: Label) -> Iterable[MutableObject]:
-    """Yield a `MutableObject` for each mutable part of `value`, such as its items or attributes.
+    """Yield up to two `MutableObject`s that track `value`: for its contents and its attributes.
 
-    `value` must not be a module or a class.
+    Nested values are not visited. `value` must not be a module or a class.
     """
     kind, names = type(value), {base.__name__ for base in type(value).__mro__}
     if isinstance(value, list | dict | set | deque | bytearray | array):

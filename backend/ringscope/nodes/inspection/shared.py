@@ -83,7 +83,10 @@ class SharedState:
         self.add(cls)
 
     def add(self, root: object) -> None:
-        """Track a class or a module, and every object that is reachable from it."""
+        """Track the class or module `root`, and the mutable objects that are reachable from it.
+
+        The search stops after `MAX_OBJECTS` objects in total.
+        """
         self._follow([root], Label(""))
         self._explore()
         while self._libraries:
@@ -96,16 +99,17 @@ class SharedState:
         return [obj for obj, content in found if obj not in ignored and obj.differs(content)]
 
     def reset(self, mutables: Iterable[MutableObject]) -> None:
-        """Restore the initial contents of the given objects."""
+        """Restore the initial contents of `mutables`. Some, such as iterators, cannot be reset."""
         for mutable in mutables:
             if mutable.differs(self.initial[mutable]):
                 mutable.write(self.initial[mutable])
 
     @contextmanager
     def as_loaded(self) -> Iterator[None]:
-        """Reset all shared objects to their initial contents for the duration of the block.
+        """Reset the shared objects to their initial contents for the duration of the `with` block.
 
         Afterwards the previous contents are restored, because other runs may still be in progress.
+        Caches are only cleared, and iterators cannot be reset.
         """
         before = {mutable: mutable.read() for mutable in self.changed()}
         self.reset(before)
@@ -189,7 +193,10 @@ class SharedState:
         self._follow([type(value)], label)
 
     def _is_cached_method(self, value: Any) -> bool:
-        """Return whether `value` is a cached method, which is harmless as `self` is in its keys."""
+        """Return whether `value` is a method of the node with a `functools` cache.
+
+        Such a cache is harmless. Its keys include `self`, so peers share no entries.
+        """
         if not hasattr(type(value), "cache_info"):
             return False
         members = (member for base in self._cls.__mro__ for member in vars(base).values())
@@ -206,7 +213,7 @@ class SharedState:
             self._follow([value], label._replace(name=name, word=word))
 
     def _add_variables(self, variables: dict[str, Any], only: Collection[str] | None) -> None:
-        """Track the globals of a module. `only` limits the names, as needed for a notebook."""
+        """Track the global `variables` of a module. If `only` is given, track just those names."""
         module, key = str(variables.get("__name__")), id(variables)
         self.modules.add(module)
         if (key, "") in self._variables:
@@ -220,7 +227,7 @@ class SharedState:
             self._add(Namespace(variables, Label("", module), None if only is None else new))
 
     def _add_library(self, module: ModuleType) -> None:
-        """Track the attributes of a library that the user's code names, such as `os.environ`."""
+        """Track the attributes of a library that the user's code mentions, like `os.environ`."""
         name, words = module.__name__, sorted(self._words - _OF_THE_INTERPRETER)
         if name == "numpy" and "random" in words:  # NumPy imports this submodule lazily.
             self._follow([module.random], Label(name))

@@ -12,9 +12,10 @@ from typing import Any
 def tracing(
     is_wanted: Callable[[CodeType], bool], on_line: Callable[[FrameType], None]
 ) -> Iterator[None]:
-    """Call `on_line` for each line executed inside the block by code that `is_wanted` accepts.
+    """Inside the `with` block, call `on_line` for each executed line of selected functions.
 
-    `on_line` may be called again for the same line when a call on that line returns.
+    `is_wanted` selects the functions by their code objects. `on_line` may be called again for the
+    same line when a call on that line returns.
     """
 
     def trace(frame: FrameType, event: str, _: object) -> Any:
@@ -36,7 +37,7 @@ def tracing(
 
 @contextmanager
 def silence() -> Iterator[None]:
-    """Discard everything printed or logged inside the block. Only the real run should show it."""
+    """Discard everything that is printed or logged inside the `with` block."""
     level, modules = logging.root.manager.disable, len(sys.modules)
     handlers = {logger: [*logger.handlers] for logger in _loggers()}
     out, errors = _Muted(sys.stdout), _Muted(sys.stderr)

@@ -142,7 +142,11 @@ class NodeCode:
 
     @classmethod
     def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
-        """Add any files to `folder` that the class needs besides its imports. A subclass hook."""
+        """Add the files that the class `node` needs, other than its imports, to `folder`.
+
+        `file` is the name of the node's main file. This does nothing by default, and subclasses
+        override it.
+        """
 
     def __reduce__(self) -> tuple[Any, ...]:
         if self.sources:
@@ -154,7 +158,10 @@ class NodeCode:
         return _from_pickle, (self.reference, cls, self.scenario, bases, whole, self.texts)
 
     def _adopt(self, workload: DeclaredWorkload, notes: list[str]) -> None:
-        """Use the operations of `workload` instead of the store's, and validate its model."""
+        """Make the node handle the operations of `workload`, and check the workload's own code.
+
+        Warnings are appended to `notes`.
+        """
         self.operations, self.model_classes = workload.handled, workload.cls.__mro__
         for name, method in workload.methods.items():
             if is_deferred(method):
@@ -166,7 +173,11 @@ class NodeCode:
             notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
 
     def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:
-        """Use the class's `RingLayout`, if any. It is found by type, so no name is reserved."""
+        """Use the class's `RingLayout`, if it has one, to place peers and keys on the ring.
+
+        If a layout occurs only in a method or among the global `variables`, a warning is added to
+        `notes`.
+        """
         if found := [value for value in self.members.values() if type(value) is RingLayout]:
             self.layout = CheckedLayout(found[-1], self)  # A subclass's layout comes last.
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
@@ -211,7 +222,10 @@ class NodeCode:
 
     @cached_property
     def features(self) -> FeatureUse:
-        """How the node uses `members`, `replicas` and `disk`. The first access runs a trial."""
+        """How the node uses `members`, `replicas` and `disk`.
+
+        The first access runs a few peers briefly to find out.
+        """
         with self.shared.as_loaded():
             return features_of(self.cls, self.members, self.operations, self._mentions)
 
@@ -225,7 +239,10 @@ class NodeCode:
 
     @cached_property
     def assumed_features(self) -> FeatureUse:
-        """The `features` as release 0.8 guessed them, from the names in the code alone."""
+        """The node's use of `members`, `replicas` and `disk`, guessed from the names in its code.
+
+        Release 0.8 worked this way, so its stored runs need this instead of `features`.
+        """
         named = FeatureUse.of(uses := self._mentions.uses(), are_observed=False)
         may_leave = "members=" in uses and not self._mentions.has_name("suspects")
         return named._replace(leaves_suspicion=may_leave)
@@ -252,7 +269,10 @@ class NodeCode:
         return ""
 
     def obstacles(self) -> list[str]:
-        """Return the problems that would make a submission of this code earn no points."""
+        """Return a message for each problem that could cost points when the code is handed in.
+
+        Python code has none.
+        """
         return []
 
     def warnings(self) -> list[str]:
@@ -280,14 +300,15 @@ class NodeCode:
         )
 
     def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
-        """Record an error in the function `compiled` as `mistake`, unless one is already recorded.
+        """Store the error message `sentence` in `self.mistake`, unless that is already set.
 
-        This does not stop the run, so that stored runs still replay the same way.
+        The message gets the location of the function `compiled`, or of its `line` if given. The run
+        is not stopped, so that stored runs still replay the same way.
         """
         self.mistake = self.mistake or self._with_line(compiled, sentence, line)
 
     def _doubt(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
-        """Record a warning about a line that does nothing. The run still counts."""
+        """Record the warning `sentence` about the function `compiled`. It changes no verdict."""
         if (doubt := self._with_line(compiled, sentence, line)) not in self._doubts:
             self._doubts.append(doubt)
 
@@ -302,7 +323,7 @@ class NodeCode:
         return path if path in self.sources.modules else PurePath(path).name
 
     def is_handler(self, name: str) -> bool:
-        """Return whether Ringscope calls a method of this name."""
+        """Return whether `name` is the name of a handler, such as `start`, `tick` or `on_ping`."""
         return bool(_HANDLER.fullmatch(name)) or name in self.operations
 
     def _check_handlers(self) -> None:
@@ -352,7 +373,10 @@ def from_source(name: str, source: str) -> NodeCode:
 
 
 def from_folder(name: str, folder: NodeFolder) -> NodeCode:
-    """Load a node from `folder`, and start over whenever it turns out to need another file."""
+    """Load the Python node whose files `folder` collects. Raises `ScenarioError` on failure.
+
+    If the node turns out to need another file, that file is added and loading starts again.
+    """
     while True:
         text = folder.sources().text
         if (reference := reference_of(name, text)) in LOADED:
@@ -388,7 +412,7 @@ def _sources_of(reference: str, text: str) -> NodeSources:
 
 
 def _code_class(cls: type[Node]) -> type[NodeCode]:
-    """Return `NodeCode`, or the subclass of it that `cls` selects, as `Program` does."""
+    """Return `ProgramCode` if `cls` is a `Program`, and `NodeCode` for an ordinary node."""
     return getattr(cls, "__code_class__", NodeCode)
 
 
@@ -431,9 +455,10 @@ def _execute(
 
 
 def from_class(cls: type) -> NodeCode:
-    """Freeze the current state of `cls` as a `NodeCode`.
+    """Return a `NodeCode` for a class from a notebook or a script.
 
-    Raises `ScenarioError` if `cls` is not a subclass of `Node`.
+    The class is copied, so that redefining it later does not change the result. Raises
+    `ScenarioError` if `cls` is not a subclass of `Node`.
     """
     if not issubclass(cls, Node):
         raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")

@@ -40,10 +40,10 @@ _REFERENCE = re.compile(rf"([A-Za-z0-9_-]{{1,40}})(@[0-9a-f]{{{DIGEST_DIGITS}}})
 
 
 def node_folders() -> list[Path]:
-    """Return the folders to search for nodes, ending with the built-in examples.
+    """Return the folders to search for nodes, in order. The built-in examples come last.
 
-    In such a folder, `raft.py` is the current version, and `raft@DIGEST.py` is kept for old runs.
-    In a server's folder, each file contains a complete node in the form of `NodeSources.text`.
+    A public server searches only its own folder. In each folder, `raft.py` is the current version
+    of a node, and `raft@DIGEST.py` is kept for old runs.
     """
     if only := os.environ.get(_ONLY_FOLDER):
         return [Path(only)]
@@ -53,10 +53,10 @@ def node_folders() -> list[Path]:
 
 @contextmanager
 def offering(folder: Path, only: bool) -> Iterator[None]:
-    """Make this process and its children search `folder` for nodes first, inside the block.
+    """Inside the `with` block, make this process and its children search `folder` for nodes first.
 
-    If `only` is True, refuse any node that has no file `NAME.py` there, even if it is already
-    loaded.
+    If `only` is True, a node is available only if `folder` has its file `NAME.py`. This also
+    applies to nodes that are already loaded.
     """
     variable = _ONLY_FOLDER if only else _FIRST_FOLDER
     before, os.environ[variable] = os.environ.get(variable, ""), str(folder)
@@ -69,7 +69,8 @@ def offering(folder: Path, only: bool) -> Iterator[None]:
 def load_node(path: Path, looked_at: set[Path] | None = None) -> NodeCode:
     """Load the node at `path` with all files that it needs. Raise `ScenarioError` on failure.
 
-    Every path that could affect the result is added to `looked_at`, even if loading fails.
+    If the set `looked_at` is given, paths to watch for changes are added to it, even if loading
+    fails.
     """
     name, is_kept, _ = path.stem.partition("@")
     paths = set() if looked_at is None else looked_at
@@ -138,10 +139,10 @@ def find_node(reference: str) -> NodeCode:
 
 
 def before_workloads(code: NodeCode) -> NodeCode:
-    """Return the release 0.8 version of `code` if it is an example that has gained a workload.
+    """Return the version of an example node that the runs of release 0.8 need.
 
-    That version handles the operations of the key-value store. Any other code is returned
-    unchanged.
+    In that release, the example `counter` had no workload and handled the operations of the
+    key-value store. Any other `code` is returned unchanged.
     """
     earlier = _BEFORE_WORKLOADS.get(code.name)
     if earlier and code.source == read_source(NODES_DIR / f"{code.name}.py"):

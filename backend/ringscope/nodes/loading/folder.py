@@ -87,7 +87,10 @@ class NodeFolder:
         return sources
 
     def include(self, folders: Sequence[str]) -> None:
-        """Add entire folders, given relative to the main file. Raise `MoreFiles` if any is new."""
+        """Add entire `folders` to the node. Their paths are relative to its main file.
+
+        Raises `MoreFiles` if any folder is new, so that loading starts again.
+        """
         new = [name for name in folders if name not in self._folders]
         for name in new:
             directory = Path(os.path.realpath(Path(self._main).parent / os.path.expanduser(name)))
@@ -107,9 +110,10 @@ class NodeFolder:
             raise MoreFiles
 
     def on_missing(self, parts: list[str], is_inside: bool) -> None:
-        """Look here for a module that `NodeImporter` lacks. If found, add it and raise `MoreFiles`.
+        """Search the user's folder for a module that the node imports but does not have yet.
 
-        `parts` is the dotted name. `is_inside` means that the name is relative to the folder `top`.
+        If the module is found, add it and raise `MoreFiles`, so that loading starts again. `parts`
+        is its name, split at the dots. `is_inside` means that the name is relative to `self.top`.
         """
         outline, known = self.outline, len(self.outline.modules)
         added = (entry for entry in sys.path if entry not in self._search_path)
@@ -168,10 +172,10 @@ class NodeFolder:
         }
 
     def _find_default_encodings(self) -> Iterator[tuple[str, bool]]:
-        """Yield (warning, is_misread) for each non-ASCII file that was opened without an encoding.
+        """Yield `(warning, is_misread)` for each data file that the node may have decoded wrongly.
 
-        Nothing is yielded if this system defaults to UTF-8. `is_misread` is True if the file is
-        valid UTF-8, so that this system has certainly decoded it wrongly.
+        These are the non-ASCII files that it opened without an encoding, on a system whose default
+        is not UTF-8. `is_misread` is True if the file is valid UTF-8.
         """
         usual = codecs.lookup(locale.getpreferredencoding(False)).name
         for path in sorted(self._without_encoding):

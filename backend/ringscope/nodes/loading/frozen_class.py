@@ -22,11 +22,11 @@ from ringscope.user_classes import closure_values, own_copies, own_members
 
 
 def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
-    """Return a frozen subclass of `cls`, its fingerprint, and the fingerprint of its closures.
+    """Copy `cls`, so that later notebook cells cannot change it. Return the copy and two texts.
 
-    The subclass has its own copy of the globals that it uses, and is guarded against endless loops.
-    The first fingerprint is a text that changes whenever the behaviour of the class may change. The
-    second is the same for the functions in its closures.
+    The copy is a subclass with its own globals and with guards against endless loops. The texts are
+    fingerprints from which a digest is computed. The first describes the code and values of the
+    class, and the second describes the functions in its closures.
     """
     freezer = _Freezer()
     members = {name: freezer.copy(name, value) for name, value in own_members(cls, Node).items()}
@@ -121,7 +121,7 @@ def _words(code: CodeType) -> object:
 
 
 def is_compiled_from(code: CodeType, source: str) -> bool:
-    """Return whether `code` seems to be compiled from `source`, with or without loop guards."""
+    """Return whether `code` seems to come from `source`, via `compile` or `compile_guarded`."""
     with suppress(SyntaxError, KeyError):
         pair = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]
         return any(_is_alike(variant, code) for variant in pair)
@@ -129,7 +129,10 @@ def is_compiled_from(code: CodeType, source: str) -> bool:
 
 
 def _guarded(code: CodeType) -> CodeType:
-    """Recompile `code` with loop guards. Return it as it is if its source is missing or changed."""
+    """Recompile `code` so that an endless loop raises an error.
+
+    Returns `code` itself if its source is missing or has changed.
+    """
     source = "".join(linecache.getlines(code.co_filename))
     with suppress(SyntaxError, KeyError):
         plain, guarded = _compiled(source, code.co_filename)[code.co_qualname, code.co_firstlineno]

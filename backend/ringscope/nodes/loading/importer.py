@@ -159,7 +159,7 @@ class NodeImporter:
 
 
 def _open(*arguments: Any, **options: Any) -> Any:
-    """Look up `builtins.open` on each call, because `NodeFolder.watching` replaces it."""
+    """Call the current `builtins.open`, which `NodeFolder.watching` may have replaced."""
     return builtins.open(*arguments, **options)
 
 

@@ -22,7 +22,10 @@ if _rounds_ > {MAX_ROUNDS}:
 
 
 def compile_guarded(source: str | ast.Module, filename: str) -> CodeType:
-    """Compile a module so that its loops raise after `MAX_ROUNDS`. May raise `SyntaxError`."""
+    """Compile a module so that a loop raises `RuntimeError` after `MAX_ROUNDS` iterations.
+
+    This covers `for` and `while` statements, but not comprehensions. May raise `SyntaxError`.
+    """
     tree = _LoopGuard().visit(ast.parse(source, filename) if isinstance(source, str) else source)
     code: CodeType = compile(tree, filename, "exec", dont_inherit=True)
     return code

@@ -25,9 +25,10 @@ _MAX_STEPS = 12
 
 
 class Outline:
-    """The files that `main` imports, resolved as if Python ran it as a script or in its package.
+    """Finds the user's files that the Python file `main` imports, without executing anything.
 
-    `listing` returns the names in a folder, and `read` returns the text of a file.
+    `listing` is a function that returns the names in a folder, and `read` returns the text of a
+    file.
 
     Attributes:
         modules: The text of `main` and of each file that it imports, directly or not, by path.
@@ -65,10 +66,11 @@ class Outline:
                     self.find(parts, level, path)
 
     def find(self, parts: Sequence[str], level: int = 0, origin: str = "") -> tuple[str, list[str]]:
-        """Resolve the dotted name `parts`, and add every file on the way.
+        """Find the file that an import refers to, and add it and its packages to `modules`.
 
-        Returns the last file found ("" if there is none) and the remaining parts of the name. For a
-        relative import, `level` is the number of leading dots and `origin` is the importing file.
+        `parts` is the imported name, split at the dots. For a relative import, `level` is the
+        number of leading dots and `origin` is the importing file. Returns the file ("" if there is
+        none) and the rest of `parts`, such as a class name.
         """
         if not level:
             location = self._find_location(parts[0])
@@ -80,7 +82,11 @@ class Outline:
     def descend(
         self, location: str, parts: Sequence[str], is_folder: bool = False
     ) -> tuple[str, list[str]]:
-        """Resolve `parts` inside the module or package at `location`. Return the same as `find`."""
+        """Find the file for the dotted name `parts` inside the module or package at `location`.
+
+        The file is added to `modules`. Returns it ("" if there is none) and the rest of `parts`.
+        `is_folder` means that `location` is a folder, even if `location.py` exists.
+        """
         is_package = self._is_package(location)
         if not (is_package or is_folder) and self._has(f"{location}.py"):
             self.add_file(f"{location}.py")
@@ -110,7 +116,11 @@ class Outline:
         return [*dict.fromkeys(files or ())]
 
     def _lineage(self, path: str, name: Sequence[str], steps: int) -> list[str] | None:
-        """Return the files that define the class `name` and its bases, or None if it is no node."""
+        """Return the files that define the class `name` and its bases, or None if it is not a node.
+
+        `name` is looked up in the file `path`. At most `steps` aliases and base classes are
+        followed.
+        """
         for stmt in _statements(self._syntax[path]) if name and steps else ():
             meanings: list[tuple[str, list[str]]] = []
             match stmt:

@@ -40,15 +40,17 @@ _SLACK = 3
 
 
 class ProgramCode(NodeCode):
-    """A user's `Program` subclass with the program's files. Creating one may start a trial run.
+    """A user's `Program` subclass with the program's files.
+
+    Creating one may start a trial run, which measures the program's timing without faults.
 
     Attributes:
         files: The same as `sources`, but never None.
         size: The number of peers in the default group.
         pace: The results of the trial run.
         judges_lists: Whether the member list was identified reliably enough to be checked.
-        unjudged: If the program may be a failure detector but is not checked as one, a message with
-            the reason and the fix. Otherwise "".
+        unjudged: A message that explains why the member lists are not checked, and how to fix that.
+            It is "" if they are checked, or if the program is not a failure detector.
     """
 
     language = "program"
@@ -145,13 +147,19 @@ class ProgramCode(NodeCode):
 
     @property
     def detects_within(self) -> tuple[int, int] | None:
-        """The class's `detects_within` setting converted to ticks, or None if it is not set."""
+        """The ticks within which the first peer, and all peers, must remove a crashed peer.
+
+        None if the user's class does not set `detects_within`.
+        """
         bounds = self.settings.detects_within
         return bounds and (self.ticks(bounds[0]), self.ticks(bounds[1]))
 
     @property
     def settle_ticks(self) -> int:
-        """The tick by which the group should work if there are no faults, as a multiple of 10."""
+        """The tick by which the program should have started up on all peers, without faults.
+
+        It is rounded up to a multiple of 10.
+        """
         started = self.ticks(starts_at(self, self.size) + 1)
         return _rounded(max(started, (self.pace.settled or self.ticks(5)) * 3 // 2))
 
@@ -159,8 +167,8 @@ class ProgramCode(NodeCode):
     def _recovery_ticks(self) -> int:
         """The default number of ticks that the program gets to recover from faults.
 
-        A program with clients gets at least 300, since a fault-free trial reveals no reconnect
-        timers.
+        A program with clients gets at least 300, because its delays for reconnecting are not
+        measured.
         """
         if self.operations:
             return max(300, self.ticks(10), _SLACK * self.settle_ticks)
@@ -175,7 +183,7 @@ class ProgramCode(NodeCode):
 
     @property
     def defaults(self) -> Sequence[tuple[str, int]]:
-        """The default scenario settings derived from the trial, as (key, value) pairs."""
+        """Default scenario settings that fit the program's timing, as (key, value) pairs."""
         lasting = 500 if self.operations else self._cleanup_ticks + 100
         return (
             ("TICKS", self.settle_ticks + lasting),
@@ -187,7 +195,10 @@ class ProgramCode(NodeCode):
     # --- the trial ------------------------------------------------------------------------------
 
     def _measured(self, member_list: str) -> Pace:
-        """Return the results of the trial run, which are cached in memory and on disk."""
+        """Measure the program's timing in a trial run, or return the cached result.
+
+        `member_list` is the variable that holds the member list, "*" to guess it, or "" for none.
+        """
         own_sources = [path.read_bytes() for path in sorted(GUEST.parent.rglob("*.py"))]
         key = sha256(repr((self.reference, self.settings.python, own_sources)).encode()).hexdigest()
         cache_files = [folder / key for folder in _pace_folders()]
@@ -263,7 +274,7 @@ class ProgramCode(NodeCode):
             yield f"{name}: some peer never answers clients, so progress is not judged"
 
     def _default_scenario(self) -> str:
-        """Return the default scenario: a crash after start-up, and operations around it."""
+        """Return the default scenario's text, with any client operations and usually one crash."""
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
         lines = [(tick, op.text) for tick, op in zip(ticks, self._requests(), strict=False)]
@@ -287,7 +298,10 @@ def _rounded(ticks: int) -> int:
 
 
 def _with_clients(cls: type[Node]) -> type[Node]:
-    """Return a subclass whose operations are dummies with the signature of a node's handlers."""
+    """Return a subclass of `cls` whose operation methods take a `client` and do nothing.
+
+    `NodeCode` expects this signature. The real methods run only in the peers' own processes.
+    """
     members = own_members(cls, Node)
     workload = members.get("workload", "store")
     model = WORKLOADS.get(workload) if isinstance(workload, str) else workload

@@ -97,13 +97,16 @@ def _without_comments(text: str) -> str:
 
 
 def _is_data(path: Path, source: str) -> bool:
-    """Return whether the program may read this file. Notes and licences name unrelated hosts."""
+    """Return whether the program `source` probably reads the data file `path`.
+
+    Other files, such as a README, are skipped because they may name unrelated hosts.
+    """
     is_likely = path.name in source or re.search("host|peer|node|member|conf|intro", path.stem)
     return bool(is_likely) and path.suffix not in (".py", ".md")
 
 
 def _commands(source: str) -> Iterator[Guess]:
-    """Guess the commands to type for joining and leaving: the word itself, or a menu number."""
+    """Guess what a user must type to make the program join and leave, such as `join` or `1`."""
     for name, word in (("types", "join"), ("leaves", "leave")):
         for typed in (word, *re.findall(rf"(?i)(\d)[.):] ?{word}", source)):
             if re.search(rf"(?:[=!]=|case|in [(\[]|startswith\() ?['\"]{typed}['\"]", source):
@@ -189,8 +192,7 @@ def _arguments(text: str, known: Mapping[str, str]) -> Iterator[str]:
 def _value(name: str, known: Mapping[str, str]) -> str:
     """Guess the value of a command-line argument from its name, or return the name in capitals.
 
-    `known` has the settings guessed so far, the most common `port`, and perhaps the format of the
-    `introducer` argument.
+    `known` has the guesses so far, under keys such as "hosts", "port" and "introducer".
     """
     words = {*re.findall("[a-z]+", re.sub("(?<=[a-z])(?=[A-Z])", "_", name).lower())}
     is_local = "ports" in known

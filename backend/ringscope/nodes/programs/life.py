@@ -57,7 +57,8 @@ class Version(Protocol):
 class StartParameters(NamedTuple):
     """The parameters with which a peer of a program starts or restarts.
 
-    `member_list` names the variable that holds the member list. "*" reports every likely variable.
+    `member_list` names the variable that holds the member list. With "*", the peer reports every
+    variable that looks like a member list.
     """
 
     peer: int
@@ -76,18 +77,19 @@ _TAPE = Tape()
 def starts_at(version: Version, peer: int) -> float:
     """Return the earliest time, in seconds, at which the program starts on `peer`.
 
-    People start a group's members one by one, the introducer first. With clients, all start at
-    once.
+    If the program serves clients, all peers start at 0. Otherwise they start one by one, beginning
+    with peer 1, as if a person started them.
     """
     return 0.0 if version.operations or peer == 1 else _HEAD_START + _STAGGER * (peer - 2)
 
 
 class Incarnation:
-    """One incarnation of a peer, from its start to its crash.
+    """One peer of a user's program, from its start to its crash.
 
-    Replies come from the `Tape` cache if possible, and a process is started only for a new request.
-    The methods raise `ScenarioError` if the program cannot be run. `digest` is a hash of all
-    requests so far, and so identifies the state of the peer.
+    The peer runs in its own process, which replies to requests such as "run one tick". Replies are
+    cached, so the process starts only when a reply is missing from the cache. The methods raise
+    `ScenarioError` if the program cannot be run. `digest` is a hash of all requests so far, and so
+    identifies the state of the peer.
     """
 
     def __init__(self, version: Version, birth: StartParameters) -> None:
@@ -120,7 +122,10 @@ class Incarnation:
     ) -> tuple[int | None, list[Step]]:
         """Run the peer for one tick. Return its next wake-up tick (or None) and the steps it took.
 
-        Each request is `(client, operation, arguments)`. Client 0 is used for "leave" and `KILL`.
+        Args:
+            skew: The offset of the peer's wall clock, in ticks.
+            packets: The `(sender, packet)` pairs that arrive in this tick.
+            requests: `(client, operation, arguments)` triples. "leave" and "kill" have client 0.
         """
         wake, steps = self._ask((tick, skew, packets, requests))
         return wake, steps
@@ -137,10 +142,9 @@ class Incarnation:
         self._process, self._done = None, 0
 
     def repeat(self, machine: Machine) -> None:
-        """Replay all requests on another `machine`, where memory addresses differ.
+        """Check that the program is deterministic, by replaying all requests on another `machine`.
 
-        Raises `ScenarioError` if a reply differs, which means that the program is not
-        deterministic.
+        Memory addresses differ there. Raises `ScenarioError` if the peer behaves differently.
         """
         self.close()
         self._catch_up(machine)
@@ -164,7 +168,11 @@ class Incarnation:
         return answer
 
     def _catch_up(self, machine: Machine | None = None) -> Process:
-        """Start the process if necessary, replay the requests it has missed, and return it."""
+        """Return the peer's process, after replaying the requests that it has not yet seen.
+
+        It has missed those that the cache answered. If there is no process yet, one is started on
+        `machine`, or else on the default machine.
+        """
         if self._process is None:
             version = self._version
             machine = machine or machine_of(version.reference, version.files, version.settings)
