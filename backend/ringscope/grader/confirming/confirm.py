@@ -50,9 +50,11 @@ _MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
 
 
 class Confirmed(NamedTuple):
-    """A solution's current grade (`standing`) during or after its confirmation.
+    """The grade of a C++ solution while or after it is run with the course's own driver.
 
-    `official` holds the runs with the course's driver if they decide the points, and is else None.
+    Attributes:
+        standing: The grade so far.
+        official: The runs with the course's driver, or None if they do not decide the points.
     """
 
     standing: Standing
@@ -78,9 +80,9 @@ def confirm(
     error of the machine, such as an `OSError`, is not raised but leaves the solution unconfirmed.
 
     Args:
-        live: The grade with Ringscope's driver in `scenarios`, which all have the same code.
+        live: The provisional grade, from running `scenarios` with Ringscope's driver.
         folder: The folder or zip file that the code was read from, or None if unknown.
-        seeds: The seeds of the grading. The following numbers are added until there are enough.
+        seeds: The seeds to run. If there are too few, more are added by counting up.
         explains: Whether to improve the advice, which can take as long as the runs.
         jobs: How many commands may run at the same time, or None for one per core.
     """
@@ -112,11 +114,10 @@ def confirm(
 def with_official_points(
     reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
 ) -> list[Report]:
-    """Return the `reports` with their checks replaced by the official ones, where the two differ.
+    """Return `reports` with the points of `code` corrected by its runs with the course's driver.
 
-    Each report is compared with the official runs that have the same seed. The last report also
-    covers the seeds that the confirmation added, and uses the worst of these seeds. Only scenarios
-    that run `code` are affected.
+    Each report is corrected by the `official` runs with the same seed. If there are runs with
+    further seeds, they count towards the last report, which gets the worst result.
     """
     is_passed = not official.failures
     overruled = {f"{s.name}.code" for s in scenarios if s.code is code and is_passed}
@@ -134,7 +135,11 @@ def with_official_points(
 
 
 def _choose_section(live: Section, official: Section | None) -> Section:
-    """Return `official` if its results differ, or else `live`, whose run the user can watch."""
+    """Return the checks to report for a scenario that ran with both drivers.
+
+    If the results differ, those with the course's driver (`official`) count. Otherwise `live` is
+    kept, because the user can watch that run in the dashboard.
+    """
     if official is None:
         return live
     results = ([(c.points, c.passed) for c in section.checks] for section in (live, official))
@@ -249,10 +254,9 @@ class _Confirmer:
         return self._decided(standing, Confirmation("passed", summary, count, count, notes))
 
     def _check_seed(self) -> list[str]:
-        """Repeat one failed run of a scenario that fails only sometimes, with the same seed.
+        """Test whether the seed reproduces an occasional failure, by repeating one failed run.
 
-        Returns a note if the repetition passes, because the seed then does not reproduce the
-        failure.
+        Returns a note for the student if the repeated run passes, and otherwise an empty list.
         """
         official = self._official
         for name, seed, run in official.failures:

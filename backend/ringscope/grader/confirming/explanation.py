@@ -2,10 +2,10 @@
 
 The strongest evidence is preferred:
 
-1. The line at which a sanitizer detects a crash of the official program.
+1. The line at which a sanitizer detects a crash.
 2. The messages that fill the course's network.
-3. The failed step in a live run that also fails, with another seed if necessary.
-4. The causes that the log of the official run suggests.
+3. The diagnosis of a run with Ringscope's driver that also fails, with another seed if necessary.
+4. The causes that the log of the failed run suggests.
 """
 
 import re
@@ -41,7 +41,12 @@ def explain_official_runs(
     official: OfficialRuns,
     program: SeededProgram,
 ) -> Standing:
-    """Return the grade `live` with its advice updated to explain the `official` runs."""
+    """Return the provisional grade `live` with advice on the runs with the course's driver.
+
+    Args:
+        official: The finished runs with the course's driver.
+        program: The built solution, which is run again to locate a crash.
+    """
     if (failure := _choose_failure(live, official)) is None:
         return _with_harmless_crash(live, official, program)
     name, seed, run = failure
@@ -66,7 +71,10 @@ def explain_official_runs(
 
 
 def is_only_slow(live: Standing) -> bool:
-    """Return whether the live advice is about a time limit, which the course does not have."""
+    """Return whether the defect reported in the grade `live` is merely that the code is slow.
+
+    Only Ringscope has this time limit, so the course may still give full points.
+    """
     return live.next is not None and live.next.id == "too-slow"
 
 
@@ -90,7 +98,10 @@ def describe_driver_differences(
 
 
 def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
-    """Choose the failed run to explain: preferably a crash, then one in the advised scenario."""
+    """Choose which failed run in `official` to explain, or return None if none failed.
+
+    A crash is preferred, and then a run of the scenario that the advice in `live` is about.
+    """
     advised = None if is_only_slow(live) else live.scenario
     return min(
         official.failures,
@@ -102,7 +113,7 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
 def _with_harmless_crash(
     live: Standing, official: OfficialRuns, program: SeededProgram
 ) -> Standing:
-    """Add a warning to `live` if an official run crashed without losing points.
+    """Return the grade `live` with a warning if a run in `official` crashed but lost no points.
 
     The course's MP1 grader ignores a crash, but the same code would earn nothing in MP2.
     """
@@ -133,7 +144,10 @@ def _crash_cause(report: CrashReport) -> Cause:
 
 
 def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
-    """Return the cause if a full network explains the failed official run, or else None."""
+    """Return a diagnosis if the run failed because undelivered messages filled the network.
+
+    Otherwise the result is None.
+    """
     checks = [check for check in failure.run.section.checks if not check.passed]
     causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
     measured = next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)

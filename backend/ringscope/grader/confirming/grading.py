@@ -1,4 +1,4 @@
-"""Confirm the points of each C++ solution in a grading that covers several scenarios and seeds."""
+"""Correct a grading of several scenarios and seeds by running C++ with the course's own driver."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -33,7 +33,7 @@ class DecidedGrading(NamedTuple):
 
     @property
     def confirmations(self) -> list[Confirmation]:
-        """The results of the official runs, one for each C++ solution."""
+        """The result of running each C++ solution with the course's own driver."""
         return [standing.confirmation for standing in self.standings if standing.confirmation]
 
 
@@ -80,9 +80,13 @@ def decide_grading(
 def confirm_standing(
     live: Standing, code: NodeCode, membership: str | None, folder: Path
 ) -> Iterator[Standing]:
-    """Confirm the provisional grade `live` with the course's driver, yielding it after each step.
+    """Confirm the provisional grade `live` of C++ `code` by running it with the course's driver.
 
-    `live` is a result of `standing_of`. The last item is the final grade. See `confirm`.
+    Yields the updated grade after each step, so the last item is the final grade.
+
+    Args:
+        membership: The name of a built-in membership protocol that replaces the student's, or None.
+        folder: The folder or zip file that the code was read from.
     """
     from ringscope.grader.confirming.confirm import confirm
 
@@ -114,6 +118,6 @@ def comparison_of(
 
 
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:
-    """Map the `reference` of each run's code to the path that the user gave for that code."""
+    """Return the path that the user gave for the code of each run, keyed by `code.reference`."""
     named = ((run.scenario.code, run.node or (run.source if run.is_node else None)) for run in runs)
     return {code.reference: file.path for code, file in named if code and isinstance(file, Named)}

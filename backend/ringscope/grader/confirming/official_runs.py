@@ -61,10 +61,10 @@ class OfficialRuns:
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
 
     def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:
-        """Return each scenario's checks for the seed in `seeds` that loses the most points.
+        """Return the checks of each scenario for the worst of `seeds`.
 
-        The first such seed wins a tie. A scenario that was not run with that seed gets the checks
-        of `seeds[0]`, if it has any.
+        The worst seed is the one that loses the most points over all scenarios. A scenario that was
+        not run with it uses `seeds[0]` instead.
         """
 
         def sections_at(seed: int) -> dict[str, Section]:

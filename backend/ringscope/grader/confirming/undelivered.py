@@ -1,7 +1,7 @@
 """Find the messages with which a solution fills the course's network.
 
-Ringscope's network drops a message to a failed peer, but the course's network keeps it forever. So
-we count such messages in a live run, where the kind of each and the line that sends it are known.
+Ringscope's network drops a message to a failed peer, but the course's network keeps it forever. We
+count such messages in a run with Ringscope's driver, which shows their kinds and who sends them.
 """
 
 from collections import Counter
@@ -24,7 +24,10 @@ _NEARLY_FULL = wire.MAX_SENT * 9 // 10
 
 
 def find_full_network(inputs: RunInputs) -> Cause | None:
-    """Run `inputs`, and return a cause if undelivered messages would fill the course's network."""
+    """Run a C++ solution, and predict whether undelivered messages fill the course's network.
+
+    If so, the result names the most frequent of these messages. Otherwise it is None.
+    """
     code = cast(CppCode, inputs.scenario.code)
     backlog: Counter[tuple[str, bytes]] = Counter()  # Keyed by (kind, sender's call stack).
     running: set[int] = set()

@@ -182,9 +182,8 @@ class LoggedGroup:
 def _count_peers(records: Records) -> int:
     """Infer the number of peers from the highest peer number in the log.
 
-    The framework's `APP` lines are used if there are any, and otherwise all lines. If the highest
-    number is more than twice the number of different peers, it probably comes from a garbled
-    address, so the number of different peers is returned instead.
+    An implausibly high number probably comes from a garbled address. In that case the distinct
+    peers are counted instead.
     """
     created = {record.peer for record in records.of(CreatedRecord)}
     known = created or {record.peer for record in records if record.peer != UNNAMED}
@@ -248,15 +247,14 @@ class LoggedRequest:
 
 
 class LoggedRequests:
-    """All client requests in a log, each matched with its replies and results.
+    """All client requests in a log, each matched with the lines that report its outcome.
 
-    Transaction numbers are unreliable, because some solutions count them per peer or log -1. So a
-    replica's reply is assigned to the latest earlier request of the same kind and key. For a
-    coordinator's result, we prefer a request that this peer received, and then one whose replicas
-    logged the same transaction number.
+    Transaction numbers are unreliable, because some solutions count them per peer or log -1. So
+    lines are matched mainly by operation kind, key and tick. A replica's line goes to the latest
+    matching request. A coordinator's line preferably goes to a request that this peer received.
 
     Attributes:
-        unmatched: The replies and results that belong to no request.
+        unmatched: The lines of replicas and coordinators that belong to no request.
     """
 
     def __init__(
@@ -307,11 +305,10 @@ class LoggedRequests:
         return requests[max(start, end - MAX_CANDIDATES) : end]
 
     def redundant_copies(self, group: LoggedGroup, replicas: int) -> tuple[int, list[ResultRecord]]:
-        """Find the copies of keys that stabilisation made although they were not needed.
+        """Find the copies of keys that were made during repair although they were not needed.
 
-        A `create success` line without a client's create means that the peer stored a copy. The
-        copy is needed if that peer does not have the key and fewer than `replicas` live peers do.
-        Copies that are not logged cannot be detected.
+        A logged `create success` without a client's request counts as a copy. It is unneeded if the
+        peer already has the key, or if at least `replicas` live peers do.
 
         Returns:
             The number of copies that were lost when peers failed, and the unneeded copies.
@@ -338,10 +335,10 @@ class LoggedRequests:
         return lost, redundant
 
     def stale_results(self) -> list[tuple[ResultRecord, ResultRecord]]:
-        """Find the reads and stabilisation copies that have an old value after an update.
+        """Find the log lines that read or copy a key's old value after the key was updated.
 
         Returns:
-            Pairs of the coordinator's success record for the update, and the stale record.
+            Pairs of the line that reports the update's success, and the line with the old value.
         """
         updates = {
             result.line.number: request for request in self.all for result in request.successes
@@ -376,7 +373,7 @@ class LoggedRequests:
 
 
 def is_copy(result: ResultRecord) -> bool:
-    """Return whether `result` is a replica's `create success` line, so that it stored a copy."""
+    """Return whether `result` is a `create success` line, logged by a replica that stored a key."""
     return result.kind == "create" and result.role == "server" and result.ok
 
 
@@ -475,11 +472,10 @@ class CourseLog:
 
     @cached_property
     def stopped_at(self) -> int | None:
-        """The last tick of the log if the program stopped early, or None if there is no sign of it.
+        """The last tick of the log if the program seems to have stopped early, or else None.
 
-        The sign is that a line is missing which the course's framework always writes. Its driver
-        logs failures and operations at fixed ticks, and other lines follow each of them. With the
-        course's logger, peer 1 also logs the time every 500 ticks while it is alive.
+        A stop is assumed if a line that the course's framework always writes is missing, such as an
+        operation at its fixed tick. It is also assumed if the log ends right at such an event.
         """
         records, last = self.records, self.records.last_tick
         if records.of(TimeRecord) or last >= self.conditions.ticks - 1:
@@ -495,7 +491,10 @@ class CourseLog:
 
     @property
     def time_is_due(self) -> bool:
-        """Whether this log would contain peer 1's `@@time` line if the run had finished."""
+        """Whether a complete run would have written the line `@@time=500` to this log.
+
+        The course's framework makes peer 1 log that line, so its absence suggests an early stop.
+        """
         long_enough = self.conditions.ticks > TIME_LINE_INTERVAL
         # A program that is compiled without DEBUGLOG logs neither starts nor the time. MP1 does not
         # work without that flag, so we assume that it is set there.

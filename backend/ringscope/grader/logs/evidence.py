@@ -61,10 +61,10 @@ class LogSet(msgspec.Struct, frozen=True):
         path: The name of the set in messages and results.
         kind: The assignment. It may be None if there is a `problem`.
         evidence: The candidate logs for each scenario that is graded.
-        scenario: The scenario of the set's only log, if the user specified it. None means that the
-            course's scenarios apply.
+        scenario: The scenario that the user specified for a set with a single log. None means that
+            the course's scenarios apply.
         problem: The reason why the set cannot be graded at all, or None.
-        needs_scenario: Whether the problem is that the log's scenario could not be determined.
+        needs_scenario: Whether grading is impossible until the user specifies the scenario.
     """
 
     path: str
@@ -124,9 +124,8 @@ def collect_evidence(
         found: The student's logs. There must be at least one.
         unread: A sentence about each other file that may contain logs but could not be read.
         scenario: The scenario that the user specified for logs whose names do not give one.
-        is_whole: Whether to grade the whole assignment, including scenarios without a log. If None,
-            the whole assignment is graded unless there is only one log and its name gives no
-            scenario.
+        is_whole: Whether scenarios without a log are graded too. None means yes, except for a
+            single log whose name gives no scenario.
     """
     logs, notes, doubts = _with_short_paths(found), list[str](), [*unread]
     # Start with the innermost folders, because each may contain a complete series of runs.
@@ -204,9 +203,10 @@ def _are_in(folder: str, logs: Sequence[FoundLog]) -> bool:
 
 
 def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) -> list[FoundLog]:
-    """Return the logs without byte-for-byte duplicates.
+    """Return `logs` without those that seem to be byte-for-byte copies of another log.
 
-    Each dropped log is described in `notes`, and also in `doubts` if it may be a separate run.
+    A sentence about each dropped log is appended to `notes`. If the log may really come from a
+    separate run, one is also appended to `doubts`.
     """
     sizes, by_content = Counter(log.file.size for log in logs), defaultdict(list)
     for log in logs:

@@ -78,7 +78,10 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         return {rubric: section for rubric, section in both.items() if section is not None}
 
     def official_of(self, test: str) -> Section:
-        """Return the official checks of the scenario named `test`."""
+        """Return the official checks of the scenario named `test`.
+
+        If no check has that name, as for a custom scenario, all checks of `section` are returned.
+        """
         name = MEMBERSHIP_TESTS.get(test, test)
         checks = [check for check in self.section.checks if check.id.split(".")[0] == name]
         # A custom scenario is the only one in its set, so all checks belong to it.
@@ -106,9 +109,10 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def deciding_checks(self) -> list[Check]:
-        """The checks that determine whether the student passes, including `verdict` if it is set.
+        """The checks that determine whether the student passes.
 
-        If `verdict` has passed, it overrules the failed checks, so they are left out.
+        Staff can overrule the checks with the extra check `verdict`, which is then included. If it
+        has passed, the failed checks are left out.
         """
         if self.verdict is None:
             return self.checks
@@ -261,7 +265,11 @@ def _count_points(
 def _notes_on_unrestored_file(
     log_set: LogSet, test: str, section: Section, edition: EditionName
 ) -> Iterator[str]:
-    """Yield a note if the submitted file would get other points than the log recovered from it."""
+    """Yield a note if repairing the student's log file changed its points.
+
+    Ringscope grades the log that it recovers from a damaged file, but the course's script would
+    grade the file as it is. `section` has the checks of the recovered log.
+    """
     restored = log_set.logs.get(test)
     if isinstance(restored, RestoredLog):
         given = _count_points(log_set, test, "official", edition, restored.given)
@@ -302,7 +310,12 @@ BINS = 9
 
 
 class LostCheckCount(NamedTuple):
-    """How many log sets lost points in one check: `sets` out of a total of `of`."""
+    """The number of submissions that lost points in one check.
+
+    Attributes:
+        sets: The number of log sets (submissions) that lost points.
+        of: The number of log sets that were graded.
+    """
 
     check: str
     title: str
@@ -343,7 +356,10 @@ class ClassSummary(NamedTuple):
         return self.statistics_of("log sets")
 
     def statistics_of(self, things: str) -> str:
-        """Return the `statistics` sentence, with the plural noun `things` instead of "log sets"."""
+        """Return a sentence with the count, mean, median and range of the totals.
+
+        `things` is the plural noun for what was graded, such as "programs".
+        """
         full = sum(total >= self.max for total in self.totals)
         return (
             f"{len(self.totals)} {things}, {full} with full marks; mean {mean(self.totals):.1f} of "
@@ -368,7 +384,10 @@ class ClassSummary(NamedTuple):
 
 
 def summarize_class(grades: Iterable[GradedLogSet]) -> list[ClassSummary]:
-    """Return a summary for each assignment and rubric in `grades`."""
+    """Return a summary of the points for each assignment and rubric in `grades`.
+
+    Grades with different maximum points are summarised separately.
+    """
     groups: dict[tuple[Assignment, Rubric, int], list[GradedLogSet]] = {}
     for grade in grades:
         for rubric, section in grade.sections.items():

@@ -121,9 +121,9 @@ class _Reader:
         self._left_out += max(0, len(data) - capacity)
 
     def _parse_block(self, block: bytes) -> None:
-        """Keep the relevant lines of `block`, which must contain only complete lines.
+        """Store the lines of `block` that affect the grade. The block must end at a line's end.
 
-        `_left_out` must be the number of bytes that were cut from the first line.
+        If its first line was too long, `self._left_out` must be the number of bytes cut from it.
         """
         number, position = self._count, 0
         spans = _relevant_lines(block)

@@ -59,7 +59,7 @@ class Guess(NamedTuple):
     is_store: bool = False
 
     def allows(self, test: str | None) -> bool:
-        """Return whether the log may belong to the scenario `test`, which is false for None."""
+        """Return whether the log may belong to the scenario `test`. For None, this is False."""
         return test is not None and (not self.tests or test in self.tests)
 
 
@@ -79,8 +79,8 @@ class FoundLog(NamedTuple):
 
     Attributes:
         test: The name of the log's scenario, or None if it is unknown.
-        rank: How clearly the path names `test`, from 0 (not at all) to `NAMED`. A log with a higher
-            rank is preferred for grading.
+        rank: How clearly the path names the scenario, from 0 for dbg.log to 3 for read.log. A log
+            with a higher rank is preferred for grading.
         run: The number of the run if the file has several, and otherwise 0.
         folder: The folder that the log is grouped under, such as `ann` for ann/read/dbg.log.
         origin: The submitted folder or file that the log comes from.
@@ -121,10 +121,10 @@ def scenario_of_folder(path: str) -> str | None:
 
 
 def scenario_hinted_by_folder(path: str) -> str | None:
-    """Return the scenario that a log's folder suggests, such as "read" for read_test/output.txt.
+    """Return the scenario that a log's folder suggests, or None if there is no clear hint.
 
-    Returns None if the folder names no scenario, if the file names another scenario, or if either
-    name also seems to contain a student's name.
+    For example, read_test/output.txt gives "read". Both read_test/update.log and ann_read/dbg.log
+    give None, because they also name another scenario or a student.
     """
     folder = path.rpartition("/")[0]
     test = _scenario_in(folder)
@@ -133,9 +133,9 @@ def scenario_hinted_by_folder(path: str) -> str | None:
 
 
 def scenarios_in_names(paths: Iterable[str]) -> set[str]:
-    """Return the distinct scenarios that the paths of these logs name.
+    """Return the scenarios that these log paths name, such as "read" for read.log.
 
-    A numbered log such as dbg.2.log counts as a scenario too, and is represented by its file name.
+    A numbered log such as dbg.2.log stands for some scenario too, so its file name is included.
     """
     tests = (
         _base(path)
@@ -255,10 +255,10 @@ def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
 
 
 def in_course_order(found: Sequence[FoundLog]) -> list[FoundLog]:
-    """Sort a student's logs by file name, and identify the log of the test with message loss.
+    """Sort a student's logs by file name, and guess which is from the test with message loss.
 
-    The two MP1 tests with one failure cannot be distinguished by content. If no name distinguishes
-    them either and the series looks complete, the last such log is assumed to have message loss.
+    The two MP1 tests with one failure write logs that look alike. If the file names do not help and
+    all MP1 logs seem present, the last such log is assigned to the test with message loss.
     """
     logs = sorted(found, key=lambda log: (_base(log.path), log.path, log.run))
     single = [log for log in logs if log.test in ONE_FAILURE]

@@ -111,13 +111,14 @@ class LogClass(NamedTuple):
 
 
 class _HandIn(NamedTuple):
-    """The logs that one student submitted in the folder or file `path` of the input `origin`.
+    """The logs that one student submitted in one folder or file.
 
     Attributes:
+        origin: The path that the user asked to grade, which contains `path`.
         unread: A sentence about each file that may contain logs but could not be read.
-        has_archive: Whether one of those files is an archive, which may contain better logs.
-        is_file: Whether the user specified this single file. If so, the logs of other scenarios are
-            not considered missing.
+        has_archive: Whether one of the unreadable files is an archive.
+        is_file: Whether the user asked to grade just this file. If so, the logs of other scenarios
+            are not considered missing.
     """
 
     origin: Path
@@ -143,10 +144,9 @@ def find_log_class(
 
     Args:
         paths: Logs, folders or archives.
-        scenario: The scenario of a single log, or of logs whose names and content are consistent
-            with it.
+        scenario: The scenario to assume for a single log, or for logs whose names give none.
         roster: The table of the enrolled students.
-        corrections: The staff's table of corrections. It is only excluded from the search.
+        corrections: The staff's table of corrections, so that it is not taken for a submission.
     """
     finder = _Finder(scenario, read_roster(roster) if roster else None)
     tables = [*filter(None, (roster, corrections))]
@@ -202,7 +202,7 @@ def uploaded_log_sets(
 
 
 def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
-    """Return the log sets in one student's files, treating each as a whole assignment."""
+    """Return the log sets in one student's files. Scenarios without a log count as missing."""
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
     unread = [*_describe_unreadable_files(tree, ()).values()]
@@ -245,10 +245,9 @@ def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
 
 
 def _only_file(tree: FileTree, name: str) -> UserFile | None:
-    """Return the only file of a tree that was made from the input `name`.
+    """Return the file in `tree` if the user's input `name` is a single file, or else None.
 
-    Returns None if the input is an archive, unless it is just a compressed file such as
-    read.log.gz.
+    A compressed file such as read.log.gz counts as a single file, but other archives do not.
     """
     if len(tree.files) != 1:
         return None
@@ -382,10 +381,10 @@ def _build_sets(
 
 
 def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
-    """Return a sentence about each file that may contain logs but cannot be read.
+    """Map each file that may contain logs, but cannot be read, to a sentence that says why.
 
-    The key is the file's path. If the file's name points to a student in `folders`, as ann_read.pdf
-    does to `ann`, the key is that student's folder instead.
+    Usually the key is the file's path. For a file such as ann_read.pdf, it is the student's folder
+    `ann`, if that is in `folders`.
     """
     unread = {
         path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
@@ -440,9 +439,10 @@ def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]
 
 
 def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[str, UserFile]]:
-    """Split a folder with files such as ann_read.log and bob_read.log into a subfolder per student.
+    """Group the log files of a folder by the student in their names, as in ann_read.log.
 
-    The folder stays whole if its logs have the usual names or do not name at least two students.
+    The keys of the result are virtual subfolders such as `folder/ann`. If the files seem to belong
+    to one student, the only key is `folder`.
     """
     owners: dict[str, dict[str, UserFile]] = {}
     for path, file in files.items():
@@ -461,7 +461,8 @@ def _may_belong_to_one_student(
 ) -> bool:
     """Return whether the logs in `folders` could all belong to one student.
 
-    They could if no scenario appears in two folders. Leftovers such as build/dbg.log are ignored.
+    This requires that no scenario appears in two folders. If the folders are named like different
+    students, no assignment may appear in two. Leftovers such as build/dbg.log are ignored.
     """
     outer = {*folders}
     found = [

@@ -69,8 +69,7 @@ class ReplayLimits(NamedTuple):
 
     Attributes:
         records: The maximum number of lines about peers and operations.
-        work: The maximum estimated cost of counting members and copies in all ticks, in steps of
-            about 0.1 µs.
+        work: The maximum estimated time for computing the replay, in units of about 0.1 µs.
     """
 
     peers: int = 1_000
@@ -83,12 +82,12 @@ LIMITS = ReplayLimits()
 
 
 class LoggedRun(msgspec.Struct, frozen=True):
-    """A run that was reconstructed from a log. It ends with the last line of the log.
+    """A run that was reconstructed from a log. It ends with the log's last recognised line.
 
     Attributes:
         events: The events in order. Each tick ends with a `TickEnded` event.
-        notes: What was assumed, reordered or left out. Each note continues a sentence that begins
-            with the name of the log.
+        notes: What was assumed, reordered or left out. Each note is a phrase to put after the log's
+            name, such as "goes back in time 2 times".
         lines: The number of lines in the log.
         unread: The number of non-empty lines that could not be parsed.
         problem: The reason why the run cannot be shown, or "" if it can.
@@ -382,7 +381,10 @@ class _Store:
 
     @property
     def unanswered(self) -> int:
-        """The number of operations that have no result and were not lost with their coordinator."""
+        """The number of operations without a logged result.
+
+        Operations whose coordinator failed soon after they began are not counted.
+        """
         return sum(state.result is None for state in self._all) - self._lost
 
     def on_operation(self, record: OperationRecord) -> Iterator[AnyEvent]:
@@ -398,7 +400,7 @@ class _Store:
     def on_result(self, record: ResultRecord, was_up: bool) -> Iterator[AnyEvent]:
         """Yield the events for the result line of a replica or a coordinator.
 
-        `was_up` is false if the peer logged the line after it failed. No copy changes in that case.
+        `was_up` is false if the peer had already failed. The line then leaves its keys unchanged.
         """
         state = self._by_line.get(record.line.number)
         if state is not None and record.role == "server":

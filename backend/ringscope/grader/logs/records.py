@@ -74,10 +74,10 @@ class RemovedRecord(Record, frozen=True, gc=False):
 
 
 class FailedRecord(Record, frozen=True, gc=False):
-    """`peer` crashed.
+    """A log line which says that `peer` crashed.
 
-    `group` is true if the line has a space before the "=". The course's framework writes it that
-    way only in the scenario in which half of the peers fail.
+    `group` is true if the peer failed together with others, in the scenario where half of the peers
+    fail. The course's framework writes a space before the "=" only in that scenario.
     """
 
     group: bool

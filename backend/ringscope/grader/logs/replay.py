@@ -158,7 +158,10 @@ class _ClusterState:
         self._keys[event.key] = known
 
     def _without(self, key: str, peer: int) -> _Key:
-        """Return the state of `key` without the copy of `peer`, and remove the key from `_held`."""
+        """Record that `peer` no longer holds `key`, and return the key's new state.
+
+        The caller must store the result in `self._keys`.
+        """
         self._held[peer - 1].discard(key)
         known = self._keys.get(key, _Key())
         holders = tuple(holder for holder in known.holders if holder[0] != peer)

@@ -204,6 +204,7 @@ def wait_for_next_second(scenario: str) -> None:
     """Sleep until the next second begins, so that a program seeded from the clock gets a new seed.
 
     This sleeps an extra 20 ms, because the system's coarse clock may lag behind its precise one.
+    `scenario` is not used.
     """
     now = time.time()
     time.sleep(int(now) + 1.02 - now)
@@ -379,7 +380,11 @@ class Batch:
         return [replace(self._unbuilt(submission, Build(False, reason, (), 0.0)), doubt=doubt)]
 
     def _report_disturbance(self, folder: Path, why: str) -> None:
-        """Raise `DisturbedError` in a submission's first attempt, or record `why` in its second."""
+        """Handle a failure that the machine may have caused for the submission in `folder`.
+
+        In the first attempt, this raises `DisturbedError` so that the submission is graded again.
+        In the second attempt, it only records the reason `why`.
+        """
         if folder not in self._doubts:
             raise DisturbedError(why)
         self._doubts[folder].append(why)
@@ -506,7 +511,7 @@ class Batch:
         return [ProgramResults(kind, built, runs, skipped=skipped) for kind, runs, skipped in tried]
 
     def _check_python(self, sandbox: Path, run: Runner) -> None:
-        """Raise `GraderError` if Python does not start in the sandbox even without a node."""
+        """Raise `GraderError` if Python itself, without any student code, fails in the sandbox."""
         new_sandbox(sandbox)
         printed = sandbox.with_suffix(".txt")
         outcome = run(self._python, sandbox, self._options.limits, printed)
@@ -529,7 +534,10 @@ class Batch:
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
     def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
-        """Run each scenario once per round. Return the runs and the number of skipped rounds."""
+        """Run each of the submission's scenarios the configured number of times.
+
+        Returns the runs, and how many repetitions were skipped, as when the points are certain.
+        """
         tests, left = self._tests(submission), self._options.runs
         if not tests:
             raise IncompleteError("the course has no test for this kind of program")
@@ -549,9 +557,9 @@ class Batch:
     def _run_again(
         self, submission: Submission, folder: Path, test: ProgramTest, done: list[ProgramRun]
     ) -> None:
-        """Run a scenario once more, and append the result to `done`.
+        """Run a scenario once more, and append the result to `done`, the list of its earlier runs.
 
-        This does nothing if `MAX_STOPPED` runs in `done` have exceeded a limit.
+        The run is skipped if `MAX_STOPPED` earlier runs were stopped for exceeding a limit.
         """
         if sum(earlier.stopped for earlier in done) >= MAX_STOPPED:
             return
@@ -577,10 +585,10 @@ class Batch:
 
     @contextmanager
     def _runner(self, folder: Path | None) -> Iterator[Runner]:
-        """Wait for a free slot, and yield a function that runs commands in that slot.
+        """Wait until one more command may run, and yield a function that runs sandboxed commands.
 
-        `folder` is the submission's folder, or None if the commands do not affect its points. A
-        submission's second attempt takes all slots, so that no other command can disturb it.
+        `folder` is the submission's folder, or None if the commands do not affect its points. If
+        the submission is being graded a second time, this waits until nothing else is running.
         """
         with self._gathering:
             slots = [self._slots.get() for _ in range(self._jobs if folder in self._doubts else 1)]

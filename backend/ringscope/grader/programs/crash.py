@@ -113,13 +113,14 @@ class CrashReport(NamedTuple):
     damaging: Sequence[FaultyLine]
 
     def applicable_part(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
-        """Return the part of this report that applies to the graded runs, or None if none does.
+        """Return the findings that may explain the crashes of the graded runs, or None.
 
-        If the sanitized run crashed at a different time than all graded runs, its crash has another
-        cause. Its memory errors still apply if it ran further than one of the graded runs.
+        This report comes from an extra run with sanitizers. If that run crashed at a clearly
+        different tick, its crash is unrelated. Its other memory errors are still returned if it got
+        further than one of the graded runs.
 
         Args:
-            tick: The last tick in the log of the sanitized run.
+            tick: The last tick in the log of the run with sanitizers.
             crashes: The last tick of each graded run that crashed.
         """
         if self.fatal is None or any(abs(tick - crash) <= _SAME_CRASH_TICKS for crash in crashes):
@@ -151,15 +152,13 @@ def find_crash(
     """Rebuild `sources` with sanitizers in the new folder `sandbox`, and locate the crashes.
 
     Args:
-        confs: For each scenario that crashed, the last ticks of its crashed runs. The keys are the
-            names of files in `testcases`, without `.conf`.
+        confs: Maps the name of each scenario that crashed to the last ticks of its crashed runs.
         objects: An object cache that is used only for builds with sanitizers.
-        compiler: The compiler, or None for the one that Ringscope uses for live C++ runs.
+        compiler: The compiler, or None for Ringscope's default.
         lent: The files that are not the student's, and must not be quoted.
 
     Returns:
-        A report for each scenario in which a line of the student's code was found. Others are
-        omitted, because the build may fail and a crash may depend on the seed.
+        A report for each scenario whose crash could be traced to the student's code.
     """
     found: dict[str, CrashReport] = {}
     with suppress(OSError, IntakeError, ScenarioError):
@@ -219,7 +218,12 @@ def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
 def _faulty_lines(
     reports: Sequence[str], errors: Mapping[str, str], code: Mapping[str, Sequence[bytes]]
 ) -> Iterator[FaultyLine]:
-    """Yield the line of the student's code for each report that matches one of `errors`."""
+    """Yield the student's line that each of the sanitizer's `reports` points to, if any.
+
+    Args:
+        errors: Maps a pattern for a report's start to a description. Other reports are skipped.
+        code: The lines of the student's files, by file name.
+    """
     for report in reports:
         stack, _, origin = report.partition("\n\n")
         error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")

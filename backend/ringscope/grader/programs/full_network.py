@@ -22,7 +22,9 @@ _SENT_AND_RECEIVED = re.compile(rb"\( *(\d{1,9}), *(\d{1,9})\)")
 
 
 def find_full_tick(counts: BinaryIO) -> int | None:
-    """Return the first tick at whose end the network is full, or None if that never happens.
+    """Return the tick in which the course's network fills up, or None if it never does.
+
+    A burst of messages that is delivered in the next tick does not count.
 
     Args:
         counts: The `msgcount.log` of a run. For each peer and tick, it has the number of messages
@@ -53,12 +55,12 @@ def full_network_cause(tick: int, details: str = "") -> Cause:
 
 
 def blame_full_network(section: Section, before: Section, tick: int) -> Section:
-    """Return a copy of `section` that blames the full network for the checks that it made fail.
+    """Return `section` with the full network named as the cause of the checks that it made fail.
 
     Args:
         section: The checks of the whole log.
         before: The checks of the log up to `tick`. A check that fails there has another cause.
-        tick: The result of `find_full_tick`.
+        tick: The tick in which the course's network filled up.
     """
     cause = full_network_cause(tick)
 

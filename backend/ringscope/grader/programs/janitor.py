@@ -32,9 +32,9 @@ class Janitor:
         self.close = weakref.finalize(self, self._process.communicate)
 
     def report(self, runs: bool, group: int, user: int | None) -> None:
-        """Report that the process group `group` has started (`runs` is true) or ended.
+        """Notify the janitor that the process group `group` has started (`runs` is true) or ended.
 
-        If `user` is given, all processes of that user id are killed together with the group.
+        If `user` is given, a later cleanup of the group also kills all processes of that user id.
         """
         assert self._process.stdin is not None
         with suppress(BrokenPipeError, ValueError):
@@ -42,10 +42,10 @@ class Janitor:
 
 
 def kill(group: int, user: int | None = None) -> None:
-    """Kill a process group, and all processes of `user`, since some may have left the group.
+    """Kill a process group. If `user` is given, also kill all processes of that user id.
 
-    Under bubblewrap, killing the group is sufficient. It is safe to call this for a group that has
-    just ended, because the kernel assigns ids in sequence and does not reuse this one yet.
+    The latter catches processes that left the group, and is not needed under bubblewrap. A group
+    that has just ended may be passed safely, because the kernel does not reuse its id so soon.
     """
     with suppress(ProcessLookupError, PermissionError):
         os.killpg(group, signal.SIGKILL)

@@ -72,9 +72,9 @@ class NodeFiles:
         return {path[len(top) :].lstrip("/"): self._tree.files[path] for path in paths}
 
     def notes(self, main: str) -> list[str]:
-        """Return a note that lists the base-class files of `main` that are not graded separately.
+        """Return a note for the student if the node in `main` inherits from ungraded files.
 
-        The list is empty if there are no such files.
+        The note names those files. The list is empty if there are none.
         """
         bases = [basename(path) for path in self._lineages[main] if path not in self.mains]
         if not bases:
@@ -82,7 +82,10 @@ class NodeFiles:
         return [f"{basename(main)} is graded, with what it inherits from {join_words(bases)}."]
 
     def _bases(self) -> set[str]:
-        """Return the files that define a base class of another node of the same student."""
+        """Return the files that need no grade, as they define a base class of the student's node.
+
+        A file is left out if its subclasses may belong to different students.
+        """
         pairs = [(main, base) for main, (_, *bases) in self._lineages.items() for base in bases]
         bases = {base for _, base in pairs}
         derived = [path for path in self._lineages if path not in bases]
@@ -95,7 +98,10 @@ class NodeFiles:
         }
 
     def _student_of(self, path: str) -> str:
-        """Return the student's folder that contains `path` in a platform's download, or else ""."""
+        """Return the folder of the student who submitted `path`, or "" if it is unknown.
+
+        It is known if the files were downloaded from a learning platform.
+        """
         return next((up for up in upwards(path) if up in self._tree.students), "")
 
     def _outline(self, main: str, home: str) -> Outline:

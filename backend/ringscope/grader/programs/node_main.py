@@ -32,10 +32,16 @@ _CRASH_EXIT_CODE = 255
 
 
 def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
-    """Load the node in the file `node`, run the scenario `conf` with it, and write dbg.log.
+    """Load the Python node in the file `node`, run it, and write the result to dbg.log.
 
-    Without `conf`, the file lists the assignments that the node solves. If `demanded` has `Demands`
-    as JSON, the file is a `NodeReport`. Raises `ScenarioError` for an error in the node.
+    Args:
+        conf: The scenario file. If it is empty, dbg.log only lists the assignments that the node
+            solves.
+        demanded: The `Demands` of a custom test as JSON. If given, dbg.log gets a `NodeReport`
+            instead of the run's log.
+
+    Raises:
+        ScenarioError: The node has an error.
     """
     code, written = load_node(Path(node)), Path("dbg.log")
     code.has_limits = False  # Only the limits of the sandbox may cost points.

@@ -56,8 +56,8 @@ class NodeReport(msgspec.Struct, frozen=True):
     def unmet_demands(self, scenario: Scenario, demands: Demands) -> list[str]:
         """Return a sentence for each requirement in `demands` that the run did not meet.
 
-        A required property that is missing from the report counts as not met. Any other violated
-        property is listed too.
+        A required property that was not checked counts as unmet. Violated properties are listed
+        even if they are not required.
         """
         found = {summary.name: summary for summary in self.properties}
         needed = Code.name, *demands.properties

@@ -57,11 +57,9 @@ class ObjectCache:
 
     Args:
         folder: The folder for the cache, which must not exist yet.
-        toolchain: If given, objects are also kept in the user's cache of C++ builds, so that later
-            processes find them. The value must change with the compiler and with the flags that the
-            runner adds. Use it only for the user's own code.
-        map_units: Used in place of `map` to compile the files of one program. If it is concurrent,
-            the runner must be thread-safe.
+        toolchain: A value that identifies the compiler and any extra flags. If given, objects are
+            also kept in the user's permanent build cache. Pass it only for the user's own code.
+        map_units: A replacement for `map`, to compile the files of one program in parallel.
     """
 
     def __init__(
@@ -107,9 +105,9 @@ class ObjectCache:
         return warnings
 
     def _object(self, unit: _Unit, precompiles: bool, run: Runner, limits: SandboxLimits) -> Path:
-        """Return the path of the unit's object file, compiling it first if it is not cached.
+        """Return the path of the object file for the source `unit`, compiling it if not cached.
 
-        The file is empty if compilation failed.
+        The file is empty if compilation failed. `precompiles` allows using a precompiled header.
         """
         (stem, flags, sources), command = unit, unit.command
         kept = self._path(command, sources, ".o")
@@ -124,7 +122,10 @@ class ObjectCache:
         return kept
 
     def _restore(self, kept: Path) -> bool:
-        """Copy an object from the user's cache to `kept`, and return whether it was there."""
+        """Copy an object file from the user's permanent build cache to the path `kept`.
+
+        Returns whether it was found there.
+        """
         if not self._toolchain:
             return False
         with suppress(OSError):
@@ -146,9 +147,9 @@ class ObjectCache:
     def _link_precompiled_header(
         self, work: Path, flags: str, text: bytes, run: Runner, limits: SandboxLimits
     ) -> None:
-        """Link the precompiled header into `work`, compiling it first if necessary.
+        """Put a precompiled `stdincludes.h`, whose source is `text`, into the folder `work`.
 
-        If that fails, the compiler simply reads the original header.
+        It is compiled first if it is not cached. If that fails, the original header is used.
         """
         command, name = f"g++ -c -x c++-header {_HEADER} {flags}", f"{_HEADER}.gch"
         kept = self._path(command, {_HEADER: text}, ".gch")
@@ -193,9 +194,9 @@ def _compile(command: str, made: Path, kept: Path, run: Runner, limits: SandboxL
 
 
 def _begins_with_header(name: str, sources: Sources) -> bool:
-    """Return whether the file `name` includes `_HEADER` before any other code, even indirectly.
+    """Return whether the file `name` includes `stdincludes.h` first, directly or indirectly.
 
-    If so, forcing the compiler to include that header first does not change the program.
+    If so, a precompiled version of that header can be used without changing the program.
     """
     for _ in sources:
         if name == _HEADER:

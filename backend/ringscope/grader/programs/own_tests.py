@@ -69,7 +69,10 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def demands(self) -> Demands:
-        """The requirements of this test. They apply only if no rubric covers its scenario."""
+        """The requirements that a Python node must meet to pass this test.
+
+        They are used for scenarios that the course's own grading rules do not cover.
+        """
         succeed = self.succeed if isinstance(self.succeed, tuple) else ()
         return Demands(self.properties or (), succeed, self.tolerates, self.recovers_within)
 
@@ -110,7 +113,10 @@ class OwnTests(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def language(self) -> Language:
-        """The default for which submissions are accepted: "any" if a test is for Python nodes."""
+        """The language of submissions to accept by default.
+
+        This is "any" if some test is for Python nodes, and "auto" otherwise.
+        """
         return "any" if any(test.nodes for test in self.test) else "auto"
 
 
@@ -196,7 +202,10 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
 
 
 def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTest:
-    """Return a copy of `test` with `properties` and `succeed` validated and filled in."""
+    """Return `test` with its requirements validated, and defaults for those that it omits.
+
+    The requirements are the properties that must hold and the operations that must succeed.
+    """
     known = dict.fromkeys(prop.name for prop in (*PROPERTIES, *NODE_LIVENESS))
     try:
         named = _DEFAULT_PROPERTIES[kind] if test.properties is None else test.properties

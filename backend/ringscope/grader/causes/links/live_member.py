@@ -126,20 +126,20 @@ def _diagnose(run: LiveRun, moment: Moment) -> LossCause | None:
 
 
 class _HeartbeatTrace(GivenUp):
-    """The history of one member's entry in one peer's list, up to its removal.
+    """The history of a live member's entry in one peer's list, up to its wrong removal.
 
-    `gap` is the range of ticks from the last refresh of the entry to the removal. To *refresh* an
-    entry is to give it a new timestamp. Each `find_` method returns a defect, or None.
+    `gap` is the range of ticks from the last new timestamp of the entry to the removal. Each
+    `find_` method checks for one mistake, and returns a diagnosis or None.
     """
 
     # --- How the student's protocol behaves -------------------------------------------------------
 
     @cached_property
     def _refreshes(self) -> list[tuple[Entry, Entry]]:
-        """All refreshes by any peer of any other peer's entry, as (old, new) pairs.
+        """The member list entries that got a new timestamp around the time of the wrong removal.
 
-        If there are some, then heartbeats do get through in general. The window is the second half
-        of the gap, or a wider one if the gap is too short to tell.
+        Each item is an (old, new) pair, from any peer's entry for any other peer. If there are
+        some, then heartbeats do get through in general.
         """
         ticks = self.gap[len(self.gap) // 2 :]
         if len(self.gap) <= _SHORT_TIMEOUT_TICKS:
@@ -156,9 +156,9 @@ class _HeartbeatTrace(GivenUp):
 
     @cached_property
     def uses_timestamps(self) -> bool:
-        """Whether the timestamps in `memberList` seem to decide when a member is removed.
+        """Whether the student's code seems to use the timestamps in `memberList` for its timeouts.
 
-        This is assumed if entries get updated, or if they are all removed at about the same age.
+        This is assumed if entries get updated, or if nearly all are removed at the same age.
         """
         if self.entry is None:
             return False
@@ -171,9 +171,9 @@ class _HeartbeatTrace(GivenUp):
     # --- The five steps, in order -----------------------------------------------------------------
 
     def find_increment_defect(self) -> LossCause | None:
-        """Check that the member increments its heartbeat, also in its own list entry.
+        """Diagnose a member that does not increment its own heartbeat, or return None.
 
-        The gap must be longer than `MIN_UPDATE_TICKS` ticks.
+        Call this only if the removed entry had no update for more than `MIN_UPDATE_TICKS` ticks.
         """
         run, member, gap = self.live, self.member, self.gap
         if self._refreshes or self._heartbeat_ever_arrives:
@@ -223,7 +223,7 @@ class _HeartbeatTrace(GivenUp):
         return self.cause(defects.NOT_RAISED, finding, reasons, place=location, tick=gap[-1])
 
     def find_send_defect(self) -> LossCause | None:
-        """Check that the member sends messages, and that they contain its new heartbeat."""
+        """Diagnose a member that sends no messages or omits its new heartbeat, or return None."""
         run, member, gap = self.live, self.member, self.gap
         if silent := find_silence(run, gap[1:], member):
             # A short pause between heartbeats is fine, unless the member never sends again.
@@ -255,7 +255,7 @@ class _HeartbeatTrace(GivenUp):
         )
 
     def find_store_defect(self) -> LossCause | None:
-        """Check that a peer which receives a newer heartbeat of the member stores it."""
+        """Diagnose a peer that receives a newer heartbeat but does not store it, or return None."""
         run, member, gap = self.live, self.member, self.gap
         # If the peer has stored a heartbeat that is too high, all correct ones look old to it.
         actual = own_heartbeats(run.view(gap[-1], member), member)
@@ -306,9 +306,10 @@ class _HeartbeatTrace(GivenUp):
         )
 
     def find_gossip_defect(self) -> LossCause | None:
-        """Blame gossip that is too slow, or that always goes to the same few peers.
+        """Diagnose gossip that is too slow or always goes to the same few peers, or return None.
 
-        This check works by elimination, so call it only after steps 1 to 3 have passed.
+        This works by elimination. Call it only if the heartbeat is incremented, sent and stored
+        correctly.
         """
         run, member, gap = self.live, self.member, self.gap
         earlier = sent_to_others(
@@ -340,7 +341,7 @@ class _HeartbeatTrace(GivenUp):
         return self.cause(defects.FEW_TARGETS, finding, reasons, place=location, tick=gap[-1])
 
     def blame_timeout(self) -> LossCause:
-        """Report that the entry was removed too early. This is the fallback, and never None."""
+        """Return the diagnosis that the member timed out too early, for when nothing else fits."""
         action = f"stored {self.entry} for it" if self.entry else "added it"
         when = (
             f"only {pluralize(len(self.gap), 'tick')} before" if self.gap else "in this very tick"
@@ -362,7 +363,7 @@ class _HeartbeatTrace(GivenUp):
     # --- Defects in the entry itself --------------------------------------------------------------
 
     def find_duplicate_entry(self) -> LossCause | None:
-        """Check that the member is listed only once, because a second entry would time out."""
+        """Diagnose a member that is listed twice, so that one entry times out, or return None."""
         if self.turn is None or self.turn.before.ids.count(self.member) < 2:
             return None
         turns = self.live.turns[self.peer]
@@ -374,7 +375,7 @@ class _HeartbeatTrace(GivenUp):
         return self.cause(defects.LISTED_TWICE, finding, place=location, tick=turn.tick)
 
     def find_timestamp_defect(self) -> LossCause | None:
-        """Check that the peer stores the current time together with each new heartbeat."""
+        """Diagnose a peer that stores a new heartbeat without the current time, or return None."""
         entry, renewal, member = self.entry, self.renewal, self.member
         if entry is None or renewal is None:
             return None
@@ -393,17 +394,21 @@ class _HeartbeatTrace(GivenUp):
         return self.cause(defects.OLD_TIMESTAMP, finding, place=location, tick=turn.tick)
 
     def find_stale_own_entry(self) -> LossCause | None:
-        """For a peer that removed itself, check that it had been refreshing its own entry."""
+        """Diagnose a peer that removed itself because it did not refresh its own list entry.
+
+        Returns None if the entry was refreshed recently.
+        """
         if len(self.changes) > 1 and len(self.gap) <= _SHORT_TIMEOUT_TICKS:
             return None
         finding = f"Its own entry has had {self.entry} since tick {self.gap.start}."
         return self.cause(defects.OWN_ENTRY, finding, place=self.place, tick=self.tick)
 
     def find_defect_from_log(self) -> LossCause | None:
-        """Diagnose from the logged joins and removals when there are no usable timestamps.
+        """Diagnose the removal of the live member from the logged joins and removals, if possible.
 
-        This applies to Python nodes, and to C++ that keeps its members outside `memberList`. If
-        members are always removed at the same age after joining, nothing resets their timeout.
+        This is for code whose timestamps are not visible: Python nodes, and C++ that does not use
+        `memberList`. If members are always removed equally long after they join, then nothing
+        resets their timeout.
         """
         run, member, gap, group = self.live, self.member, self.gap, self.live.log.group
         if member == self.peer or member not in group.joins.get(self.peer, ()):
@@ -436,7 +441,11 @@ class _HeartbeatTrace(GivenUp):
 
     @property
     def _received_updates(self) -> list[Sent]:
-        """Messages that the peer handled in the gap, from senders that knew a newer heartbeat."""
+        """The messages that could have prevented the removal, as their senders had newer data.
+
+        The peer handled them after its last update of the entry, and their senders knew a newer
+        heartbeat of the removed member.
+        """
         handled = (turn.handled for turn in self.live.turns[self.peer] if turn.tick in self.gap)
         return [
             message
@@ -445,10 +454,10 @@ class _HeartbeatTrace(GivenUp):
         ]
 
     def _newer_heartbeats(self, message: Sent) -> list[int]:
-        """Return the member's heartbeats that the sender knew and the peer had not stored.
+        """Return the heartbeats of the removed member that the sender of `message` could pass on.
 
-        The values come from the sender's variables after its turn, not from the message. A value
-        must be at least 2 above the stored one, as the sender may have incremented after sending.
+        The values come from the sender's variables, not from the message. They count only if they
+        exceed the stored heartbeat by 2 or more, as the sender may have incremented after sending.
         """
         entry = message.view.entry(self.member)
         known = [entry.heartbeat] if entry else []
@@ -457,7 +466,10 @@ class _HeartbeatTrace(GivenUp):
         return [value for value in known if value > (self.entry.heartbeat if self.entry else 0) + 1]
 
     def _may_contain(self, message: Sent) -> bool:
-        """Return whether a newer heartbeat appears in the message's bytes, perhaps by chance."""
+        """Return whether the bytes of `message` contain a newer heartbeat of the removed member.
+
+        The number may be there by chance.
+        """
         # The member may have incremented its heartbeat after sending it.
         offsets = (0, 1) if message.source == self.member else (0,)
         return any(
@@ -467,7 +479,11 @@ class _HeartbeatTrace(GivenUp):
         )
 
     def _likely_contains(self, message: Sent) -> bool:
-        """Return whether `message` has a newer heartbeat, and is from the member or has its id."""
+        """Return whether `message` probably carries a newer heartbeat of the removed member.
+
+        The number must occur in its bytes. In addition, the message must come from that member, or
+        look like a list that has the member's id.
+        """
         is_list = len(message.payload) > _MAX_SINGLE_ENTRY_BYTES and has_number(
             message, self.member
         )
@@ -475,9 +491,9 @@ class _HeartbeatTrace(GivenUp):
 
     @cached_property
     def _heartbeat_ever_arrives(self) -> bool:
-        """Whether any other peer ever stores a clearly newer heartbeat of the member.
+        """Whether any other peer ever stores a clearly newer heartbeat of the removed member.
 
-        This can happen when the member is added again. It proves that steps 1 and 2 work.
+        If so, the member does increment and send its heartbeat.
         """
         run, member = self.live, self.member
         threshold = (self.entry.heartbeat if self.entry else 0) + TFAIL

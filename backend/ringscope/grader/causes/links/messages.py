@@ -22,7 +22,7 @@ _ADDRESSES = range(1 << 22, 1 << 47)
 
 
 def find_refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossCause | None:
-    """Return the cause for the first message that the network rejected in `ticks`, or None.
+    """Return a diagnosis of the first message that the network rejected in `ticks`, or None.
 
     If `source` is given, only that peer's messages are considered.
     """
@@ -35,7 +35,10 @@ def find_refusal(run: LiveRun, ticks: range, source: int | None = None) -> LossC
 
 
 def find_refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
-    """Return the cause for the first message of `turn` that the network rejected, or None."""
+    """Return a diagnosis of the first message that the network rejected in `turn`, or None.
+
+    A turn is one call into a peer's code.
+    """
     return next(
         (_refusal_cause(run, refused) for refused in run.refused if refused.origin is turn), None
     )
@@ -106,9 +109,10 @@ def is_readable(message: Sent) -> bool:
 
 
 def has_counter(messages: Sequence[Sent]) -> bool:
-    """Return whether some field increases from the first to the middle to the last message.
+    """Return whether `messages` seem to carry a counter, such as a heartbeat.
 
-    A field that equals the tick of the last message is taken for a timestamp and ignored.
+    The sign is a number that grows from the first to the middle to the last message. A number that
+    equals the tick is taken for a timestamp and ignored.
     """
     by_tick = [*{message.tick: message.payload for message in messages}.values()]
     chosen = by_tick[0], by_tick[len(by_tick) // 2], by_tick[-1]

@@ -20,10 +20,9 @@ from ringscope.phrasing import peer_set
 
 
 def diagnose_missing_join(run: LiveRun) -> LossCause | None:
-    """Return the cause of one missing join line, or None if none is missing or no cause is found.
+    """Return why some peer never logs the join of another, or None if no cause is found.
 
-    A member that was added to a list but not logged is examined first. Otherwise the search starts
-    at peer 1, because the other peers get their members from it.
+    Only one missing join is examined, preferably of a member that the peer did add to its list.
     """
     group = run.log.group
     pairs = [
@@ -73,14 +72,17 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
 
 
 def _knows(run: LiveRun, message: Sent, member: int) -> bool:
-    """Return whether the sender of `message` is `member`, or already had it as a member."""
+    """Return whether the sender of `message` is `member` itself, or had it in its member list."""
     joined = run.log.group.joins.get(message.source, {}).get(member)
     has_logged = not run.shows_lists and joined is not None and joined.tick <= message.tick
     return has_logged or member in (message.source, *message.view.ids)
 
 
 def _diagnose_ignored_updates(run: LiveRun, updates: Sequence[Sent], member: int) -> LossCause:
-    """Return why a peer did not add `member`, although it got `updates` from peers that knew it."""
+    """Return why a peer did not add `member` to its list.
+
+    `updates` are the messages that the peer got from senders that knew the member.
+    """
     carrying = [
         message for message in updates if has_number(message, member) or not is_readable(message)
     ]

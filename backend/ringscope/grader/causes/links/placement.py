@@ -19,7 +19,10 @@ _DETECTION_TICKS = 49
 
 
 def find_send_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if the operation is not sent to its key's replicas, or is sent wrongly."""
+    """Diagnose a coordinator that does not send the operation correctly to the key's replicas.
+
+    Returns None if no mistake is found.
+    """
     run, copies = trace.live, trace.live.log.copies
     if not trace.requests:
         return _diagnose_unsent(trace)
@@ -89,9 +92,10 @@ def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
 
 
 def _wrong_content(trace: OperationTrace) -> str:
-    """Describe how the first request's kind, key or value differs from the client's operation.
+    """Describe how the message to a replica differs from the client's operation, or return "".
 
-    Returns "" if no difference is found. Key and value are checked only in the course's format.
+    The kind, key and value of the first message are compared. Key and value can only be read if the
+    student uses the course's `Message` format.
     """
     message, fields = trace.requests[0], trace.live.fields_of(trace.requests[0])
     if message.kind in {kind.upper() for kind in STORE_TESTS if kind != trace.kind}:
@@ -104,9 +108,10 @@ def _wrong_content(trace: OperationTrace) -> str:
 
 
 def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
-    """Return the cause if the operation goes to different peers than the create of its key did.
+    """Diagnose an operation that goes to other peers than those that got the key's create.
 
-    `sends` is the start of the finding, which says where the operation went.
+    `sends` is the opening of the diagnosis, such as "At tick 150 peer 2 sends ... to peers ...".
+    Returns None if no mistake is found.
     """
     run, creation, group = trace.live, trace.creation, trace.live.log.group
     if creation is None:
@@ -147,8 +152,8 @@ def diagnose_stale_ring(
 ) -> LossCause | None:
     """Return why `peer` still treats the crashed peer `failed` as a replica at `tick`.
 
-    `symptom` is a sentence for the start of the finding. Returns None if member lists are not
-    visible in this run.
+    `symptom` is a sentence on what was observed, with which the diagnosis begins. Returns None if
+    the run did not record the peers' member lists.
     """
     since = f"{symptom} Peer {failed} has failed at tick {run.log.group.failed[failed].tick}"
     cause = partial(LossCause, peers=[peer], tick=tick)

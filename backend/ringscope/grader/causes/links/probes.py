@@ -1,4 +1,4 @@
-"""Diagnose false removals in protocols that ping a member and wait for its answer."""
+"""Diagnose removals of live members in protocols that ping a member and wait for its answer."""
 
 import re
 
@@ -14,7 +14,7 @@ _PING = re.compile(r"(?i)P[IY]*NG|PROBE")
 
 
 def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
-    """Return the cause if the removed member handled the peer's last ping but did not answer it."""
+    """Diagnose a live member that was removed because it did not answer a ping, or return None."""
     if not (ping := next(reversed(_pings(trace)), None)) or not (turn := ping.turn):
         return None
     if any(sent.target == trace.peer for sent in turn.sent):
@@ -34,7 +34,10 @@ def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
 
 
 def find_ignored_answer(trace: GivenUp) -> LossCause | None:
-    """Return the cause if the peer removes a member that answered its ping, or had no time to."""
+    """Diagnose a peer that removes a live member regardless of its answer to a ping.
+
+    The peer either ignores the answer or does not wait for it. Returns None if neither is seen.
+    """
     pings = [ping for ping in _pings(trace) if ping.tick >= trace.gap.start]
     answers = ((ping, sent) for ping in reversed(pings) if ping.turn for sent in ping.turn.sent)
     for ping, answer in answers:
@@ -54,7 +57,10 @@ def find_ignored_answer(trace: GivenUp) -> LossCause | None:
 
 
 def _pings(trace: GivenUp) -> list[Sent]:
-    """Return the peer's earlier pings to the member, except those sent in response to a message."""
+    """Return the pings that the peer sent to the member before it removed that member.
+
+    Pings that were sent while handling another message are left out.
+    """
     sent = (
         sent_to_others(trace.live, range(trace.tick), trace.peer)
         if has_ping_answers(trace.live)

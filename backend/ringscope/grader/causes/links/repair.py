@@ -16,7 +16,7 @@ _RING_UPDATE_TICKS = 40
 def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCause | None:
     """Return why the replica `peer` does not have the operation's key, or None if unknown.
 
-    `lacks` is a sentence about the missing key, with which the finding starts.
+    `lacks` is a sentence that reports the missing key. The diagnosis begins with it.
     """
     run, group, function = trace.live, trace.live.log.group, trace.live.function("stabilise")
     cause = partial(LossCause, peers=[peer], place=function.place, tick=trace.tick + 1)

@@ -13,7 +13,10 @@ from ringscope.phrasing import peer_set
 
 
 def find_queue_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if a replica leaves the request in its queue but handles other messages."""
+    """Diagnose a replica that leaves the operation's request in its queue, or return None.
+
+    Only a replica that does handle other messages is reported.
+    """
     run = trace.live
     for request in (request for request in trace.reached if request.turn is None):
         if any(message.turn for message in run.store_messages if message.target == request.target):
@@ -25,7 +28,10 @@ def find_queue_defect(trace: OperationTrace) -> LossCause | None:
 
 
 def find_store_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if a replica ignores the request, lacks the key or stores a wrong value."""
+    """Diagnose a replica that ignores the operation, lacks the key or stores a wrong value.
+
+    Returns None if no such replica is found.
+    """
     run = trace.live
     for request in trace.reached:
         peer, lines = request.target, trace.lines_of(request.target)
@@ -55,7 +61,7 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
 
 
 def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
-    """Return the cause if the request's target stores a different value than was created."""
+    """Diagnose a wrong stored value at the replica that gets `request`, or return None."""
     peer, value = request.target, trace.creation and trace.creation.operation.value
     held = trace.value_at(peer, trace.tick)
     # An update may rightly have replaced the value. An empty value is always wrong, because the
@@ -109,7 +115,10 @@ def _diagnose_missing_key(trace: OperationTrace, request: Sent) -> LossCause | N
 
 
 def find_log_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if a C++ replica does not log exactly one correct line for the request."""
+    """Diagnose a C++ replica that does not log exactly one correct line for the operation.
+
+    Returns None if no such replica is found.
+    """
     run = trace.live
     for request in trace.reached if run.has_introducer else ():
         lines, gets = trace.lines_of(request.target), _gets(trace, request)
@@ -164,7 +173,10 @@ def find_wrong_field(
 
 
 def find_reply_defect(trace: OperationTrace) -> LossCause | None:
-    """Return the cause if a replica's reply is missing, wrong, or not sent to the coordinator."""
+    """Diagnose a replica whose reply is missing, wrong, or not sent to the coordinator.
+
+    Returns None if no such replica is found.
+    """
     run = trace.live
     for request in (request for request in trace.reached if request.target != trace.coordinator):
         replies = [reply for reply in trace.replies if reply.source == request.target]

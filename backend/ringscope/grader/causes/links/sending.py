@@ -9,7 +9,10 @@ from ringscope.phrasing import pluralize
 
 
 def find_backlog(run: LiveRun) -> LossCause | None:
-    """Return the cause if a peer handles some membership messages but leaves most in its queue."""
+    """Diagnose a peer that handles only a minority of the membership messages in its queue.
+
+    Returns None if there is no such peer, or if the run has message loss or injected faults.
+    """
     ticks = range(run.log.conditions.crash_tick - 1)
     for peer in run.log.group.members if run.is_lossless else ():
         received = [
@@ -29,9 +32,9 @@ def find_backlog(run: LiveRun) -> LossCause | None:
 
 
 def find_silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCause | None:
-    """Return the cause if `peer` sends no membership message to any other peer in `ticks`.
+    """Diagnose why `peer` sends no membership messages to other peers during `ticks`.
 
-    If `peer` is None, this checks whether the whole group is silent.
+    Returns None if it does send some. If `peer` is None, the whole group is examined.
     """
     if not ticks or sent_to_others(run, ticks, peer):
         return None
