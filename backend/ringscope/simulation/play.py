@@ -27,7 +27,7 @@ class EventDispatcher(dict[type, tuple[Callable[[Any], object], ...]]):
         self._observers = tuple(observers)
 
     def dispatch(self, events: Iterable[AnyEvent]) -> None:
-        """Pass each event to the observers, in their order."""
+        """Pass each event to all observers, in the order in which the observers were given."""
         for event in events:
             for handle in self[type(event)]:
                 handle(event)
@@ -67,9 +67,10 @@ def play(
 
 @contextmanager
 def deferred_gc() -> Iterator[None]:
-    """Disable the garbage collector inside the block, and run it once at the end.
+    """Disable the garbage collector inside the block, to make runs faster.
 
-    Runs create no reference cycles, and searching for cycles took a fifth of their time.
+    Searching for reference cycles took a fifth of a run's time. One collection follows the block,
+    unless the collector was already disabled before.
     """
     collects = gc.isenabled()
     gc.disable()

@@ -85,7 +85,10 @@ class RerunCache:
         self._last: Cluster | None = None
 
     def on_tick(self, tick: ComputedTick, saves: bool = True) -> None:
-        """Record the operations that started in `tick`. If `saves`, also save a due checkpoint."""
+        """Record the client operations that started in `tick`.
+
+        If `saves` is True, this also saves a checkpoint when one is due.
+        """
         for event in tick.events:
             if type(event) is OperationStarted:
                 self.operations[event.transaction] = event
@@ -108,9 +111,10 @@ class RerunCache:
         self._drop_cluster()
 
     def take_cluster(self, tick: int) -> Cluster | None:
-        """Return the most advanced saved cluster that has not passed `tick`, or None.
+        """Return the saved cluster that is closest to `tick` without being past it, or None.
 
-        This is either the kept cluster or a restored checkpoint. The caller becomes its owner.
+        This is either the cluster from `keep_cluster` or a restored checkpoint. The caller may
+        advance it, and must close it or pass it to `keep_cluster`.
         """
         if self._last is not None and self._last.tick > tick:
             self._drop_cluster()
@@ -154,9 +158,10 @@ class Rerun:
     def ticks(
         self, until: int | None = None, traced: Container[int] = range(0), since: int = 0
     ) -> Iterator[ComputedTick]:
-        """Compute and yield each tick from `since` to just before `until`, or to the end if None.
+        """Compute and yield each tick from `since` to just before `until` or `self.until`.
 
-        Only the ticks in `traced` have events for individual messages.
+        The earlier of the two limits applies. Only the ticks in `traced` have events for individual
+        messages.
         """
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(since) as cluster:
@@ -167,8 +172,8 @@ class Rerun:
     def spans(self, until: int | None = None, back_to: int | None = None) -> Iterator[ComputedTick]:
         """Yield the ticks before `until` in batches, which is faster if only the events are needed.
 
-        If the caller will later return to only one tick, passing it as `back_to` avoids saving
-        other checkpoints.
+        Checkpoints are saved shortly before faults. If `back_to` is given, only the checkpoint
+        needed to return to that tick can be saved.
         """
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(0) as cluster:
@@ -177,9 +182,9 @@ class Rerun:
                 self.yield_now()
 
     def ticks_without(self, actions: Collection[Action], since: int) -> Iterator[ComputedTick]:
-        """Yield the ticks of a variant of the run in which `actions` are left out.
+        """Recompute the run without `actions`, and yield each tick up to the end of the run.
 
-        The first tick is `since` or an earlier one, and the last tick is the end of the run.
+        The yielded ticks begin at `since` at the latest. They may begin earlier, at a checkpoint.
         """
         yield from self._other_ticks(self._cluster_without(actions, since))
 
@@ -204,7 +209,10 @@ class Rerun:
         return self._other_ticks(Cluster(scenario, seed=original.seed, actions=original.injected()))
 
     def ticks_with(self, others: Mapping[Action, Action]) -> Iterator[ComputedTick]:
-        """Yield all ticks of a variant in which `others` maps actions to their replacements."""
+        """Recompute the run with some actions replaced, and yield all its ticks.
+
+        `others` maps each original action to its replacement.
+        """
         cluster = self.new_cluster()
         cluster.replace_actions(others)
         return self._other_ticks(cluster)
@@ -218,8 +226,8 @@ class Rerun:
     def _record_tick(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
         """Record `tick` in the cache and return it. Save a checkpoint only if a fault is near.
 
-        Saving a checkpoint takes as long as computing the ticks since the previous one. It pays off
-        before a fault, because the variant of the run without that fault starts there.
+        Checkpoints are slow to save, but one before a fault speeds up rerunning without that fault.
+        If `back_to` is given, only the last checkpoint before that tick is considered.
         """
         coming = range(tick.number + 1, tick.number + 1 + _BEFORE_FAULT)
         is_due = coming.start % CHECKPOINT_INTERVAL == 0 and tick.cluster.has_fault_in(coming)

@@ -23,7 +23,12 @@ def run(
 ) -> Cluster:
     """Run `scenario`, pass its events to `observers`, and return the final cluster.
 
-    The arguments are described in `RunInputs.of` and `RunInputs.play`.
+    Args:
+        seed: The random seed, or None to use the scenario's seed.
+        actions: Actions to inject in addition to the scenario's timeline.
+        trace: Whether to emit events for individual messages.
+        counted: A network layer whose messages are counted even without `trace`.
+        until: The tick to stop before, or None to compute the whole run.
     """
     return RunInputs.of(scenario, seed, actions).play(
         observers, until, trace=trace, counted=counted

@@ -135,7 +135,7 @@ class RunName:
         return other
 
     def course_tests(self) -> "list[RunName]":
-        """Return a `RunName` for each of the course's test scenarios that applies to this code."""
+        """Return a `RunName` for each course test that applies to the code that the peers run."""
         from ringscope.scenario.with_node import course_scenarios
 
         tests = course_scenarios(cast("NodeCode", self.scenario.code))
@@ -144,9 +144,9 @@ class RunName:
     # --- commands -------------------------------------------------------------------------------
 
     def words(self, *others: "RunName") -> list[str]:
-        """Return the command-line arguments that specify this run.
+        """Return the command-line arguments that specify this run, such as `a.conf --seed 3`.
 
-        The scenarios of `others` are added as further arguments, and share this run's options.
+        The scenario files of `others` are listed after this run's file. Their options are ignored.
         """
         options = {
             "--node": self.node and _word(self.node),
@@ -158,7 +158,11 @@ class RunName:
         return [*(_word(name.source) for name in (self, *others)), *map(str, given)]
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
-        """Return the command line ``ringscope <verb> ...`` for this run, with `more` appended."""
+        """Return a shell command ``ringscope <verb> ...`` that selects this run.
+
+        The arguments in `more` are appended. `others` are further runs whose scenarios are listed
+        too.
+        """
         from ringscope.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])

@@ -217,16 +217,19 @@ def _places(group: MemberLists) -> Sequence[Sequence[float]] | None:
 
 
 def _block(size: int) -> int:
-    """Return how many peers share a row or column of `Snapshot.ages` in a cluster of `size`."""
+    """Return how many peers share one row of the heartbeat age matrix, given `size` peers."""
     return max(1, -(-size // AGES_SIDE))
 
 
 def _read_lists(
     group: MemberLists, now: int, block: int, with_ages: bool
 ) -> tuple[list[int], list[int], bytes | None]:
-    """Compute `PeerView.known_by` and `suspected_by` for every peer, and `Snapshot.ages`.
+    """Summarise all member lists for a snapshot, as three values.
 
-    Each cell of the ages covers `block` by `block` peers. The ages are None unless `with_ages`.
+    1. For each peer, the number of other running peers that list it.
+    2. For each peer, the number of those that suspect it.
+    3. The matrix of heartbeat ages, or None if `with_ages` is False. Each cell covers `block`
+       observers and `block` members.
     """
     known_by, suspected_by = np.zeros(group.size, np.int64), np.zeros(group.size, np.int64)
     down, rows, squares = group.state == DOWN, block * max(1, _ROWS_PER_CHUNK // block), []
@@ -268,9 +271,11 @@ def _column_sums(cells: NDArray[np.bool_]) -> NDArray[np.uint8]:
 
 
 def _oldest(seen: Matrix, down: NDArray[np.bool_], latest: int, block: int) -> Matrix:
-    """Return the minimum of each `block` by `block` square of `seen`, which is modified in place.
+    """Shrink the matrix of last-seen ticks, keeping the oldest tick of each square of cells.
 
-    Rows of observers that are `down` are ignored. A square with no other rows becomes `ABSENT`.
+    A square is `block` cells wide. The rows of observers that are `down` are ignored, by
+    overwriting them with the tick `latest` in `seen`. A square with only such rows becomes
+    `ABSENT`.
     """
     seen[down] = latest
     folded = _fold(seen, block, np.minimum)
@@ -349,7 +354,10 @@ class KeyViewCache:
         self._ring: Ring | None = None
 
     def views(self, host: Host[Any], most: int | None = None) -> list[KeyView]:
-        """Return views of the existing keys in byte order, limited to `most` if that is given."""
+        """Return the value, replicas and holders of each existing key, sorted by key.
+
+        If `most` is given, only that many keys are returned.
+        """
         group = host.group
         for key in self._changed(host.nodes):
             self._views.pop(key, None)

@@ -1,7 +1,7 @@
 """Report when a fault first takes effect, or "strikes".
 
 Some faults do nothing until a matching message is sent or a peer reads its clock. Until then the
-run is the same as without the fault, so the fault cannot justify a violation.
+run is the same as without the fault, so the fault cannot be the reason for a violated property.
 """
 
 from collections.abc import Callable
@@ -16,11 +16,11 @@ from ringscope.faults.fault import LastingFault
 class Strikes:
     """Emits one `FaultStruck` event for a fault, in the tick in which it first takes effect.
 
-    This applies to faults that might never take effect (see `LastingFault.may_miss`).
+    For example, message loss takes effect only when it first drops a message.
 
     Attributes:
-        awaited: Maps each active network fault that has not affected a message yet to a test for
-            whether it does. Faults that target one kind of message are not included.
+        awaited: The network faults that have not affected a message yet, each with a function that
+            detects when it does. Faults that target one kind of message are tracked by the network.
     """
 
     def __init__(self, network: EmulNet, emit: Callable[[AnyEvent], None]) -> None:
@@ -29,9 +29,9 @@ class Strikes:
         self._struck: set[LastingFault] = set()
 
     def expect(self, fault: LastingFault, key: int, effect: Effect, peers: Column) -> None:
-        """Start watching for the first message that `fault` affects.
+        """Start watching for the first message that `fault` affects with its network `effect`.
 
-        `key` is the key of the fault's random stream.
+        `key` identifies the fault's random stream, and `peers` are the numbers of all peers.
         """
         # The network itself records the hits of faults that target one kind of message.
         if not (effect.kind or fault in self._struck):

@@ -49,7 +49,10 @@ class TranslationError(Exception):
 
 
 def all_kernels() -> Iterator[Any]:
-    """Yield every `@kernel` function outside the benchmarks, and each protocol's tick loop."""
+    """Yield the compiled functions (kernels) that the browser needs as JavaScript.
+
+    These are all `@kernel` functions except benchmarks, and each membership protocol's tick loop.
+    """
     package = Path(__file__).parents[1]
     for path in sorted(package.rglob("*.py")):
         source, parts = path.read_text("utf-8"), path.relative_to(package).with_suffix("").parts

@@ -36,7 +36,10 @@ def lists(app: Flask) -> dict[str, str]:
 
 
 def node_sources() -> dict[str, dict[str, str]]:
-    """Return the source code of the node "skeletons" and "examples", each keyed by node name."""
+    """Return the source code of the shipped nodes, as ``{kind: {node name: source}}``.
+
+    The kinds are "skeletons", which learners complete, and "examples".
+    """
     return {
         kind: {
             path.stem: _HOW_TO_SERVE.sub("", path.read_text("utf-8"))

@@ -100,10 +100,10 @@ def user_cache() -> Path:
 
 
 def cache_folders(shared: bool = False) -> list[Path]:
-    """Return the folders for caching compiled kernels, in order of preference.
+    """Return the folders for caching compiled Numba functions, in order of preference.
 
-    If `shared` is true, leave out the folder inside this installation. If `NUMBA_CACHE_DIR` is set,
-    only a folder below it is returned.
+    If `shared` is true, the folder inside this installation is left out. If `NUMBA_CACHE_DIR` is
+    set, only a folder below it is returned.
     """
     if chosen := os.environ.get("NUMBA_CACHE_DIR"):
         return [Path(chosen).absolute() / "ringscope"]
@@ -114,7 +114,10 @@ def cache_folders(shared: bool = False) -> list[Path]:
 
 
 def is_writable(folder: Path) -> bool:
-    """Return whether files can be created in `folder`, after creating it if necessary."""
+    """Return whether this process may create files in `folder`, which need not exist yet.
+
+    For a missing folder, its nearest existing parent is tested. The folder is not created.
+    """
     return can_create_in(next(filter(os.path.exists, (folder, *folder.parents)), folder))
 
 

@@ -74,9 +74,9 @@ def limit_exceeded(code: int) -> Literal["time", "memory"] | None:
 
 
 def lacks_hard_limits() -> bool:
-    """Return whether this is a Windows system that does not enforce process limits itself.
+    """Return whether this is a Windows system that cannot enforce CPU and memory limits.
 
-    Only a thread in the process enforces the limits then, and busy code can block that thread.
+    A watchdog thread in the process is then the only protection, and busy code can block it.
     """
     if sys.platform == "win32":
         from ringscope.system import win32

@@ -91,7 +91,10 @@ def _start_with(
 
 @cache
 def parent() -> Parent:
-    """Return the parent's process id and socket. This needs a start by `start_connected`."""
+    """Return the parent's process id and the socket that is connected to it.
+
+    Call this only in a process that was started by `start_connected`.
+    """
     if sys.platform == "win32":
         process, _, shared = sys.stdin.buffer.read().partition(b" ")
         return Parent(int(process), socket.fromshare(shared))
@@ -123,7 +126,7 @@ def lower_priority() -> None:
 def kill_group(process: "subprocess.Popen[bytes]") -> None:
     """Kill a process that was started with its own process group.
 
-    On POSIX, this also kills the other processes in the group, such as a compiler that it started.
+    On POSIX, if it is still running, this also kills the rest of its group, such as a compiler.
     """
     if sys.platform != "win32" and process.poll() is None:
         with suppress(OSError):

@@ -22,14 +22,13 @@ from ringscope.simulation.member_lists import MemberLists, TickResults
 
 
 class CourseHost(Host[NodeT]):
-    """A host whose peers run their own membership protocol on a `CourseNet`.
+    """A host whose peers run their own membership protocol, as in the course's C++ framework.
 
-    The course's driver crashes a peer only after its turn, and a student's points can depend on
-    that last heartbeat. So in a scenario with the course's schedule, crashes are postponed to the
-    end of the tick.
+    It imitates two details of that framework, because a student's points can depend on them:
 
-    The course's network keeps a message until the receiver fetches it, which a peer first does in
-    the tick after it starts. So a message to all addresses also reaches peers that start later.
+    - In a scenario with the course's schedule, a crashing peer still takes its turn in that tick.
+    - A message waits in the network until its receiver has started. Older simulation rules lack
+      this.
     """
 
     def __init__(self, scenario: Scenario, group: MemberLists) -> None:
@@ -60,7 +59,10 @@ class CourseHost(Host[NodeT]):
         self._defers_crashes = self._has_course_schedule and isinstance(fault, Crash)
 
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
-        """Postpone a crash fault if the run uses the course's schedule, and return True if so."""
+        """Return whether the crash of `peer` is postponed to the end of the tick, and record it.
+
+        Only crash faults in a scenario with the course's schedule are postponed.
+        """
         if self._defers_crashes:
             self.deferred_crashes[peer] = group_failure
         return self._defers_crashes
@@ -85,9 +87,10 @@ class CourseHost(Host[NodeT]):
         return TickResults([[queue.sent, received, queue.lost]], {})
 
     def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:
-        """Return a mask of the peers whose messages must stay in the network, or None for no peers.
+        """Return a mask of the peers that receive no messages in this tick, or None if all do.
 
-        These peers either skip this tick or did not start before it.
+        These are the `resting` (paused or slowed) peers and, under newer simulation rules, the
+        peers that start in this tick or later. Their messages stay in the network.
         """
         if not self._start_ticks or now > self._start_ticks[-1]:
             return resting

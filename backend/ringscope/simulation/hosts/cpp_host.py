@@ -63,15 +63,15 @@ class CppCall(NamedTuple):
 
 
 class CppHost(CourseHost[CppPeer]):
-    """Runs all peers of a C++ solution in one child process. Implements `CppEnvironment`.
+    """Runs all peers of a student's C++ solution in one child process.
 
     Attributes:
         launch: The options for starting the process. They can be replaced before the first tick.
         conf: The configuration text that the student's `Params` class reads.
-        watched: The ticks in which `watcher` is called.
-        watcher: Called with each `CppCall` of those ticks, for explanations and checks.
-        tells_variables: Whether watched calls also include the records `VARIABLES` and `RING`.
-        splits_mp1: Whether each MP1 message gets its own watched call, even if it has no effect.
+        watched: The ticks in which calls of the student's functions are reported to `watcher`.
+        watcher: Called with a `CppCall` for each such call.
+        tells_variables: Whether these reports include the peer's variables and ring.
+        splits_mp1: Whether each membership message gets its own report, even if it has no effect.
     """
 
     follows_rings = False
@@ -129,7 +129,8 @@ class CppHost(CourseHost[CppPeer]):
     def membership_turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[Envelope[Any]]:
         """Run the membership code of each peer in `inboxes`, and return the messages that it sent.
 
-        Once the store has started, this also calls `updateRing`.
+        From the tick in which the key-value store starts, this also calls the student's
+        `updateRing`.
         """
         nodes, clock = self.nodes, self.clock
         calls, self._crashes = self._crashes, []
@@ -164,7 +165,10 @@ class CppHost(CourseHost[CppPeer]):
         return max(now, self._store_from)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Call `checkMessages` on each peer in `inboxes`, then start waiting client operations."""
+        """Call the student's `checkMessages` on each peer, then start queued client operations.
+
+        Returns a (peer, tick of its next turn) pair for each peer in `inboxes`.
+        """
         calls: list[wire.Call] = []
         loops: list[wire.Call] = []
         for peer, inbox in inboxes.items():
@@ -199,10 +203,10 @@ class CppHost(CourseHost[CppPeer]):
         return [peer for peer in failed if self.group.state[peer - 1] != DOWN]
 
     def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """Return the replicas of `key` according to `findNodes` on a random member.
+        """Return the replicas of `key` according to the student's `findNodes` on one peer.
 
-        The course's driver does the same, so a solution that is slow to remove a peer loses more
-        replicas. Returns None unless the scenario has a `CRUD_TEST` and the solution has a store.
+        `choose` picks that peer at random, as the course's driver does. Returns None if the
+        scenario is not one of the course's store tests, or if the solution has no store.
         """
         if not (self._asks_replicas and self.code.operations):
             return None
@@ -237,10 +241,10 @@ class CppHost(CourseHost[CppPeer]):
         inboxes: Mapping[int, Inbox],
         operations: Mapping[int, int] | None = None,
     ) -> list[wire.Record]:
-        """Execute `calls` in the C++ process, and turn its records into messages and events.
+        """Execute `calls` in the C++ process, send the resulting messages and emit the events.
 
-        `operations` maps the index of a call to the transaction number of the client operation that
-        it starts. Returns the records.
+        Returns the raw records in which the process reported what the peers did. `operations` maps
+        the index of each call that starts a client operation to that operation's number.
         """
         is_watched, code, nodes = now in self.watched, self.code, self.nodes
         records = self._exchange(now, calls, is_watched)
@@ -345,10 +349,10 @@ class CppHost(CourseHost[CppPeer]):
 
 
 class CppStoreHost(CppHost):
-    """Runs only the store (MP2) of a C++ solution, on top of a built-in membership protocol.
+    """Runs only the key-value store of a C++ solution, on top of a built-in membership protocol.
 
-    The protocol fills `memberList`, as the course staff's MP1 solution would. This host uses the
-    normal network, so messages sent by `updateRing` arrive in the next tick.
+    That protocol fills the student's `memberList`. This host uses Ringscope's normal network
+    instead of the course's, so messages sent by `updateRing` arrive in the next tick.
     """
 
     lists, _options = MemberLists, wire.WITHOUT_MP1

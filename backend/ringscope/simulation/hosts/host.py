@@ -94,7 +94,11 @@ class HostedNode(Protocol):
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Start coordinating a client operation, and return the tick of the next turn needed."""
+        """Start coordinating a client operation, and return the tick of this peer's next turn.
+
+        `shown` is the value to write in the operation's log line, and `quorum` is the number of
+        replies that the operation needs.
+        """
 
     def leave(self, now: int, deadline: int) -> None:
         """Start leaving the group, and try to finish by tick `deadline`."""
@@ -210,8 +214,9 @@ class Host(ABC, Generic[NodeT]):
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
         """Return True to postpone the crash of `peer` until the end of this tick.
 
-        The course's driver lets a peer take one last turn before it crashes. A subclass that
-        returns True must also store `group_failure` for the peer in `deferred_crashes`.
+        This gives the peer one last turn, as the course's driver does. A subclass that returns True
+        must also set ``deferred_crashes[peer] = group_failure``. That flag marks a crash in the
+        course's test in which half of the group fails.
         """
         return False
 
@@ -225,29 +230,36 @@ class Host(ABC, Generic[NodeT]):
         self.nodes[peer - 1] = self._new_node(now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
-        """Remove a crashed peer from the roster, so that the others stop waiting for it.
+        """Declare that a crashed peer is gone for good, so that other peers stop waiting for it.
 
-        Returns None on success, or an error message for the user.
+        Returns None on success, or an error message. Only the built-in store supports this.
         """
         return f"Only the built-in store can forget a peer, not {self.capabilities.name}."
 
     def is_only_peer(self, peer: int) -> bool:
-        """Return whether all other peers have permanently left or have been forgotten."""
+        """Return whether every peer except `peer` has left or was declared gone for good.
+
+        Only the built-in store tracks this. Other hosts return False.
+        """
         return False
 
     def roster_watchers(self) -> Sequence[int]:
-        """Return the peers to wake up after a peer has been removed from the roster."""
+        """Return the peers that need a turn when another peer is gone for good."""
         return ()
 
     def was_alone(self, peer: int, keep: bool) -> bool:
         """Return whether a restarting peer was the only member when it stopped.
 
-        If so, it starts a new group instead of trying to join one. `keep` is as in `start`.
+        If so, it starts a new group instead of joining one. `keep` says whether it gets its disk
+        back.
         """
         return self.group.was_alone(peer - 1)
 
     def knows_group(self, peer: int) -> bool:
-        """Return whether `peer` has made contact with the group. Only then is its list saved."""
+        """Return whether `peer` has made contact with the group.
+
+        When a peer stops, its member list is saved only if this is True.
+        """
         return self.group.has_met_others(peer - 1)
 
     def running_peers(self) -> list[int]:
@@ -279,10 +291,10 @@ class Host(ABC, Generic[NodeT]):
         return self.group.members()
 
     def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """Return the replicas of `key` according to the peers' own code.
+        """Return the replicas of `key` according to the peers' own code, or None.
 
-        Faults that target the replicas of a key use this. To query one member, call `choose`, which
-        returns a random live member. Return None to use the ring of the live members instead.
+        None means that the cluster should compute them from the live members. `choose` returns a
+        random live member, for hosts that need a peer to query.
         """
         return None
 
@@ -341,23 +353,26 @@ class Host(ABC, Generic[NodeT]):
         return ()
 
     def record_handlers(self) -> None:
-        """Start recording coverage for `called_handlers` and `taken_branches`."""
+        """Start recording which handlers and branches of the user's code are executed."""
 
     def record_exercised(self, exercised: set[int]) -> None:
-        """Start adding the index of each exercised invariant to the set `exercised`.
+        """From now on, add an invariant's index to `exercised` when a value that it reads changes.
 
-        An invariant is exercised when a value that it reads changes. See `nodes.vacuity`.
+        This reveals invariants that hold only because nothing relevant ever happens.
         """
 
     def has_exempted_pause(self) -> bool:
-        """Return whether an invariant has held only because a paused peer was left out of it."""
+        """Return whether a violation of an invariant was ignored because a peer was paused.
+
+        This happens if the invariant holds once the paused peers with overdue timers are left out.
+        """
         return False
 
     def taken_branches(self) -> Mapping[int, set[int]]:
-        """Return the branches of the user's code that each peer has executed so far.
+        """Map each peer to the ids of the branches of the user's code that it has executed.
 
-        Key 0 holds the branches executed between turns, for example by invariants. Branches are
-        recorded only inside `nodes.branches.recorder.probing`.
+        Key 0 holds the branches executed between turns, for example by invariants. Recording
+        requires a call of `record_handlers`, and an active `nodes.branches.recorder.probing` block.
         """
         return {}
 

@@ -28,7 +28,7 @@ class ClaimChecker:
     Attributes:
         crashed: A copy of each node at the time of its crash. Copies are only made if a condition
             takes the crashed nodes as an argument.
-        has_exempted_pause: Whether an invariant has held only because a paused peer was left out.
+        has_exempted_pause: Whether a violation was ignored because only paused peers caused it.
     """
 
     def __init__(self, code: NodeCode) -> None:
@@ -91,10 +91,11 @@ class ClaimChecker:
     def _is_due_to_pause(
         self, now: int, claim: Claim, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> bool:
-        """Return whether a failed invariant holds without the paused peers that missed a timer.
+        """Return whether a violated invariant should be ignored because paused peers cause it.
 
-        For example, such a peer may still appear to hold a lease, but it will give up the lease
-        before it does anything else.
+        It is ignored if it holds without the paused peers whose timers are overdue. Such a peer may
+        seem to hold an expired lease, but gives it up as soon as it resumes. An invariant that
+        takes the paused peers as an argument is never ignored.
         """
         if not paused or claim.sees_pauses:
             return False
@@ -114,7 +115,9 @@ class ClaimChecker:
 
 
 class WatchedClaims(ClaimChecker):
-    """A checker that also detects conditions that modify a node. It is too slow for normal runs.
+    """Checks invariants and liveness conditions, and detects if one of them modifies a node.
+
+    It is too slow for normal runs.
 
     Attributes:
         culprit: The first condition that modified a node, and that node's peer number, or None.
@@ -155,12 +158,14 @@ def refute(
     extras: Mapping[str, object] | None,
     is_invariant: bool,
 ) -> str | None:
-    """Evaluate an invariant or liveness condition on `nodes`, and return None if it holds.
+    """Evaluate the invariant or liveness condition `claim` on `nodes`.
 
-    Returns an empty string if the condition is false. If it raises an exception or returns
-    something that is not a truth value, the result is a message with the file and line. A condition
-    that only uses `assert` may return None to pass. `extras` are further keyword arguments for the
-    condition (see `Claim.extras`).
+    `extras` are further keyword arguments for its function. If that function returns None, an
+    invariant holds, but a liveness condition holds only if it is written with `assert` alone.
+
+    Returns:
+        None if it holds, and "" if it is false. A message with file and line if the function raised
+        an exception or returned an unsuitable value.
     """
     try:
         function = claim.function

@@ -39,12 +39,11 @@ from ringscope.simulation.member_lists import MemberLists
 
 
 class NodeHost(LocalHost[NodeRunner]):
-    """Runs a user's `Node` on each peer. Implements the `NodeEnvironment` that the runners share.
+    """Runs a user's Python `Node` on each peer, each wrapped in a `NodeRunner`.
 
     Attributes:
         node_class: The user's class, or a subclass with the constants that the scenario overrides.
-        make_runner: Creates the runner for each peer that starts. Explanations replace it in order
-            to observe the peers.
+        make_runner: Creates the runner for each peer that starts. Replace it to observe the peers.
         called: The functions that have been called as handlers, or None if these are not recorded.
     """
 
@@ -76,10 +75,11 @@ class NodeHost(LocalHost[NodeRunner]):
         self._crashed: dict[int, NodeRunner] = {}  # Crashed runners, kept only for display.
 
     def _wrap_ports_for_layout(self, layout: CheckedLayout, ports: Ports) -> None:
-        """Wrap `post` and `emit` for a node that defines its own ring layout.
+        """Extend `post` and `emit` for a node that defines its own positions on the ring.
 
-        The wrappers report each hop of a client operation, and compute the position of every key
-        that is used. Otherwise an error in the layout would only appear when the run is drawn.
+        `post` also reports each hop of a client operation. `emit` also computes the position of
+        each key used, so that an error in the user's `layout` appears at once instead of during
+        drawing.
         """
 
         def post(envelope: Envelope[Any]) -> None:
@@ -117,10 +117,9 @@ class NodeHost(LocalHost[NodeRunner]):
         return now
 
     def save_disk(self, peer: int) -> None:
-        """Save the disk of a peer that is about to crash, and pass its node to `claims.on_crash`.
+        """Save the disk of a peer that is about to crash.
 
-        If the disk is not empty and the node has a custom look, the dashboard keeps drawing the
-        node.
+        The node itself is also kept if an invariant or the dashboard needs it after the crash.
         """
         super().save_disk(peer)
         if (runner := self.nodes[peer - 1]).is_running:
@@ -129,11 +128,15 @@ class NodeHost(LocalHost[NodeRunner]):
             self._crashed[peer] = runner
 
     def ring_members(self) -> Sequence[int]:
-        """Return the peers on the ring: all peers if it is fixed, else the running members."""
+        """Return the peers on which keys are placed.
+
+        These are the running members, or all peers if the node uses a fixed ring that ignores
+        crashes.
+        """
         return [*range(1, self.group.size + 1)] if self._is_ring_fixed else super().ring_members()
 
     def find_replicas(self, now: int, key: str, choose: Callable[[], int]) -> Sequence[int] | None:
-        """Return the replicas of `key` if the ring is fixed (it keeps crashed peers), else None."""
+        """Return the replicas of `key` if the node uses a fixed ring of all peers, else None."""
         return self.ring_of(self.ring_members()).replicas(key) if self._is_ring_fixed else None
 
     def start_operation(
@@ -141,8 +144,8 @@ class NodeHost(LocalHost[NodeRunner]):
     ) -> int:
         """Start a client operation, and return the tick in which `coordinator` needs its next turn.
 
-        If the ring is fixed, the scenario's quorum sizes do not apply, and `quorum` is replaced by
-        0.
+        A node with a fixed ring of all peers gets 0 as its `quorum`, because the scenario's quorum
+        sizes do not apply to it.
         """
         quorum = 0 if self._is_ring_fixed else quorum
         return super().start_operation(now, coordinator, request, shown, quorum)
@@ -182,7 +185,7 @@ class NodeHost(LocalHost[NodeRunner]):
         return [runner.node for runner in self.nodes if runner.is_running]
 
     def record_handlers(self) -> None:
-        """Start recording coverage for `called_handlers` and `taken_branches`."""
+        """Start recording which handlers and branches of the user's code are executed."""
         self.called, self._branches = set(), defaultdict(set)
 
     def record_exercised(self, exercised: set[int]) -> None:
@@ -190,7 +193,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self._vacuity, self._records_exercised = VacuityTracker(self.code, exercised), True
 
     def has_exempted_pause(self) -> bool:
-        """Return whether an invariant has held only because a paused peer was left out of it."""
+        """Return whether a violation of an invariant was ignored because a peer was paused."""
         return self.claims.has_exempted_pause
 
     def taken_branches(self) -> Mapping[int, set[int]]:

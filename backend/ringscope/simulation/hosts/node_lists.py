@@ -86,9 +86,9 @@ class NodeLists(MemberLists):
         return self._changes(now, peer, listed, suspected)
 
     def _take_unchanged(self, now: int, peer: int, node: Node) -> bool:
-        """Try the fast path of `take`, and return whether it applied.
+        """Try a fast update of `peer`'s member list from `node`, and return whether it worked.
 
-        It applies in most turns: the members are the same as before, and none is suspected.
+        It works in most turns: when the members are the same as before, and none is suspected.
         """
         members, (listed, suspected) = node.members, self._views[peer]
         suspects = getattr(node, "suspects", None)

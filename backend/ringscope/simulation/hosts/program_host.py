@@ -18,10 +18,10 @@ from ringscope.simulation.hosts.node_host import NodeHost
 
 
 class _ViewClaims(ClaimChecker):
-    """Checks the invariants of a program, and treats an unknown name in one as a usage error.
+    """Checks the invariants of a socket program, and rejects an invariant that is itself broken.
 
-    An `AttributeError` or `NameError` is a bug in the user's `Program` class and not in the program
-    under test. So it raises `ScenarioError` instead of counting as a violation.
+    If an invariant raises `AttributeError` or `NameError`, the bug is in the invariant and not in
+    the program. This raises `ScenarioError` instead of counting as a violation.
     """
 
     def _refute(
@@ -68,8 +68,9 @@ class ProgramHost(NodeHost):
     def stop(self, now: int, peer: int) -> None:
         """Stop `peer`, simulating either the exit of its process or a power cut.
 
-        If the program is killed or exits by itself, its machine stays up to close and refuse
-        connections. After a power cut, the machine does not respond at all.
+        After a `KILL` fault, the machine stays up to close and refuse connections. Under newer
+        simulation rules, it also does if the program exits by itself. Otherwise it stops
+        responding.
         """
         runner = cast(ProgramRunner, self.nodes[peer - 1])
         ends = self._fault is None and runner.is_ending and self.rules >= FAITHFUL_SYSTEM
@@ -84,9 +85,9 @@ class ProgramHost(NodeHost):
         super().stop(now, peer)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Give each peer in `inboxes` a turn, including machines whose program has exited.
+        """Give each peer in `inboxes` a turn, and return (peer, tick of its next turn) pairs.
 
-        The runners report printed output themselves.
+        If a peer's program has exited, its simulated operating system takes the turn.
         """
         wake_ups = []
         for peer, inbox in inboxes.items():
@@ -95,9 +96,10 @@ class ProgramHost(NodeHost):
         return wake_ups
 
     def end_tick(self, now: int) -> Sequence[int]:
-        """Report the bytes sent in this tick, and return the peers that have failed or exited.
+        """Finish the tick, and return the peers whose program has failed or exited.
 
-        After the last tick of the run, this also stops all processes.
+        Under newer simulation rules, this may also report the bytes sent in the tick. After the
+        last tick of the run, it stops all processes.
         """
         if self.bytes_sent and self.is_watched and self.rules >= FAITHFUL_SYSTEM:
             self.emit(BytesSent(now, self.bytes_sent))

@@ -28,11 +28,10 @@ def _class_of_nodes(scenario: Scenario) -> type[KeyValueNode]:
 
 
 class StoreHost(LocalHost[KeyValueNode]):
-    """Runs a `KeyValueNode` on each peer, and keeps their disks and the roster.
+    """Runs the built-in key-value store on each peer, and keeps the peers' disks.
 
-    The roster lists the peers that are in service, whether they are running or not. Before the
-    first client operation, the store is empty and its nodes take no turns. So a run without clients
-    only pays for its membership protocol.
+    It also keeps the *roster*: the peers that are in service, whether they are running or not. The
+    store's nodes take no turns before the first client operation, so runs without clients are fast.
     """
 
     make_roster = PeerRoster
@@ -69,14 +68,14 @@ class StoreHost(LocalHost[KeyValueNode]):
         return self._node_class(peer, self._config, self._roster, ports.post, ports.emit, late)
 
     def disks_for_hash(self) -> object:
-        """Return the disks, the roster and the other host state to include in `state_hash`."""
+        """Return the disks and the rest of this host's state, for hashing the state of the run."""
         disks = self.disks, self._promises, self._views
         return disks, self._roster, self._running, self._first_founding_attempt
 
     # --- starting and stopping peers ------------------------------------------------------------
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start `peer`, add it to the roster, and return the first tick in which it needs a turn.
+        """Start `peer`, put it into service, and return the first tick in which it needs a turn.
 
         If `keep` is True, the peer gets back the disk that it had when it crashed.
         """
@@ -91,7 +90,10 @@ class StoreHost(LocalHost[KeyValueNode]):
         return due
 
     def _prepare_view(self, peer: int, keep: bool) -> None:
-        """Set the saved view of the group that `peer` will read from its disk when it starts."""
+        """Decide what a starting `peer` will find on its disk about the group.
+
+        `keep` says whether it gets back the disk that it had when it crashed.
+        """
         roster, has_disk = self._roster, keep and peer in self.disks
         if not has_disk:
             self.group.saved.pop(peer, None)
@@ -108,13 +110,17 @@ class StoreHost(LocalHost[KeyValueNode]):
             self._views[peer] = SavedView(is_wiped=True, is_witness=False)
 
     def was_alone(self, peer: int, keep: bool) -> bool:
-        """Return whether a restarting peer keeps a disk which says that it was the only member."""
+        """Return whether the disk of a restarting peer says that it was the only member.
+
+        This is False if the peer does not get its disk back (`keep` is False).
+        """
         return keep and peer in self.disks and super().was_alone(peer, keep)
 
     def stop(self, now: int, peer: int) -> None:
         """Stop `peer` and discard its memory.
 
-        A crashed peer keeps its promises on disk. A peer that has left is removed from the roster.
+        A crashed peer keeps on disk the promises that it made to coordinators. A peer that has left
+        gracefully is taken out of service.
         """
         node = self.nodes[peer - 1]
         del self._running[peer]
@@ -127,18 +133,21 @@ class StoreHost(LocalHost[KeyValueNode]):
         super().stop(now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
-        """Remove a crashed peer from the roster. Return an error message, or None on success."""
+        """Take a crashed peer out of service for good. Return an error message, or None."""
         if peer not in self._roster.peers:
             return f"Peer {peer} is forgotten already."
         self._roster.remove(now, peer, heirs=0)
         return None
 
     def roster_watchers(self) -> Sequence[int]:
-        """Return the running peers that may be waiting for a missing peer before they can serve."""
+        """Return the running peers that have not yet made contact with the group.
+
+        They may be waiting for a missing peer, so they need a turn when a peer goes out of service.
+        """
         return [peer for peer in self._running if self._is_in_use and not self.knows_group(peer)]
 
     def is_only_peer(self, peer: int) -> bool:
-        """Return whether all other peers have left or are forgotten."""
+        """Return whether no peer other than `peer` is still in service."""
         return len(self._roster.peers) < 2 and self._roster.peers <= {peer}
 
     def knows_group(self, peer: int) -> bool:
@@ -163,11 +172,11 @@ class StoreHost(LocalHost[KeyValueNode]):
         return super().turns(now, inboxes)
 
     def _found(self, now: int) -> None:
-        """Initialise ("found") the empty store, unless the group is still forming.
+        """Initialise ("found") the empty store on its first peers, if enough of them are ready.
 
-        There is no data to hand over yet. So the peers on the oldest member's ring start serving at
-        once, provided that they also list that member. We wait for `FOUNDERS` such peers, or fewer
-        in a small group, but for at most `T_CLEANUP` ticks.
+        A peer is ready if it and the oldest member list each other. The ready peers start serving
+        at once, because there is no data to transfer. We wait for `FOUNDERS` ready peers (fewer in
+        a small group), but for at most `T_CLEANUP` ticks.
         """
         if self._first_founding_attempt is None:
             self._first_founding_attempt = now

@@ -1,4 +1,4 @@
-"""The host of the built-in store under rules 6 and 7, kept so that old runs can be repeated."""
+"""The host of the built-in store under versions 6 and 7 of the simulation rules, for old runs."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Mapping
@@ -8,7 +8,10 @@ from ringscope.simulation.hosts.store_host8 import StoreHost8
 
 
 class StoreHost7(StoreHost8):
-    """The store host for rules 6 and 7, where there is no roster and disks hold only copies."""
+    """Runs the built-in store as in versions 6 and 7 of the simulation rules.
+
+    In those versions, a disk holds only copies of keys, and no list of peers in service is kept.
+    """
 
     def disks_for_hash(self) -> object:
         return self.disks
@@ -26,7 +29,11 @@ class StoreHost7(StoreHost8):
         return False
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Initialise the store at once, on the members that have heard from the oldest member."""
+        """Activate the store just before the first client operation.
+
+        Under version 7 of the rules, the members that have heard from the oldest member also start
+        serving at once. `started_at` maps each live member to the tick in which it started.
+        """
         super().admit_clients(started_at)
         self._roster.is_founded = True
         group, oldest = self.group, min(started_at, key=started_at.__getitem__)

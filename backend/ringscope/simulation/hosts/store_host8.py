@@ -1,4 +1,4 @@
-"""The host of the built-in store for runs under rules 8, kept so that they can be repeated."""
+"""The host of the built-in store under version 8 of the simulation rules, for old runs."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Sequence
@@ -11,7 +11,10 @@ from ringscope.simulation.hosts.store_host import StoreHost
 
 
 class StoreHost8(StoreHost):
-    """The store host for rules 8, where a peer's view of the group survives losing its disk."""
+    """Runs the built-in store as in version 8 of the simulation rules.
+
+    In that version, a peer remembers the group even if it restarts without its disk.
+    """
 
     make_roster = PeerRoster8
 

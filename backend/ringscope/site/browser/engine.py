@@ -45,10 +45,13 @@ _EVENTS = EVENTS | {
 
 
 class BrowserEngine:
-    """The server's services, running in the browser.
+    """The server's services, running in a web worker in the browser.
 
-    `copy` is the saved database file, and `journal` has the transactions since it was saved. The
-    web worker calls one method for each message from the page, each in its own green thread.
+    The worker calls one method for each message from the page, each in its own green thread.
+
+    Args:
+        copy: The content of the database file, as saved by an earlier visit.
+        journal: The database transactions that were made after `copy` was saved.
     """
 
     def __init__(self, copy: Any, journal: Iterable[Any]) -> None:

@@ -12,12 +12,18 @@ import numpy as np
 
 
 def kernel(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Return a wrapper that calls the JavaScript version of `function`, or else `function`."""
+    """Return a wrapper that calls the JavaScript translation of `function`.
+
+    If there is no translation, `function` itself is returned.
+    """
     return _translated(function, function.__qualname__) or function
 
 
 def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the JavaScript version of the kernel `loop` that was built to call `functions`."""
+    """Return the JavaScript translation of `loop` in which it calls the given `functions`.
+
+    For example, `turn=f` selects the version of `loop` that calls `f` wherever it says `turn`.
+    """
     name = "-".join([loop.__name__, *(function.__module__ for function in functions.values())])
     found = _translated(loop, name)
     assert found, f"{name} has not been translated"

@@ -9,7 +9,10 @@ from ringscope.site.browser.threads import GreenLock
 
 
 def load_engine() -> type:
-    """Install the browser's kernels, mmh3 and lock, and then import and return `BrowserEngine`."""
+    """Import and return the class `BrowserEngine`.
+
+    First, this replaces `ringscope.kernel`, `mmh3` and `threading.Lock` with browser versions.
+    """
     sys.modules.update({"ringscope.kernel": kernel, "mmh3": mmh3})
     vars(threading)["Lock"] = GreenLock
     gc.disable()  # Imports create only long-lived objects, so collecting garbage would waste time.

@@ -63,7 +63,7 @@ class _RunningCopiesDurability:
 
 
 class _Release10State(ConditionState):
-    """A `ConditionState` that uses release 0.10's definition of durability."""
+    """The state that a lesson's conditions test, with durability defined as in release 0.10."""
 
     def __init__(self, placement: Placement) -> None:
         super().__init__(placement)
@@ -87,10 +87,10 @@ class _Release10State(ConditionState):
 
 
 class _Release9State(_Release10State):
-    """A `ConditionState` that reports properties as releases up to 0.9 did.
+    """The state that a lesson's conditions test, with properties reported as up to release 0.9.
 
     Those releases reported "holds" even for a property that the run had not checked. Release 0.10
-    still did so for a user's invariant or liveness condition that is always true.
+    did so only for a user's invariant or liveness condition that is always true.
     """
 
     def standing(self, name: str) -> PropertyStatus | None:
@@ -107,9 +107,10 @@ EARLIER_STATES: Sequence[tuple[int, type[ConditionState]]] = (
 
 
 def earlier_states(lesson: ParsedLesson) -> list[type[ConditionState]]:
-    """Return the state classes of the earlier releases that `lesson` may have been written for.
+    """Return the `ConditionState` classes that check properties as earlier releases did.
 
-    The newest release comes first. The list is empty if the lesson tests no property.
+    Only releases that `lesson` may have been written for are included, newest first. The list is
+    empty if the lesson tests no property.
     """
     if not depends_on_verdicts(lesson):
         return []
@@ -133,10 +134,10 @@ def properties_tested_by(step: ParsedStep) -> list[str]:
 def outdated_violations(
     lesson: ParsedLesson, step: LessonStep, changes: Sequence[PropertyChange]
 ) -> Iterator[str]:
-    """Yield the properties that a step's caption calls violated, but that are no longer violated.
+    """Yield each property that a step's text calls violated, although today's check disagrees.
 
-    This is needed for stories that an earlier release generated. Their steps wait only for ticks,
-    so the old verdicts appear only in the captions. Only steps marked `wrong` are checked.
+    Lessons that an earlier release generated from a run can contain such texts. `changes` are
+    today's results for the run. Only steps that show a failure (`step.wrong`) are checked.
     """
     if not step.wrong or lesson.scenario.rules > EARLIER_STATES[0][0]:
         return
@@ -148,7 +149,10 @@ def outdated_violations(
 
 
 def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], tick: int) -> str:
-    """Return a note that gives the current verdict on each named property after `tick` ticks."""
+    """Return a note for readers of an old lesson, with today's status of some properties.
+
+    It covers the properties in `names` after `tick` ticks, as recorded in `changes`.
+    """
     sentences = [NOTE_PREFIX]
     for name in dict.fromkeys(names):
         if change := _find_last_change(changes, name, tick):

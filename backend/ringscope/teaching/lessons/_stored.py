@@ -18,10 +18,11 @@ _NO_CONDITION = "What it describes no longer happens in this run, so it is shown
 
 
 def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
-    """Resolve a lesson, leaving out the conditions and questions that no longer fit its run.
+    """Run a stored lesson's scenario and build its steps, dropping parts that no longer fit.
 
-    Each affected step gets a note that says what was left out. Raises `LessonError` if that does
-    not help, or if a lesson that tests no property fails to resolve.
+    A condition that is never reached, or a question without one right answer, is replaced by a
+    note. This is done only for lessons that test a property, whose definition may have changed. Any
+    other mistake raises `LessonError`.
     """
     may_be_outdated = depends_on_verdicts(lesson)
     while True:
@@ -39,9 +40,10 @@ def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
 
 
 def _simplify(step: ParsedStep, *, is_never_reached: bool) -> ParsedStep | None:
-    """Return the step without its condition (if it is never reached) or without its question.
+    """Return a copy of a lesson step without the part that no longer fits the run, or None.
 
-    Returns None if the condition is reached and the step has no predictions to remove.
+    If `is_never_reached` is True, the condition that the step waits for is removed. Otherwise its
+    question is removed. None means that it has no question about the run to remove.
     """
     if is_never_reached:
         # "tick 0" is always true, so the step is shown at the same tick as the previous step.

@@ -121,7 +121,10 @@ class ConditionState:
         return self.properties.standing(name)
 
     def observers(self, peer: int, suspecting: bool) -> list[int]:
-        """Return the other live members that list `peer` or, if `suspecting`, that suspect it."""
+        """Return the other live members that have `peer` in their member list.
+
+        If `suspecting` is True, return those that suspect `peer` instead.
+        """
         matrix = self.membership.suspected if suspecting else self.membership.listed
         return [
             other
@@ -173,9 +176,10 @@ def _parse_fact(text: str) -> ConditionTest:
 
 
 def _normalize_group(text: str, pattern: str) -> str:
-    """Normalise the spelling of numbers and keywords in `text`, which a regex group matched.
+    """Return one argument of a condition in standard spelling, such as "peer 3" for "Node 3".
 
-    `pattern` is the pattern of that group. Free text, such as a key, is returned unchanged.
+    `pattern` is the regex that matched `text`. If it matches free text, such as a key, `text` is
+    returned unchanged.
     """
     if pattern in (".+", r"\S+"):
         return text
@@ -363,13 +367,13 @@ class TickWindow(NamedTuple):
 
 
 class Prediction(NamedTuple):
-    """A parsed `when` field, which says in which case an answer to a question is right.
+    """A statement about the rest of a run. A quiz choice is right if its prediction comes true.
 
     Attributes:
-        text: The prediction as the author wrote it.
+        text: The prediction as the author wrote it, in the choice's `when` field.
         conditions: The conditions that occur in it.
-        comes_true: Evaluates the prediction, given the times at which each condition is true and
-            the window from the question's step to the end of the run.
+        comes_true: Evaluates the prediction. It takes the times at which each condition is true,
+            and the range of ticks from the question to the end of the run.
     """
 
     text: str

@@ -1,4 +1,4 @@
-"""Warn about highlights that would have no visible effect on a lesson's step.
+"""Warn a lesson's author about highlighted peers, keys or views that the page would not show.
 
 The page ignores these highlights, so an author could believe that the picture shows something that
 it does not. They cause warnings instead of errors, because earlier releases accepted them.

@@ -69,7 +69,10 @@ class QuizQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Highlight(msgspec.Struct, frozen=True):
-    """Something that a step points out on the page. For peer 3, `kind` is "peer", `what` "3"."""
+    """Something that a lesson step points out on the page, such as a peer or a key.
+
+    `what` names it. For example, peer 3 has the `kind` "peer" and the `what` "3".
+    """
 
     kind: Literal["peer", "key", "operation", "observer", "view", "panel", "property"]
     what: str
@@ -148,7 +151,10 @@ class LessonInfo(msgspec.Struct, frozen=True):
 
 
 class Lesson(msgspec.Struct, frozen=True):
-    """A lesson that is ready to be shown. `conf` is the text of its scenario, with the seed."""
+    """A lesson that is ready to be shown.
+
+    `conf` is the text of its scenario. It is empty for a lesson that was generated from a log.
+    """
 
     name: str
     title: str
@@ -176,8 +182,8 @@ class QuestionSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     Attributes:
         ask: The text of the question.
         choices: The possible answers to an ordinary question.
-        rules: Replaces `choices` in a step with a `hunt`. These are names of protocol rules, and
-            the learner must pick the rule that the buggy store lacks.
+        rules: Names of protocol rules, used instead of `choices` if the step shows a buggy store.
+            The learner must pick the rule that this store lacks.
     """
 
     ask: str
@@ -264,7 +270,10 @@ def format_source(source: LessonSource) -> str:
 
 
 def _assignments(table: msgspec.Struct, without: str) -> Iterator[str]:
-    """Yield `name = value` for each field, except for default values and the field `without`."""
+    """Yield a TOML line `name = value` for each field of `table` that differs from its default.
+
+    The field named `without` is skipped.
+    """
     for field in msgspec.structs.fields(table):
         value = getattr(table, field.name)
         if field.name == without or value in (field.default, []):
@@ -412,7 +421,10 @@ def _parse(name: str, text: str) -> ParsedLesson:
 
 
 def _normalize_highlighted_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
-    """Return the step with its highlighted keys normalised to match the scenario's `keys`."""
+    """Return the step with typing variations, such as quotes, removed from highlighted names.
+
+    A name that exactly matches one of the scenario's `keys` is left unchanged.
+    """
     highlights = [
         highlight
         if highlight.what in keys
@@ -443,9 +455,10 @@ def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
 
 
 def _check_hunt(source: StepSource) -> None:
-    """Raise `LessonError` unless a `hunt` step names a buggy store and has a valid question.
+    """Validate a step in which the learner searches for a bug. Raises `LessonError` if invalid.
 
-    The question must list known rules, including the rule that this store lacks.
+    `source.hunt` must name a buggy store. The step's question must list known protocol rules,
+    including the rule that this store lacks.
     """
     if source.hunt not in BUGGY_STORES:
         raise LessonError(

@@ -104,9 +104,10 @@ def fill_placeholders(text: str, values: TextValues) -> str:
 
 
 def check_ticks(step: StepSource, scenario: Scenario) -> None:
-    """Raise `LessonError` if a step's text says "tick N", but the scenario does not mention N.
+    """Raise `LessonError` if a step's text hard-codes a tick that could change with the run.
 
-    A hard-coded tick could become wrong when the run changes, so authors must use a placeholder.
+    "tick N" is allowed only if the scenario contains `AT N` or `UNTIL N`. For any other tick,
+    authors must use a placeholder.
     """
     written = set(re.findall(r"\b(?:AT|UNTIL)\s+(\d+)", scenario.text))
     for text in _texts(step):
@@ -203,8 +204,8 @@ class _NeverTrueError(LessonError):
 def resolve_lesson(lesson: ParsedLesson) -> Lesson:
     """Run the lesson's scenario, and determine the ticks, right answers and texts of its steps.
 
-    If a lesson with an old rules version does not fit the current property definitions, those of
-    earlier releases are tried. Raises `LessonError` if the run does not do what the lesson expects.
+    Raises `LessonError` if the run does not do what the lesson expects. Before giving up on an old
+    lesson, this retries with properties such as durability defined as in earlier releases.
     """
     today = ConditionTracker(lesson)
     try:
@@ -217,10 +218,11 @@ def resolve_lesson(lesson: ParsedLesson) -> Lesson:
 
 
 def _resolve(lesson: ParsedLesson, tracker: ConditionTracker, today: ConditionTracker) -> Lesson:
-    """Run the scenario with `tracker` as its observer, and build the steps from what it records.
+    """Run the lesson's scenario while `tracker` observes it, and build the lesson's steps.
 
-    `today` uses the current property definitions. It is either `tracker` itself, or another tracker
-    that has already observed the whole run.
+    `tracker` may use the property definitions of an earlier release. Steps then get a note where
+    `today`, which has observed the run with the current definitions, differs. Otherwise, pass the
+    same tracker twice.
     """
     cluster = RunInputs.of(lesson.scenario).play([tracker])
     try:
@@ -246,7 +248,10 @@ def _with_todays_verdicts(
     tracker: ConditionTracker,
     today: ConditionTracker,
 ) -> LessonStep:
-    """Return the step, with a note added if it relies on a property verdict that has changed."""
+    """Return `step`, with a note added if it relies on an outdated definition of a property.
+
+    `tracker` has the results that the step was built from, and `today` the current results.
+    """
     changes = today.state.properties.changes
     names = list(_earlier_verdicts.outdated_violations(lesson, step, changes))
     predicted = [c.text for prediction in parsed.predictions for c in prediction.conditions]
@@ -262,7 +267,8 @@ def _with_todays_verdicts(
 def _step_ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int) -> Iterator[int]:
     """Yield the time (in completed ticks) at which each step's condition is first true.
 
-    Each search begins at the previous step's time. A `hunt` step keeps that time.
+    Each search goes from the previous step's time to `end`. A step without a condition gets the
+    previous step's time. Raises `LessonError` if a condition is never true.
     """
     reached = 0
     for step in steps:
@@ -315,7 +321,10 @@ def _resolve_steps(
 
 
 def _find_carrier(rerun: Rerun, highlights: Sequence[Highlight], tick: int) -> Carrier | None:
-    """Find the message in `tick` that made the highlighted observer list a highlighted peer."""
+    """Return the message that made one highlighted peer add another to its member list, or None.
+
+    The first peer is the one highlighted as "observer". Only messages handled in `tick` count.
+    """
     observer = next((int(h.what) for h in highlights if h.kind == "observer"), None)
     peers = {int(h.what) for h in highlights if h.kind == "peer"}
     if observer is None or not peers or tick < 0 or not has_handlers(rerun.scenario):
@@ -349,8 +358,8 @@ def _resolve_question(
 ) -> QuizQuestion | None:
     """Return the step's question with the right choice marked, or None if it has no question.
 
-    `following` is the tick of the next step. Raises `LessonError` unless exactly one choice comes
-    true, or if that choice is true already.
+    Exactly one choice must come true within `window`, and it must not be true at the start.
+    Otherwise this raises `LessonError`. `following` is the tick of the next step.
     """
     source = step.source.question
     if source is None:
@@ -390,7 +399,10 @@ def _resolve_question(
 
 
 def _rule_choice(store: BuggyStore, missing: str) -> Choice:
-    """Return the choice for the rule that `store` lacks. It is right if that rule is `missing`."""
+    """Return one answer to the question "Which protocol rule is missing?".
+
+    The answer names the rule that `store` lacks. It is right if that rule's name is `missing`.
+    """
     if store.rule == missing:
         return Choice(store.rule_text, right=True, because=f"{store.bug} {store.other_systems}")
     because = f"This store keeps that rule. Without it you would see something else: {store.bug}"
@@ -457,7 +469,7 @@ def get_lesson(name: str) -> Lesson:
 
 
 def lesson_infos() -> list[LessonInfo]:
-    """Return an entry for each lesson. An invalid lesson has its error message as its summary."""
+    """Return an entry for each lesson. If one cannot be parsed, its summary shows the error."""
     return [_info(name, path) for name, path in lesson_files().items()]
 
 

@@ -97,7 +97,10 @@ class _TestRun:
         self._sent = 0
 
     def failures(self) -> Iterator[_Failure]:
-        """Yield the failures in order. The run advances only as far as the caller iterates."""
+        """Run the test, and yield each way in which the learner's node fails it.
+
+        The run advances only as far as the caller iterates.
+        """
         for tick in RunInputs.of(self._scenario).rerun(checkpoints=False).ticks():
             for event in tick.events:
                 self._state.on_event(event)

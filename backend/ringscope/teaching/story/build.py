@@ -80,15 +80,15 @@ def build_story(
     ticks: Iterable[ComputedTick] | None = None,
     monitor: PropertyMonitor | None = None,
 ) -> Iterator[Lesson]:
-    """Run a scenario, and yield increasingly complete versions of its story.
+    """Run a scenario, and yield its story: a lesson with a caption for each important event.
 
-    The first version has only the opening scene, and is available early. The next has all scenes.
-    If something went wrong and the run is not too large, a last version adds the causes.
+    Several versions are yielded. An early one may have only the opening scene, and the next has all
+    scenes. If something went wrong and the run is not too large, a last version adds the causes.
 
     Args:
         rerun: The run to describe.
-        ticks: All ticks of the run, if the caller computes them anyway. The caller must also
-            record them in `rerun.cache`.
+        ticks: All ticks of the run, if the caller computes them anyway. The caller must also record
+            them in `rerun.cache`.
         monitor: A monitor that already checks the properties of these `ticks`.
     """
     scenario = rerun.scenario
@@ -152,9 +152,9 @@ def build_story(
 def build_log_story(
     events: Iterable[AnyEvent], replicas: int, name: str, checks: Sequence[Check] = ()
 ) -> Lesson:
-    """Return the story of a run that is known only from the events in its log.
+    """Return a lesson with a caption for each important event in an uploaded log.
 
-    A log does not show messages, suspicions or causes, so the story has none of them. `checks` is
+    A log does not show messages, suspicions or causes, so the lesson has none of them. `checks` is
     the log's grade, which the last scene reports.
     """
     run, first = StoryFacts(Placement(replicas)), None
@@ -196,9 +196,10 @@ def _make_scenes(
 
 
 def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
-    """Return the most important scenes, with their times and chapters adjusted.
+    """Choose the most important of the `found` scenes, so that the story stays short.
 
     If the scene of a crash, leave or join is dropped, the next remaining scene mentions the change.
+    Times and chapter titles are adjusted to fit the remaining scenes.
     """
     kept = [scene for scene in found if scene.weight]
     for weight, limit in _MAX_SCENES.items():
@@ -225,10 +226,10 @@ def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
 
 
 def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
-    """Shorten each scene that ends after a later scene, so that the story never goes back in time.
+    """Make the scenes end in order, by cutting each one off where a later scene ends earlier.
 
-    This can happen to a chapter's first scene, which is sorted by its start. A shortened scene
-    loses its note, because the note describes the original end.
+    The story would otherwise go back in time. A shortened scene loses its note, because the note
+    describes the original end.
     """
     ends = [*accumulate((scene.tick for scene in reversed(scenes)), min)][::-1]
     return [
@@ -268,7 +269,10 @@ def _ends_badly(scene: Scene) -> bool:
 
 
 def _with_reason(scene: Scene, causes: Mapping[int, OutcomeCauses]) -> Scene:
-    """Add the causes to the scene's note if its operation did not succeed or got a wrong answer."""
+    """Return `scene` with an explanation added if its operation failed or got a wrong answer.
+
+    `causes` maps the number of an operation to the causes of its outcome.
+    """
     if not _ends_badly(scene) or not (found := causes.get(scene.operations[0].transaction)):
         return scene
     return scene._replace(
@@ -375,11 +379,13 @@ _OUTCOME_VERBS = {end: OUTCOME_WORDS[end].present for end in ("success", "failur
 
 
 def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
-    """Return a question that asks for the outcome which the following scene reveals, or None.
+    """Return a quiz question for `scene` that asks how a client operation will end, or None.
 
-    The following scene must be about one operation that has not ended yet. There is no question
-    before a new chapter, which explains something that the learner cannot know yet. There is also
-    none before a wrong answer or a lost operation, because no choice would match.
+    There is a question only if all of these are true:
+
+    - The `following` scene reveals the outcome of exactly one operation, and begins no new chapter.
+    - That operation has not ended yet in `scene`.
+    - It ends with a correct result, a refusal or a timeout, which are the three choices.
     """
     if following is None or not following.reveals_outcome or len(following.operations) != 1:
         return None

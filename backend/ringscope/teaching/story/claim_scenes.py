@@ -35,10 +35,10 @@ def find_violations(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolati
 def with_counterexamples(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> list[Scene]:
-    """Add the offending values to the scene of each violation in `claims`.
+    """Return the scenes, with the values added that violated an invariant or liveness condition.
 
-    For an invariant, this also adds scenes for the last changes of those values. Ordinary scenes
-    skip short-lived values, but such a value may be the cause here.
+    `claims` holds the violations, by property name. For an invariant, scenes are also added that
+    show the last changes of those values.
     """
     result = [*scenes]
     for name, violation in claims.items():
@@ -93,7 +93,10 @@ def _caption(held: ValuesHeld) -> str:
 
 
 def _format_values(held: ValuesHeld) -> Iterator[str]:
-    """Yield each value formatted as code. Single words lose their quotes, as in other captions."""
+    """Yield a node's variables for a caption, each as code such as `role = leader`.
+
+    A value that is a single word is shown without quotes.
+    """
     for location, value in held.values.items():
         word = re.fullmatch(r"'([A-Za-z]\w*)'", value)
         yield as_code(f"{location} = {word[1] if word else value}" if value else location)

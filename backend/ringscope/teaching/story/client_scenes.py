@@ -52,7 +52,10 @@ def _describe_quorum(operation: OperationView) -> str:
 
 
 def _fill_template(template: str, operation: OperationView) -> str:
-    """Fill in a template with the operation's key and values, giving `change coffee to white`."""
+    """Return `template` with the operation's key and values filled in.
+
+    For example, "change {key} to {value}" describes changing the key coffee to the value white.
+    """
     kind = OPERATIONS[operation.kind]
     texts = dict(zip(kind.operand_names, operation.operands, strict=True))
     named = {"key": operation.key, "value": operation.value, **texts}
@@ -65,10 +68,13 @@ def _verb(operation: OperationView) -> str:
 
 
 class ClientScenes:
-    """Builds the scenes of client operations, giving more weight to those that show something new.
+    """Builds the scenes of a story that show client operations.
 
-    `failure` is the sentence that reports a failed operation. It is a parameter because a log does
-    not show why an operation failed.
+    Operations that show something new get a higher weight, so their scenes are less often dropped.
+
+    Args:
+        trace: Returns the messages and answers of an operation.
+        failure: The sentence that reports a failed operation.
     """
 
     def __init__(self, story: StoryContext, trace: TraceOperation, failure: str) -> None:
@@ -83,10 +89,10 @@ class ClientScenes:
         self._followed_until: dict[int, int] = {}
 
     def scenes(self) -> Iterator[Scene]:
-        """Yield the scenes of the operations, in the order of the operations.
+        """Yield the scenes that show client operations, mostly in the order of the operations.
 
-        A *crowd* is a large batch of operations that start in one tick. The scenes that introduce
-        crowds come first, and the scenes that sum up their results come last.
+        If many operations start in one tick, their introduction is yielded before all other scenes,
+        and the summary of their results after all others.
         """
         yield from self._crowd_scenes()
         followed = [*filter(self._story.is_followed, self._story.operations)]
@@ -166,7 +172,10 @@ class ClientScenes:
             yield Scene(tick, tick + 1, title, note, MAJOR, "Many clients", highlights)
 
     def _crowd_results(self) -> Iterator[Scene]:
-        """Yield a scene that counts the unanswered operations, for each crowd that has any."""
+        """Yield a scene that counts the unanswered operations of each large simultaneous batch.
+
+        A batch in which all operations were answered gets no scene.
+        """
         for tick, crowd in self._story.crowds.items():
             unanswered = [op for op in crowd if op.outcome in ("timeout", "lost")]
             if not unanswered:
@@ -215,7 +224,10 @@ class ClientScenes:
         )
 
     def _explain_replicas(self, operation: OperationView, holders: Sequence[int]) -> str:
-        """Explain why a new key is at `holders`, or return "" if the ring is not the reason."""
+        """Return sentences that explain how the ring placed a new key on the peers `holders`.
+
+        Returns "" if the key has only one replica, or if the ring does not explain its placement.
+        """
         missing = {*operation.replicas} - {*holders}
         replicas = self._run.replica_set(self._story.key, operation.started, missing)
         crashed = {
@@ -355,7 +367,10 @@ class ClientScenes:
         yield from self._written_anyway(operation, end)
 
     def _written_anyway(self, operation: OperationView, end: int) -> Iterator[Scene]:
-        """Yield a scene if a write that timed out was stored anyway."""
+        """Yield a scene if a write that timed out at tick `end` was stored anyway.
+
+        This applies only to the one key that the story follows.
+        """
         story = self._story
         if operation.key != story.key or not OPERATIONS[operation.kind].stores:
             return
@@ -376,9 +391,10 @@ class ClientScenes:
     # --- partitions ------------------------------------------------------------------------------
 
     def _partition_scene(self, operations: Sequence[OperationView]) -> Scene | None:
-        """Return one scene for all `operations` if each side of a partition has one, else None.
+        """Return a scene that compares the same request on the sides of a network partition.
 
-        The operations must have the same kind and key.
+        `operations` must have the same kind and key. Returns None if there is no partition, or if
+        one of its sides has no finished operation among them.
         """
         first = operations[0]
         splits = [c for c in self._run.changes if c.tick <= first.started and c.sides]

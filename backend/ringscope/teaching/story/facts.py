@@ -67,9 +67,11 @@ class GroupChange(NamedTuple):
 
 
 class ListingCounts(NamedTuple):
-    """How many members list a given peer in one snapshot, and how many suspect it.
+    """How many members have a given peer in their member list, and how many suspect it.
 
-    `others` is the number of live members other than that peer.
+    Attributes:
+        snapshot: The number of completed ticks at which they were counted.
+        others: The number of live members other than that peer.
     """
 
     snapshot: int
@@ -79,9 +81,12 @@ class ListingCounts(NamedTuple):
 
 
 class CrossSplitCounts(NamedTuple):
-    """The number of member list entries for peers on another side of a partition, in a snapshot.
+    """How often peers on different sides of a partition still have each other in their lists.
 
-    `listed` counts all of these entries, and `suspected` counts those that are suspected.
+    Attributes:
+        snapshot: The number of completed ticks at which they were counted.
+        listed: The number of member list entries that name a peer on another side.
+        suspected: How many of these entries are marked as suspected.
     """
 
     snapshot: int
@@ -90,9 +95,9 @@ class CrossSplitCounts(NamedTuple):
 
 
 class Relisting(NamedTuple):
-    """Records that `observer` added `member` to its list again in `tick`, although it is down.
+    """Records that the peer `observer` added a stopped peer, `member`, back to its member list.
 
-    `removed` is the tick in which the observer had removed that member.
+    This happened in `tick`. The observer had removed that member in the tick `removed`.
     """
 
     tick: int
@@ -110,14 +115,14 @@ class StoredCopy(NamedTuple):
 
 
 class StoryFacts:
-    """Observes the events of a run, and collects the facts that its story needs.
+    """Observes the events of a run, and collects the facts needed to narrate it in scenes.
 
-    A snapshot is identified by its number of completed ticks.
+    A *snapshot* is a point in time, given as the number of completed ticks.
 
     Args:
         placement: How keys are placed on the ring.
-        judged: The scenario whose properties to check, or a monitor that the caller passes the
-            events to. If None, no properties are checked.
+        judged: A scenario whose properties to check, or None for no checks. It can also be a
+            monitor, to which the caller must pass the events.
         played: The scenario that is run. If None, the built-in store is assumed.
 
     Attributes:
@@ -128,11 +133,11 @@ class StoryFacts:
         nodes: The states, notes and errors of users' nodes.
         complete_since: (snapshot, whether all live members list each other), for each change.
         false_suspicions: (snapshot, number of suspected live members), for each change.
-        forgotten: (tick, peer) for each time that the store was told to go on without a peer.
-        relistings: Recorded only for users' nodes. The built-in lists are too large for that.
+        forgotten: (tick, peer) for each crashed peer that was declared gone for good.
+        relistings: Each time that a user's node added a stopped peer back to its member list.
         counts: The current numbers of copies, of missing copies, and of keys without any copy.
         initial_peers: The number of peers that the run starts with.
-        complete: The first snapshot in which at least that many members all list each other.
+        complete: The first snapshot in which at least `initial_peers` members all list each other.
     """
 
     def __init__(
@@ -235,10 +240,10 @@ class StoryFacts:
         return Ring({*self.members(snapshot), *down}, *self._placement).replicas(key)
 
     def listing_counts(self, peer: int, since: int) -> Sequence[ListingCounts]:
-        """Return how many members list and suspect `peer`, from snapshot `since` on.
+        """Return how many members list and suspect `peer`, for the time after `since` ticks.
 
-        There is one entry for each change of the counts. They are recorded only after a crash,
-        leave, join or fault has affected the peer.
+        There is one entry for each change of the counts. Counting begins when the peer first
+        crashes, leaves, joins late, or is the target of a fault.
         """
         return [counts for counts in self._listing_counts[peer] if counts.snapshot >= since]
 
@@ -249,9 +254,9 @@ class StoryFacts:
         return peers
 
     def copies_over_time(self, key: str) -> list[tuple[int, Mapping[int, StoredCopy]]]:
-        """Return the history of `key` as (snapshot, copies by peer) pairs, in order of time.
+        """Return which peers stored `key` over time, as (completed ticks, copy by peer) pairs.
 
-        Each pair is valid until the next one. The first pair is for snapshot 0.
+        The pairs are in order of time, beginning at 0. Each is valid until the next one.
         """
         found: list[tuple[int, Mapping[int, StoredCopy]]] = [(0, {})]
         changes = sorted([*self._stored[key], *self._emptied], key=lambda change: change[0])
@@ -272,7 +277,10 @@ class StoryFacts:
     def _add_change(
         self, tick: int, what: GroupChangeKind, peer: int, with_disk: bool = False
     ) -> None:
-        """Record a change of `peer`, merging it with the previous change if that is the same."""
+        """Record that `peer` crashed, left, joined or returned, as `what` says.
+
+        If other peers just did the same in this tick, they share one `GroupChange`.
+        """
         index = len(self.changes) - 1
         while index >= 0 and self.changes[index].fault and self.changes[index].tick == tick:
             index -= 1  # Skip fault changes, such as a pause that ends because its peer crashed.
@@ -378,7 +386,7 @@ class StoryFacts:
             self._count_across_split()
 
     def _count_listings(self) -> None:
-        """Record how many members list and suspect each tracked peer, if that has changed."""
+        """For each peer that the story tracks, record how many members list and suspect it."""
         membership = self._membership
         members, *_ = membership.counts()
         peers = np.array([*self._listing_counts], np.intp) - 1
