@@ -18,7 +18,7 @@ _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
 
 
 def fingerprint(measure: type[Measure]) -> str:
-    """Return the name of `measure`, with a suffix that changes whenever its code changes.
+    """Return the name of `measure` with a version suffix, for detecting outdated stored results.
 
     A built-in measure gets its revision number, if it has one. A user's measure gets a hash of its
     code and of the user's functions, classes and values that it refers to. The hash is computed
@@ -93,7 +93,10 @@ class _Describer:
         return [[*part] if isinstance(part, Iterator) else part for part in state]
 
     def _globals(self, code: CodeType, namespace: dict[str, Any]) -> Iterator[object]:
-        """Yield the global values that `code` reads, including `name` in `user_module.name`."""
+        """Yield the values of the globals in `namespace` that `code` reads.
+
+        For `helpers.LIMIT`, where `helpers` is a module of the user, this includes `LIMIT`.
+        """
         value = None
         for instruction in dis.get_instructions(code):
             if instruction.opname == "LOAD_GLOBAL":

@@ -102,10 +102,10 @@ def hunt(
 def _check_ignored_arguments(
     plan: SchedulePlan, faults: Sequence[str], operations: int, seed: int
 ) -> None:
-    """Raise `ValueError` if `faults`, `operations` or `seed` conflicts with `plan`.
+    """Raise `ValueError` if the caller of `hunt` passed a value that `plan` would override.
 
-    An argument with its default value never conflicts. An argument that would make no difference
-    only causes a warning.
+    Default values, and values equal to the plan's own, are accepted. A value that would have no
+    effect, such as a `seed` for an exhaustive plan, only causes a warning.
     """
     if (faults, operations, seed) == (DEFAULT_CLASSES, 50, 1):
         return

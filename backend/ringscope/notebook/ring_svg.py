@@ -42,7 +42,7 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
 
     A peer is teal normally, amber if others suspect it, red if it has crashed, and grey if it is
     not running. A key is red if it has fewer up-to-date copies than replicas. The caption counts
-    these problems and names the active faults.
+    these problems and names up to four active faults.
 
     If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
     in the centre, with lines to its replicas and along its route.
@@ -181,7 +181,7 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
 
 
 def _cut(text: str, letters: int) -> str:
-    """Shorten and escape a user's text. Control characters are blanked, as XML forbids them."""
+    """Shorten `text` to at most `letters` characters, and make it safe to use in XML."""
     return escape(blank_unprintable(text if len(text) <= letters else f"{text[: letters - 1]}…"))
 
 

@@ -106,10 +106,10 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
 def load_quietly(
     scenario: ScenarioSource, timeline: str, values: Mapping[str, object]
 ) -> tuple[Scenario, tuple[str, ...]]:
-    """Load a scenario like `load`, but return the parser's notes instead of reporting them.
+    """Load a scenario like `load`, and return it with the parser's warnings, which are not logged.
 
-    The determinism check is skipped. If `scenario` is already a `Scenario`, the notes that it had
-    before are left out.
+    The determinism check is skipped. If `scenario` is already a `Scenario`, only new warnings are
+    returned.
     """
     known_notes, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
     is_text = isinstance(scenario, str) and _TEXT.search(scenario)
@@ -234,7 +234,10 @@ class Run:
 
     @property
     def id(self) -> str:
-        """The run id, a hash of the run's inputs that is the same on every machine."""
+        """The run id, a hash of the run's inputs that does not depend on the machine.
+
+        For a node class defined in a notebook or a script, it depends on the Python version.
+        """
         return self._inputs.run_id
 
     @property
@@ -271,9 +274,10 @@ class Run:
 
     @property
     def _is_played(self) -> bool:
-        """Whether `_played` is already cached.
+        """Whether the run has already been simulated, so that `_played` is available at no cost.
 
-        If not, computing a single table directly takes half as long as building the whole history.
+        If it has not, a caller that needs only one table should compute that directly, which is
+        faster.
         """
         return "_played" in vars(self)
 

@@ -94,10 +94,9 @@ def sweep(
 
 
 def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> KeyboardInterrupt:
-    """Return a `KeyboardInterrupt` whose `table` attribute has the finished rows.
+    """Return the `KeyboardInterrupt` to raise after Ctrl-C, with the `rows` so far in its `table`.
 
-    It cannot be a subclass, because Python exits with the status of Ctrl-C only for this exact
-    class.
+    No subclass is used, because Python exits with the status of Ctrl-C only for this exact class.
     """
     stop = KeyboardInterrupt(f"sys.last_value.table has the {len(rows)} finished rows")
     vars(stop)["table"] = table(columns, rows)
@@ -131,8 +130,8 @@ def _is_shipped(measure: type[Measure]) -> bool:
 def read_seeds(seeds: Iterable[int] | str) -> list[int]:
     """Convert numbers, or a range such as "1-20", to a list of seeds without duplicates.
 
-    Raises `ScenarioError` if a seed is not a whole number. Logs a warning if there are no seeds, or
-    if a seed is outside the range that a `.conf` allows.
+    Raises `ScenarioError` if a seed or the range is invalid. An empty list, or an integer that is
+    too large or negative for a `.conf`, only causes a warning.
     """
     try:
         if isinstance(seeds, str):
@@ -169,9 +168,8 @@ def sweep_rows(
 ) -> tuple[list[str], list[list[object]]]:
     """Run a sweep like `sweep`, but return the column names and a list with one row per run.
 
-    `share` distributes the work. It is called with a function and the runs that have no stored
-    result, and yields the results in order. With None, all local cores are used. Raises
-    `SweepStopped` on Ctrl-C.
+    `share(work, runs)` must yield `work(run)` for each run in order, and may do so in parallel.
+    With None, this machine is used. Raises `SweepStopped` on Ctrl-C.
     """
     share = share or _make_mapper(None, measures)
     values, measures = dict(values), [*dict.fromkeys(measures)]
@@ -307,7 +305,7 @@ def map_runs(
 def map_on_demand(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result, None, None]:
-    """Yield `work(run)` for each run in order, and start `workers` only if that saves time.
+    """Yield `work(run)` for each run in order, and start `workers` only if that seems worthwhile.
 
     The first runs are done in this process, to estimate how long the others will take.
     """

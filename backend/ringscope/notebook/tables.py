@@ -48,7 +48,10 @@ def table_of(kind: type[msgspec.Struct], values: Iterable[msgspec.Struct]) -> An
 
 
 def _typed(column: list[object]) -> object:
-    """Give an integer column with missing values pandas' nullable type, so it is not float."""
+    """Convert a column of integers and Nones to pandas' `Int64`, so that it does not become float.
+
+    Any other column is returned unchanged.
+    """
     import pandas as pd
 
     is_integer = all(value is None or type(value) is int for value in column)

@@ -1,4 +1,4 @@
-"""Illustrate an explanation with the ring at the deciding tick, with and without the causes."""
+"""Illustrate an explanation with two pictures of the ring: with and without the faults to blame."""
 
 from base64 import b64encode
 from contextlib import closing
@@ -23,11 +23,12 @@ class _Moment(NamedTuple):
 
 
 def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
-    """Return HTML with up to two ring pictures that illustrate `explanation`.
+    """Return HTML with up to two pictures of the ring that illustrate `explanation`.
 
-    The first shows what happened in the run `inputs`. The second shows the same tick without the
-    root causes. Returns "" if the explanation has no tick. The pictures are `<img>` elements,
-    because Jupyter removes inline SVG from untrusted notebooks.
+    The first shows what happened in the run that `inputs` defines. The second shows the same tick
+    in a run without the faults that the explanation blames. Returns "" if the explanation has no
+    tick. The pictures are `<img>` elements, because Jupyter removes inline SVG from untrusted
+    notebooks.
     """
     if explanation.tick is None:
         return ""

@@ -30,9 +30,8 @@ def map_parallel(
     Args:
         executor: Runs the work. If None, the work is done in this process.
         batch: The number of items that are submitted as one task.
-        max_ahead: The maximum number of pending batches, or None to submit all at once. At first
-            only a quarter of them are submitted, since the caller may stop early or need the
-            executor.
+        max_ahead: The maximum number of pending batches, or None to submit all at once. The number
+            starts at a quarter of this and then grows, because the caller may stop early.
     """
     if executor is None:
         yield from map(work, items)

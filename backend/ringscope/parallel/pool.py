@@ -47,7 +47,10 @@ class ProcessPool(Executor):
         self._broken: str | None = None  # The reason why tasks can no longer run, if any.
 
     def submit(self, work: Callable[..., Any], /, *arguments: Any, **named: Any) -> Future[Any]:
-        """Schedule a call of `work` and return its future. It is pickled when a worker takes it."""
+        """Schedule a call of `work`, and return its future.
+
+        The call and its arguments are pickled only when a worker is ready for them.
+        """
         future = Future[Any]()
         with self._lock:
             if self._is_shut:
@@ -153,7 +156,10 @@ def reused_pool(code: str = "") -> Iterator[ProcessPool]:
 
 
 def _take_idle(code: str | None) -> ProcessPool | None:
-    """Take and return the idle pool if it is intact and matches `code`. Otherwise close it."""
+    """Return the pool that `reused_pool` has kept, or None if there is no suitable one.
+
+    A pool is suitable if its workers are alive and its fingerprint is `code`. Any other is closed.
+    """
     try:
         its_code, (pool, timer) = _idle.popitem()
     except KeyError:

@@ -14,8 +14,8 @@ FULL_CIRCLE = 1 << 64
 class Ranges(msgspec.Struct, frozen=True, gc=False):
     """An immutable set of ring positions that supports `in`, `|`, `&` and `-`.
 
-    `bounds` has the start and the exclusive end of each range, in ascending order. For example, (2,
-    4, 7, 8) is the set {2, 3, 7}.
+    `bounds` has the start and the exclusive end of each range, in ascending order. The bounds
+    `(2, 4, 7, 8)` stand for the set {2, 3, 7}.
     """
 
     bounds: tuple[int, ...] = ()

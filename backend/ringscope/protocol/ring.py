@@ -65,9 +65,10 @@ class Placement(NamedTuple):
 
 
 class ForeignPlacement(Placement):
-    """A `Placement` with a third item: the hash functions of a user's code.
+    """A `Placement` that also has the hash functions to use, such as those of a user's code.
 
-    This is a separate class because users may unpack a plain `Placement` as a pair.
+    They are the third item of the tuple. This is a separate class because users may unpack a plain
+    `Placement` as a pair.
     """
 
     def __new__(cls, replicas: int, virtual_nodes: int, positions: Positions) -> Self:
@@ -88,7 +89,7 @@ DEFAULT_PLACEMENT = Placement()
 
 
 def listed_peers(bits: bytes) -> list[int]:
-    """Return the peers whose bits are set. The highest bit of the first byte is peer 1."""
+    """Decode the bit set `bits` into peer numbers. The highest bit of the first byte is peer 1."""
     digits = f"{int.from_bytes(bits):0{8 * len(bits)}b}"
     return [peer for peer, digit in enumerate(digits, 1) if digit == "1"]
 
@@ -162,7 +163,10 @@ class Ring:
         return self._shared[peer]
 
     def differences(self, other: "Ring", peer: int) -> Ranges:
-        """Return the ranges of `peer` on this ring that have another replica set on `other`."""
+        """Return the key positions whose replicas differ between this ring and `other`.
+
+        Only the positions that `peer` is a replica of on this ring are considered.
+        """
         if other is self:
             return NOWHERE
         if not other.members:
@@ -178,7 +182,7 @@ class Ring:
         return Ranges.of(found)
 
     def _arcs(self, peer: int) -> list[tuple[int, int, ReplicaSet]]:
-        """Return (start, end, replica set) for each arc that `peer` is a replica of, in order."""
+        """Return the key ranges that `peer` is a replica of, as sorted (start, end, replicas)."""
         if peer not in self._arcs_of:
             positions, sets, indexes = self._positions, self.sets, set[int]()
             for position in self._of_peer(peer, self._placement.virtual_nodes) if sets else ():
@@ -195,10 +199,10 @@ class Ring:
         return self._arcs_of[peer]
 
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
-        """Return, for each position of `peer`, the length of the range that it replicates there.
+        """Return the lengths of the ranges of keys that `peer` is a replica of.
 
-        A range extends counter-clockwise from the position, at most to the next position of `peer`.
-        All lengths are 0 if `peer` is not a member.
+        There is one length for each ring position of `peer`. That range ends at the position, and
+        starts no earlier than the previous position of `peer`. All lengths are 0 for a non-member.
         """
         positions = self._of_peer(peer, self._placement.virtual_nodes)
         if peer not in self.members:
@@ -220,7 +224,10 @@ class Ring:
 
 
 def _replica_sets(owners: tuple[int, ...], count: int) -> list[ReplicaSet]:
-    """Return, for each ring position, the first `count` distinct owners clockwise from there."""
+    """Return, for each ring position, the first `count` distinct peers clockwise from there.
+
+    `owners` has the peer at each position, in ring order.
+    """
     around = owners + owners
     if len({*owners}) == len(owners):  # Each peer has only one position.
         return [around[index : index + count] for index in range(len(owners))]

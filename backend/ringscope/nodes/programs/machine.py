@@ -1,4 +1,7 @@
-"""Manage the processes of a program. Each peer is forked from a *template* Python process."""
+"""Manage the processes of a user's program, one for each peer.
+
+To save start-up time, each is forked from a running Python process, the *template*.
+"""
 
 import marshal
 import os
@@ -45,19 +48,29 @@ def encode(value: object) -> bytes:
 
 
 def check_system(file: str) -> None:
-    """Raise `ScenarioError`, naming `file`, if this operating system cannot run programs."""
+    """Raise `ScenarioError` if this operating system cannot run a `Program`, as on Windows.
+
+    The message starts with `file`.
+    """
     if refusal := missing_posix("a program with sockets"):
         raise ScenarioError(f"{file}: {refusal}")
 
 
 def _family(reference: str) -> str:
-    """Return the prefix of this version's folder names, which is the same in sibling processes."""
+    """Return the name prefix of the temporary folders for the program version `reference`.
+
+    All worker processes with the same parent get the same prefix, so they can find each other's
+    folders.
+    """
     same = reference, os.getppid(), sys.executable
     return f"ringscope-program-{sha256(repr(same).encode()).hexdigest()[:12]}"
 
 
 def folders_of_siblings(reference: str) -> list[Path]:
-    """Return the folders that the other worker processes use for this program version."""
+    """Return the temporary folders of other worker processes that run the program `reference`.
+
+    These folders contain cached replies of peers, which this process can reuse.
+    """
     family, top = _family(reference), gettempdir()
     with suppress(OSError):
         names = [name for name in os.listdir(top) if name.startswith(family)]
@@ -116,7 +129,10 @@ class Machine:
         return self._templates[seed]
 
     def describe_loss(self, template: "subprocess.Popen[bytes]") -> str:
-        """Return an error message that explains why a peer's process has not replied."""
+        """Return an error message that explains why a peer's process has not replied.
+
+        `template` is the process from which the peer's process was to be forked.
+        """
         with suppress(subprocess.TimeoutExpired):
             if template.wait(1) == 3:
                 python = self._settings.python
@@ -143,7 +159,11 @@ def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Mach
 
 
 class Process:
-    """The process of one peer. Closing or garbage-collecting this ends it like a power cut."""
+    """A connection to the process of one peer.
+
+    When this object is closed or garbage-collected, the process exits without any clean-up by the
+    user's program.
+    """
 
     def __init__(
         self, pipe: socket.socket, machine: Machine, template: "subprocess.Popen[bytes]"

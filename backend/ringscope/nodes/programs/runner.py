@@ -22,8 +22,10 @@ _LEAVE_SECONDS = 3
 class ProgramRunner(NodeRunner):
     """Runs one peer of a `Program`, whose code executes in a separate process.
 
-    `node` only mirrors the program's `view` and member list. `is_running` becomes True when the
-    first view arrives. `files` is the disk with which the program starts.
+    Attributes:
+        node: A local object with the peer's member list and the values that `Program.view` returns.
+        is_running: Whether the peer has reported such values yet.
+        files: The changed files from before a crash, with which the program starts.
     """
 
     def __init__(self, host: Any, peer: int) -> None:
@@ -44,7 +46,10 @@ class ProgramRunner(NodeRunner):
 
     @property
     def is_idle(self) -> bool:
-        """Whether the program has exited, or has no time left in which to finish leaving."""
+        """Whether a peer that is leaving may be stopped, because it has exited or its time is up.
+
+        It is also True for a peer that has not been asked to leave.
+        """
         return self._has_ended or self._now >= (self._leaves_until or 0)
 
     @property
@@ -53,7 +58,7 @@ class ProgramRunner(NodeRunner):
         return self._has_ended or self._leaves_until is not None
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return a digest that identifies the peer's state, or None before its first turn."""
         return self._life and self._life.digest.hex()
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:
@@ -71,7 +76,7 @@ class ProgramRunner(NodeRunner):
         self._is_killed, self._asked, self._leaves_until = True, [KILL], None
 
     def is_overdue(self, now: int) -> bool:
-        """Return whether a thread of the program was due to wake up by tick `now`."""
+        """Return whether a timer of the program, such as a `sleep`, expires by tick `now`."""
         return self._wake <= now
 
     def close(self) -> None:
@@ -108,7 +113,10 @@ class ProgramRunner(NodeRunner):
     def _take_step(
         self, step: Step, handled: Envelope[Packet] | None, asked: Sequence[Any]
     ) -> list[Envelope[Packet]]:
-        """Turn the records of one step into messages and events. Return the packets sent."""
+        """Send the packets and emit the events that the program produced in one part of its turn.
+
+        `handled` is the incoming packet that caused this `step`, if any. Returns the packets sent.
+        """
         cause, number, _, records = step
         host, now, peer, sent = self._environment, self._now, self._peer, []
         transaction = handled[2].transaction if handled else number if cause == "client" else 0

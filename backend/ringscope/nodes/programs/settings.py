@@ -26,11 +26,12 @@ class Settings(NamedTuple):
 
     Attributes:
         folders: The program's folder, followed by its libraries, as written in the class.
-        hosts: One host name for each possible peer. `ips` and `ports` are indexed the same way, but
-            `ports` is empty unless the peers share localhost.
+        hosts: One host name for each possible peer. `ips` is indexed the same way.
+        ports: The ports of each peer if all peers share localhost. Otherwise empty.
         tick_ms: The length of a tick in milliseconds, or None if the class does not set it.
         scripts: The Python files that `command` names, as far as is known without running it.
-        detects_within: The seconds until the first peer and all peers must drop a crashed peer.
+        detects_within: Two deadlines in seconds for removing a crashed peer: one for the first
+            member list, and one for all lists.
         bounds_errors: Error messages by attribute, for an invalid or misspelt `detects_within`.
     """
 
@@ -47,7 +48,11 @@ class Settings(NamedTuple):
 
 
 def settings_of(file: str, members: Mapping[str, Any]) -> Settings:
-    """Read the settings from the `members` of a class. Raise `ScenarioError` if one is invalid."""
+    """Read the settings from `members`, the attributes of a `Program` subclass in `file`.
+
+    Raises `ScenarioError` if a setting is invalid. An invalid `detects_within` is reported in
+    `bounds_errors` instead.
+    """
     try:
         return _settings(members)
     except ValueError as error:

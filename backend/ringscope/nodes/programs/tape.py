@@ -1,9 +1,9 @@
-"""The *tape* is a cache of the replies of program peers.
+"""Cache the replies from the processes of a user's program. This cache is called the *tape*.
 
 A peer's reply depends only on the requests that it has received since it started. All runs can
-therefore share one tape, and a process is needed only when a run goes beyond it. Viewing an earlier
-tick needs no process. A server executes a run in one worker and inspects past ticks in others, so
-the workers also read each other's replies from files.
+therefore share one tape, and a process is needed only for a reply that is not cached. A server
+executes a run in one worker and inspects past ticks in others, so the workers also read each
+other's replies from files.
 """
 
 import os
@@ -22,7 +22,10 @@ _FILE = "tape"
 
 
 class Tape:
-    """A size-limited cache of replies, keyed by the digest of all of a peer's requests so far."""
+    """A size-limited cache of the replies from peers' processes.
+
+    The key of a reply is a digest of all requests that the peer has received so far.
+    """
 
     def __init__(self) -> None:
         self.replies: OrderedDict[bytes, bytes] = OrderedDict()
@@ -53,7 +56,7 @@ class Tape:
 
 
 class TapeFile:
-    """A size-limited file in a `Machine`'s folder that shares replies with other processes."""
+    """A size-limited file in `folder`, from which other workers can read peers' cached replies."""
 
     def __init__(self, folder: Path) -> None:
         self._fd = os.open(folder / _FILE, os.O_WRONLY | os.O_CREAT, 0o600)

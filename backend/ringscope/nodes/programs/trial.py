@@ -40,14 +40,17 @@ _SEED = 425
 
 
 class Pace(msgspec.Struct, frozen=True):
-    """The results of a trial run. A duration is in ticks, or None if the event did not happen.
+    """The timing of a user's program, as measured in a trial run on a fault-free network.
+
+    A duration is in ticks, or None if the event did not happen.
 
     Attributes:
         settled: The time until all member lists were complete, or all peers had answered a client.
         detected: The time from a crash until no member list contained the crashed peer.
-        answered: The longest time that a client waited for an answer.
-        member_list: The variable that holds the list, "view" if that method returns it, or "".
-        is_steady: Whether no list dropped a live member after all peers had started.
+        answered: The longest time that a client waited for an answer, preferably after start-up.
+        member_list: The name of the variable that holds the member list. It is "view" if the method
+            `view` returns the list, and "" if there is none.
+        is_steady: Whether the member lists kept their live members after all peers had started.
         kinds: The kinds of packet that were sent.
         error: The location and text of the first exception that ended a thread. It is only set if
             some kind of operation was never answered.
@@ -72,12 +75,14 @@ class Pace(msgspec.Struct, frozen=True):
 def measure(
     version: Version, size: int, member_list: str, calls: Callable[[], Calls], kills: bool
 ) -> Pace:
-    """Run a trial with `size` peers. Raise `ScenarioError` if the program cannot run.
+    """Measure the timing of the program `version` in a trial run with `size` peers.
+
+    Raises `ScenarioError` if the program cannot run.
 
     Args:
         member_list: The variable that holds the member list, "*" to guess it, or "" for none.
-        kills: If True, the trial crashes a peer by killing its process instead of cutting its
-            power.
+        calls: Returns a stream of client operations to try, as (name, arguments) pairs.
+        kills: If True, crash a peer by killing its process instead of cutting its power.
     """
     try:
         return _measure(version, size, member_list, calls(), kills, is_faithful=True)
@@ -165,8 +170,10 @@ class _Trial:
     def play(self, kills: bool, gives_up: bool = False) -> Pace:
         """Let the group form, crash a peer, and return the measurements.
 
-        If `gives_up` is True, a program without clients gets an empty `Pace` unless one of its
-        lists was complete and steady before the crash.
+        Args:
+            kills: Kill the peer's process instead of cutting its power.
+            gives_up: Return an empty `Pace` early if no complete and stable member list forms. This
+                is ignored for a program with clients.
         """
         started = self._ticks(starts_at(self._version, len(self._peers)))
         quiet, limit = self._ticks(_QUIET_SECONDS), started + self._ticks(_SETTLE_SECONDS)
@@ -195,17 +202,20 @@ class _Trial:
         return pace
 
     def find_harmful_limit(self, pace: Pace) -> str:
-        """Return the message of a Ringscope limit that seems to have broken the program, or "".
+        """Return a message if a feature that Ringscope lacks seems to have broken the program.
 
-        A program may catch the exception and fall back to something else, or it may only hide the
-        exception. In the second case, a verdict would blame the program for a limit of Ringscope.
+        This is assumed if the program tried to use such a feature, and then sent nothing or never
+        finished starting up. Otherwise return "".
         """
         has_job = self._has_clients or pace.member_list or self._member_list not in ("", "*")
         is_silent = len(self._peers) > 1 and not pace.kinds
         return self._limit if is_silent or (has_job and pace.settled is None) else ""
 
     def repeat(self) -> None:
-        """Replay peers 1 and 5 in new processes. Raise `ScenarioError` if a reply differs."""
+        """Check that the program is deterministic, by replaying peers 1 and 5 in new processes.
+
+        Raises `ScenarioError` if a peer behaves differently.
+        """
         version = self._version
         with closing(Machine(version.reference, version.files, version.settings)) as machine:
             for peer in self._peers[:5:4]:
@@ -224,13 +234,13 @@ class _Trial:
         return is_formed and self._now > self._grown + quiet
 
     def _is_named(self, name: str) -> bool:
-        """Return whether the user declared the member list, or the variable's name suggests it."""
+        """Return whether the variable `name` is declared or named as a member list."""
         return (
             name == "view" or "member" in name.lower() or bool(self._version.settings.member_list)
         )
 
     def _is_copy(self, name: str) -> bool:
-        """Return whether `name` is a local variable that probably just holds a received list."""
+        """Return whether the variable `name` is probably a temporary copy of a member list."""
         has_better = any(self._is_named(var) and not var.endswith(LOCAL) for var in self._complete)
         is_doubtful = name in self._losses and not self._version.settings.member_list
         return name.endswith(LOCAL) and (has_better or is_doubtful)
@@ -240,7 +250,12 @@ class _Trial:
         return name != "view", name not in self._complete, *doubts, self._losses[name]
 
     def _crash(self, names: list[str], victim: int, kills: bool) -> dict[str, int]:
-        """Crash `victim`, and map each list variable to the ticks until all peers dropped it."""
+        """Crash the peer `victim`, and measure how many ticks the other peers take to remove it.
+
+        `names` has the variables that may be the member list, the likeliest first. The result maps
+        each variable that lost `victim` on all peers to that time. `kills` kills the process
+        instead of cutting the power.
+        """
         since, detected, requests = self._now, dict[str, int](), [(victim, KILL)] * kills
         if not kills:
             self._wakes.pop(victim, None)
@@ -262,14 +277,21 @@ class _Trial:
     # --- clients --------------------------------------------------------------------------------
 
     def _requests(self) -> Iterator[tuple[int, tuple[int, str, list[Any]]]]:
-        """Once per simulated second, yield a (peer, request) pair for each running peer."""
+        """Yield the client requests to send in this tick, as (peer, request) pairs.
+
+        If the program serves clients, each running peer gets one request per simulated second.
+        """
         for peer in self._wakes if self._has_clients and self._now % self._ticks(1) == 0 else ():
             kind, arguments = next(self._calls)
             self._clients.append((self._now, peer, kind))
             yield peer, (len(self._clients), kind, arguments)
 
     def _answer_times(self) -> tuple[int | None, int | None]:
-        """Return the tick by which every peer had answered a client, and the longest later wait."""
+        """Return two times in ticks: until every peer had answered a client, and the longest wait.
+
+        The first is None if some peer has never answered. The second ignores waits during start-up,
+        if there are later ones.
+        """
         first: dict[int, int] = {}
         for client, waited in self._waited.items():
             tick, peer, _ = self._clients[client - 1]
@@ -288,9 +310,10 @@ class _Trial:
         }
 
     def check_operations(self) -> None:
-        """Raise `ScenarioError` if an operation raised in the user's class and was never answered.
+        """Raise `ScenarioError` if an operation method of the user's class seems to be broken.
 
-        This is skipped if a thread of the program has died, since that is the more likely cause.
+        That is a method that has raised an exception and has never returned an answer. The check is
+        skipped if a thread of the program has died, since that is the more likely cause.
         """
         for kind, mistake in self._mistakes.items():
             if kind in self._unanswered() and not self._error:

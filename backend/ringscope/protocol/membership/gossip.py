@@ -73,7 +73,10 @@ def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> N
 
 @kernel
 def has_at_most(report: Row, most: int) -> bool:
-    """Return whether `report` has at most `most` unsuspected members, counting its own peer."""
+    """Return whether the member list `report` has at most `most` unsuspected members.
+
+    The peer that owns the list counts as one of them.
+    """
     found = 0
     for member in range(report.shape[0]):
         found += report[member] >= 0
@@ -84,9 +87,9 @@ def has_at_most(report: Row, most: int) -> bool:
 
 @kernel
 def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send the member list to `FANOUT` distinct random members that are not suspected.
+    """Send the member list to `rules.fanout` distinct random members that are not suspected.
 
-    There must be at least that many, or the loop never ends.
+    The caller must make sure that there are enough such members, or this never returns.
     """
     first = outbox[0] + 1
     attempt = 0

@@ -166,9 +166,10 @@ def unpack_message(message: int) -> tuple[int, int]:
 
 @kernel
 def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
-    """Copy each higher heartbeat from a received `report`, and set its `last_seen` to `now`.
+    """Merge the received member list `report` into this peer's `heartbeat` and `last_seen`.
 
-    The loop is kept simple so that the compiler can vectorise it. The rows must not overlap.
+    Each higher heartbeat is copied, and that member's `last_seen` becomes `now`. The three arrays
+    must not overlap. The loop is kept simple so that the compiler can vectorise it.
     """
     this_tick = last_seen.dtype.type(now)
     for member in range(heartbeat.shape[0]):
@@ -183,11 +184,14 @@ def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
 
 @kernel
 def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox: Codes) -> bool:
-    """Handle the join or goodbye in a message. Return whether the caller should merge its `report`.
+    """Update the join state and the member list for a received message of the given `kind`.
 
-    A joining peer becomes a member when any member sends it a join reply or a regular message.
-    Peers that are looking for the group (`seek_group`) also admit each other, because no member is
-    left after a total outage.
+    Returns whether the caller should merge `report`, the member list in the message.
+
+    - A goodbye removes its sender.
+    - A join request gets a reply if this peer is a member. A peer that is looking for the group
+      (`seek_group`) first becomes a member, because none may be left after a total outage.
+    - Any other message makes a joining peer a member.
     """
     if kind == GOODBYE:
         if report[source] >= me.heartbeat[source]:  # Otherwise the sender has restarted since.
@@ -260,10 +264,10 @@ def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def join_target(me: int, attempt: int, size: int) -> int:
-    """Return the peer that gets join request number `attempt`, or -1 if all have been tried.
+    """Return the peer to which peer `me` sends its join request number `attempt`.
 
-    A joining peer alternates between the introducer (peer 0) and each other peer in turn. The
-    introducer itself tries all other peers in turn. After -1, `me` starts a new group.
+    Requests alternate between the introducer (peer 0) and the other peers in turn. The introducer
+    itself just tries the others in turn. Returns -1 once all `size` peers have been tried.
     """
     if me == 0:
         return attempt + 1 if attempt + 1 < size else -1
@@ -274,10 +278,10 @@ def join_target(me: int, attempt: int, size: int) -> int:
 
 @kernel
 def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
-    """Send a join request if one is due.
+    """Send a join request if one is due, which is every `JOIN_RETRY_TICKS`.
 
-    If no peer has answered and all have been tried, this peer starts a group of its own. It then
-    marks the others as removed, so that it still contacts them from time to time.
+    After trying all peers without success, this peer starts a group of its own. It then marks the
+    others as removed, so that it still contacts them from time to time.
     """
     waited = now - me.own[SINCE]
     if waited % JOIN_RETRY_TICKS >= now - me.own[LAST_TURN]:
@@ -294,9 +298,10 @@ def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
 def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
     """Send the join requests of a peer that has restarted or joins late, if they are due.
 
-    The peer first tries the introducer, and then the next 4, 16, 64, ... peers, except those that
-    it already lists. It continues after it is admitted until it has tried all peers, because the
-    peer that admitted it may be dead or cut off from the group. It never starts a group by itself.
+    Each attempt asks more peers: first the introducer, and then the next 4, 16, 64, ... by number.
+    Peers that are already in its member list are skipped. The attempts continue after the peer is
+    admitted, because the peer that admitted it may be cut off from the group. They end once all
+    peers have been tried and the peer is a member.
     """
     attempt, waited = divmod(now - me.own[SINCE], JOIN_RETRY_TICKS)
     if waited >= now - me.own[LAST_TURN] or me.own[STATE] == LEAVING:
@@ -312,7 +317,10 @@ def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def remove_absent(me: LocalView) -> None:
-    """Mark the peers that were never listed as removed, so that they get reconnection messages."""
+    """Mark as `REMOVED` each peer that has never been in this peer's member list.
+
+    Removed peers are contacted from time to time, so that separate groups can merge.
+    """
     for member in range(me.size):
         if me.last_seen[member] == ABSENT:
             me.last_seen[member] = REMOVED

@@ -74,7 +74,10 @@ class Program:
         self.type(self._text(self.leaves))
 
     def _text(self, setting: Any) -> str:
-        """Call `setting` if it is a method, or else fill in its placeholders like `{port}`."""
+        """Return the text of a `setting` such as `command`, with placeholders like `{port}` filled.
+
+        If `setting` is a method, return its result unchanged.
+        """
         if callable(setting):
             if not isinstance(given := setting() or "", str):
                 raise TypeError(f"{setting.__name__} must return a text, not {given!r}")

@@ -56,22 +56,28 @@ def mark_exempt(error: OSError, sentence: str) -> OSError:
 
 
 def mark_exempt_since_rules_10(error: OSError, sentence: str) -> OSError:
-    """Return `error`. From rules version 10 on, first mark it as not the program's fault."""
+    """Mark `error` as not the program's fault if the run uses rules 10 or later, and return it.
+
+    If a marked exception is not handled, the run ends with the message `sentence`.
+    """
     return mark_exempt(error, sentence) if RULES.is_faithful else error
 
 
 def give_up_if_unsupported(error: BaseException) -> None:
-    """End the run if `error` comes from a limit of Ringscope or an incomplete setup, not a bug."""
+    """End the run without blaming the program, if `error` is not the program's fault.
+
+    Examples are a feature that Ringscope lacks, and a module that is not installed.
+    """
     if sentence := _describe_missing(error):
         give_up(sentence, place_of(error))
 
 
 def on_caught(is_probe: bool = False, error: BaseException | None = None) -> None:
-    """Report a note if the program catches an exception that only a limit of Ringscope caused.
+    """Called when the program catches an exception. Warn if a limit of Ringscope caused it.
 
     Args:
-        is_probe: Whether the handler catches `AttributeError`. If so, the program is testing for an
-            optional feature, and a missing attribute is not reported.
+        is_probe: Whether the `except` clause names `AttributeError`. The program is then testing
+            for an optional feature, so a missing attribute is not reported.
         error: The exception. The default is the one being handled.
     """
     error = error or sys.exception()
@@ -130,9 +136,9 @@ def _describe_missing(error: BaseException) -> str:
 
 
 def watch_futures(cls: Any) -> None:
-    """Patch the future class `cls` to track exceptions that the program never retrieves.
+    """Patch the `Future` class `cls`, so that exceptions which nobody retrieves can be reported.
 
-    Python stays silent about such an exception until the result is requested.
+    Python itself may stay silent about the exception of a future until its result is requested.
     """
     store = cls.set_exception
 

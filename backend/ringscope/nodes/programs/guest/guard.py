@@ -71,7 +71,11 @@ class Guard:
         sys.addaudithook(hook)
 
     def find_spec(self, name: str, *_: object) -> None:
-        """Raise `RefusedLibraryError` if `name` is a forbidden library and not a user module."""
+        """An import hook that raises `RefusedLibraryError` for a library such as `zmq`.
+
+        Such libraries would use the real network. A user's own module with the same name is
+        allowed.
+        """
         user_paths = (
             os.path.join(folder, name + end) for folder in sys.path[:1] for end in ("", ".py")
         )

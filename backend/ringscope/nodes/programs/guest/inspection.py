@@ -24,10 +24,10 @@ _CONTAINERS = (dict, list, tuple, set, frozenset, deque)
 
 
 def variables() -> Iterator[tuple[object, dict[str, Any]]]:
-    """Yield `(holder, variables)` for the user's modules, objects and running functions.
+    """Yield the variables of the user's running program, as `(holder, variables)` pairs.
 
-    The search is breadth-first, starting at `__main__` and the threads. For the local variables of
-    a function, `holder` is None.
+    `holder` is a module or an object, or None for the local variables of a running function. The
+    search is breadth-first, starting at `__main__` and the threads.
     """
     waiting, seen = deque[Any]([sys.modules["__main__"]]), set[int]()
     for task in SCHEDULER.tasks:
@@ -90,7 +90,7 @@ def _key(value: object, depth: int) -> object:
 
 
 def _words(value: Any, depth: int = 3) -> list[Any]:
-    """Return all strings, integers and enum names nested in `value`.
+    """Return the strings, integers and enum names in `value`, down to `depth` levels of nesting.
 
     A boolean field gives its name: `{"is_alive": False}` gives "not alive".
     """
@@ -133,7 +133,10 @@ class MemberLists:
         self._meaning = lru_cache(4096)(self._meaning_of)
 
     def _meaning_of(self, word: str) -> tuple[int, bool, bool]:
-        """Return the peer that `word` names (or 0), and whether it means "gone" or "suspected"."""
+        """Interpret a string in a member list, such as "vm3" or "failed".
+
+        Returns `(the peer that it names or 0, whether it means gone, whether it means suspected)`.
+        """
         found = self._pattern.search(word)
         is_gone, is_suspected = bool(_GONE.match(word)), bool(_SUSPECTED.match(word))
         return self._peers[found[1]] if found else 0, is_gone, is_suspected
@@ -171,7 +174,10 @@ class MemberLists:
         return {label: self._read_cached(label, value) for label, value in found.items()}
 
     def _read_cached(self, label: str, value: Any) -> Listed:
-        """Parse a member list, or reuse the last result if its marshalled bytes are unchanged."""
+        """Return the members and suspects in `value`, the content of the variable `label`.
+
+        The result is cached until the content changes.
+        """
         try:
             content = marshal.dumps(value, FORMAT)
         except ValueError:  # The value contains objects that cannot be marshalled.
@@ -181,9 +187,10 @@ class MemberLists:
         return self._last[label][1]
 
     def _search(self) -> Iterator[tuple[str, tuple[dict[str, Any], str]]]:
-        """Yield `(label, (namespace, name))` once for each variable that holds a member list.
+        """Find the variables that seem to hold a member list. Yield `(label, (namespace, name))`.
 
-        The label includes the class if only the class name mentions members, as in `Members.table`.
+        `namespace[name]` is the variable's value, and `label` is its name in reports. If the class
+        name is more informative, the label includes it, as in `Members.table`.
         """
         labels = set()
         for holder, names in variables():

@@ -44,11 +44,11 @@ class UnsupportedError(OSError):
 
 
 class Rules:
-    """The behaviour of a peer that depends on the version of the run's rules.
+    """Selects how closely the virtual system follows Linux, so that old runs still replay.
 
     Attributes:
-        is_faithful: True from rules version 10 on, which follow Linux more closely. If it is False,
-            each call must behave as in release 0.10, without any new refusal, exception or note.
+        is_faithful: True if the run uses version 10 or later of the simulation rules. If False,
+            each call must behave exactly as in release 0.10.
     """
 
     is_faithful = True
@@ -116,9 +116,10 @@ def place(frame: FrameType | None = None) -> str:
 
 
 def observe(kind: str, sentence: str, where: str | None = None) -> None:
-    """Report `sentence` to the user as a note, at most once for each `kind` and location.
+    """Show `sentence` to the user as a note. `kind` is its category, such as "polling".
 
-    `where` is a `file:line` location. The default is the current line of the user's code.
+    A peer reports only one note for each `kind` and location. `where` is the location as
+    `file:line`, and defaults to the current line of the user's code.
     """
     where = place() if where is None else where
     if (kind, where) not in _noted:
@@ -147,17 +148,20 @@ def describe_limit(action: str, fix: str = _DEFAULT_FIX) -> str:
 
 
 def note_limit(sentence: str, where: str | None = None) -> None:
-    """Report a note that the program has hit a limit of Ringscope, and let it continue.
+    """Tell the user that the program needs a feature that Ringscope lacks, but let it continue.
 
-    Many programs work without the missing feature, and the trial run rejects those that do not.
-    Under rules before version 10, nothing is reported.
+    `sentence` is the message, and `where` is its `file:line`. Nothing is reported under simulation
+    rules before version 10.
     """
     if RULES.is_faithful:
         observe(LIMIT, f"{sentence[0].upper()}{sentence[1:]}.", where)
 
 
 def is_called_by_user() -> bool:
-    """Return whether the current call comes from the user's own code, and not from a library."""
+    """Return whether the current call comes from the user's own code, and not from a library.
+
+    Standard modules that only forward calls, such as `socket` and `os`, do not count as libraries.
+    """
     for frame in frames(sys._getframe(1)):
         if frame.f_code.co_filename in OWN_FILES:
             return True
@@ -167,9 +171,11 @@ def is_called_by_user() -> bool:
 
 
 def refuse(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
-    """End the run because `action` is not supported, even if only a library attempted it.
+    """End the run because Ringscope does not support `action`. `fix` is advice for the user.
 
-    Use this only if continuing would give a wrong result, and only if `RULES.is_faithful`.
+    Unlike `unsupported`, this also ends the run if a library attempted the action. Use it where
+    continuing would give a wrong result. While libraries are preloaded, there is no run yet, so
+    `UnsupportedError` is raised instead.
     """
     # The template process is preloading a library. Each peer will import it again later.
     if PIPE.fd < 0:
@@ -178,9 +184,10 @@ def refuse(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
 
 
 def unsupported(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
-    """Reject the unsupported `action`, and end the run if the user's own code attempted it.
+    """Reject an `action` that Ringscope does not support. `fix` is advice for the user.
 
-    A library gets an `UnsupportedError` instead, because it may have a fallback.
+    If the user's own code attempted it, the run ends. A library gets an `UnsupportedError` instead,
+    because it may have a fallback.
     """
     if is_called_by_user():
         refuse(action, fix)
@@ -188,16 +195,19 @@ def unsupported(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
 
 
 def unsupported_with_note(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
-    """Call `unsupported`, but first report a note in case a library hides the exception."""
+    """Reject `action` like `unsupported`, and also show the user a note about it.
+
+    The note is useful if a library catches the resulting `UnsupportedError`.
+    """
     note_limit(describe_limit(action, fix))
     unsupported(action, fix)
 
 
 def tolerate(action: str) -> None:
-    """Allow the user's own code to use the real system for `action`, and report a note.
+    """Let the program perform `action` on the real system, because it cannot be simulated.
 
-    A library gets an `UnsupportedError` instead, as in release 0.11.0. Under rules before version
-    10, this function does nothing.
+    If the user's own code is calling, a note is reported. If a library is calling, this raises
+    `UnsupportedError`. Under simulation rules before version 10, neither happens.
     """
     if RULES.is_faithful and not is_called_by_user():
         raise UnsupportedError(describe_limit(action))

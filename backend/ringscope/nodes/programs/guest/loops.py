@@ -64,7 +64,10 @@ def _is_own_class(kind: Any) -> bool:
 
 @cache
 def _change_indicator(kind: Any) -> str:
-    """Return what to compare for instances of `kind`, such as "length", or "" for nothing."""
+    """Return how `_state` detects a change in a value of the type `kind`.
+
+    For example, the result is "length" for a list. It is "" if such values are ignored.
+    """
     if kind in (int, str, bytes, bool, float, ModuleType):
         return {float: "rounded", ModuleType: "module"}.get(kind, "value")
     if issubclass(kind, _SIZED):
@@ -130,9 +133,10 @@ def _number(self: object) -> int:
 
 
 def numbered(cls: Any) -> Any:
-    """Make instances of `cls` hash to a serial number instead of their address, and return `cls`.
+    """Give the instances of `cls` hashes that are the same in every run, and return `cls`.
 
-    Numbers are assigned on first use. A class with its own `__hash__` is left unchanged.
+    The hash is a serial number instead of the memory address. A class is left unchanged if it has
+    its own `__hash__`, or does not support weak references.
     """
     is_plain = isinstance(cls, type) and not issubclass(cls, type) and cls.__weakrefoffset__
     if is_plain and cls.__hash__ is object.__hash__:
@@ -169,7 +173,10 @@ class _Hooks(ast.NodeTransformer):
 
 
 class Compiler:
-    """Compiles the user's files under `roots` with hooks, and caches them in a folder."""
+    """Compiles the user's files, adding hooks to `while` loops, `except` clauses and classes.
+
+    `roots` lists the folders with the user's code, and `cache` is the folder for compiled files.
+    """
 
     def __init__(self) -> None:
         self.roots: list[str] = []
@@ -179,7 +186,7 @@ class Compiler:
         vars(builtins).update(_on_entry_=_on_entry, _on_round_=_on_round, _numbered_=numbered)
 
     def name_of(self, path: str) -> str:
-        """Return `path` relative to the user's folder, or "" if it is outside the `roots`."""
+        """Return `path` relative to the user's folder that contains it, or "" if none does."""
         path = os.path.abspath(path)
         return next(
             (path[len(root) + 1 :] for root in self.roots if path.startswith(root + "/")), ""

@@ -78,7 +78,10 @@ class End:
         return found | (0 if self.partner and self.partner.is_full() else WRITE)
 
     def option(self, name: str) -> Any:
-        """Return a socket option's value. Under rules before version 10, return its default."""
+        """Return the value of the socket option `name`.
+
+        Simulation rules before version 10 ignore what was set, and always give the default.
+        """
         return self.options.get(name, DEFAULTS[name]) if NETWORK.is_faithful else DEFAULTS[name]
 
     def on_option(self) -> None:
@@ -109,7 +112,11 @@ class End:
         return [self, *(end for end in reversed(self._earlier) if end.fd in NETWORK.open)]
 
     def check_sharing(self, other: "End") -> None:
-        """Raise `EADDRINUSE` unless the options of both sockets allow them to share a port."""
+        """Check that this socket may use the same port as `other`, or raise `EADDRINUSE`.
+
+        Both must have `SO_REUSEPORT`. If `other` is not listening, `SO_REUSEADDR` on both is
+        enough.
+        """
         names = ["SO_REUSEPORT"] + ["SO_REUSEADDR"] * (not other.is_listening())
         if not any(self.options.get(name) and other.options.get(name) for name in names):
             raise failure(errno.EADDRINUSE)
@@ -138,18 +145,17 @@ class End:
 
 
 class Network:
-    """The network as seen by the peer with the number `me`.
+    """The simulated network as one peer sees it. `me` is the number of that peer.
 
     Attributes:
         hosts, ips: The host name and the IP address of each peer.
         owners: If all peers share one host, the peer for each declared port. Otherwise empty.
         open: The open sockets, by file descriptor.
         bound: The bound sockets, by `(socket type, port)`.
-        closed_at: For each closed UDP port that the system chose, the `file:line` that opened it.
-        is_up: Whether the program has started. Only then is a datagram for an unopened port
-            reported.
+        closed_at: Maps each closed, automatically chosen UDP port to the line that had opened it.
+        is_up: Whether the program has started, so that its ports are expected to be open.
         lacks: The message and location of a failed attempt to open an IPv6 socket, if any.
-        is_faithful: False under rules before version 10, whose runs must not change.
+        is_faithful: False under simulation rules before version 10, whose runs must not change.
     """
 
     def __init__(self) -> None:
@@ -227,9 +233,10 @@ class Network:
         return next(filter(None, others), port % _PORT_MODULUS if port >= 32768 else self.me)
 
     def misses(self, type: int, ip: str, port: int) -> bool:
-        """Return whether `ip` is this peer, but `port` is bound to another of its addresses.
+        """Return whether a packet that this peer sends to itself would use the wrong address.
 
-        If so, a packet cannot arrive, and a note is reported to the user.
+        An example is sending to 127.0.0.1 when `port` is bound to 10.0.0.1. The user then gets a
+        note. This is always False under simulation rules before version 10.
         """
         end = self.bound.get((type, port))
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:
@@ -248,7 +255,10 @@ class Network:
         raise failure(errno.EADDRINUSE)
 
     def send(self, peer: int, packet: Packet, where: str) -> None:
-        """Send `packet` to another peer, or drop it if `peer` is 0. `where` is the sending line."""
+        """Send `packet` to another `peer`, or drop it if `peer` is 0.
+
+        `where` is the `file:line` of the user's code that sends it.
+        """
         if peer:
             RECORDS.append(("sent", peer, packet, where))
             if not (self._has_heard or self._unanswered or packet[0] == "refused"):
@@ -275,7 +285,10 @@ class Network:
         return end
 
     def transmit(self, peer: int, packet: Packet, ip: str, where: str) -> None:
-        """Send a UDP packet to `peer`. A packet to this peer arrives at once, from `ip`."""
+        """Send a UDP packet to `peer`, from the user's code at `where` (a `file:line`).
+
+        If the peer sends to itself, the packet arrives at once, with `ip` as its source address.
+        """
         self.receive(peer, packet, ip) if peer == self.me else self.send(peer, packet, where)
 
     def receive(self, peer: int, packet: Packet, ip: str) -> None:
@@ -308,15 +321,19 @@ class Network:
         self._has_heard, self._unanswered = True, None
 
     def check_missing_ipv6(self) -> None:
-        """Report a note if opening an IPv6 socket failed, and no other socket is open."""
+        """Warn the user if the program seems to need IPv6, which Ringscope does not simulate.
+
+        That is assumed if it failed to open an IPv6 socket, and has no IPv4 socket open.
+        """
         lack, self.lacks = self.lacks, None
         if lack and all(end.partner or not fd for fd, end in self.open.items()):
             note_limit(*lack)
 
     def check_silence(self) -> float:
-        """Report a note if nothing has arrived for `LONG` seconds after the peer's first packet.
+        """Warn the user if this peer has sent a packet, but has received none for `LONG` seconds.
 
-        Returns the simulated time of the next check, or infinity if none is needed.
+        This applies only until its first packet arrives. Returns the simulated time of the next
+        check, or infinity if none is needed.
         """
         if self._unanswered is None:
             return inf

@@ -58,7 +58,10 @@ _REFUSED_FLAGS = _flags("OOB", "ERRQUEUE", "FASTOPEN")
 
 
 def check_flags(flags: int, is_stream: bool) -> None:
-    """End the run if `flags` of `send` or `recv` has an unsupported flag that affects the data."""
+    """End the run if `send` or `recv` got a flag that Ringscope cannot simulate, like `MSG_OOB`.
+
+    `is_stream` is True for TCP. Simulation rules before version 10 ignore such flags.
+    """
     refused = _REFUSED_FLAGS | (_socket.MSG_TRUNC if is_stream else _MORE)
     if RULES.is_faithful and (others := index(flags) & refused):
         names = (flag for flag in dir(_socket) if flag.startswith("MSG_"))
@@ -67,7 +70,10 @@ def check_flags(flags: int, is_stream: bool) -> None:
 
 
 def name_of(level: int, number: int) -> str:
-    """Return the name of a socket option, and report a note if the option is not supported."""
+    """Return the name of a socket option, and report a note if the option is not supported.
+
+    Options for joining a multicast group are rejected with `unsupported_with_note`.
+    """
     name = _NAMES.get((index(level), index(number)), f"{number} of level {level}")
     if name in ("IP_ADD_MEMBERSHIP", "IP_ADD_SOURCE_MEMBERSHIP"):
         unsupported_with_note("use multicast")
@@ -109,9 +115,8 @@ def decode(name: str, given: Any) -> Any:
 def encode(name: str, value: Any, size: int) -> int | bytes:
     """Encode an option's value for `getsockopt`: at most `size` bytes, or an int if `size` is 0.
 
-    `value` is None for an unsupported option that was never set. As an int it reads as 0, since
-    most such options are flags. Reading it as bytes ends the run, because a structure such as
-    `TCP_INFO` cannot be made up.
+    `value` is None for an unsupported option that was never set. Then the int result is 0. A
+    request for bytes ends the run, because Ringscope cannot invent a structure like `TCP_INFO`.
     """
     if not _is_known(name):
         if value is None and size:

@@ -227,12 +227,14 @@ class Peer:
     def turn(
         self, tick: int, skew: int, packets: list[tuple[int, Packet]], requests: list[Any]
     ) -> tuple[int | None, list[tuple[Any, ...]]]:
-        """Run the program for one tick. Return the tick of the next turn (or None), and the steps.
+        """Run the program for one tick. Return the tick of its next turn (or None), and its steps.
+
+        A step records what the program did for one packet, one request or a part of the tick.
 
         Args:
             skew: The offset of the peer's wall clock, in ticks.
             packets: The `(sender, packet)` pairs that arrive in this tick.
-            requests: `(client, operation, arguments)` triples. Client 0 means "leave" or "kill".
+            requests: `(client, operation, arguments)` triples. "leave" and "kill" have client 0.
         """
         length, scheduler = self._length, SCHEDULER
         scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
@@ -274,9 +276,10 @@ class Peer:
             end.close()
 
     def _answer(self, packets: list[tuple[int, Packet]]) -> float:
-        """Handle packets after the program has ended, as its operating system would.
+        """End the program if it still runs, and reply to `packets` as its operating system would.
 
-        Returns the simulated time at which TCP has to act again.
+        For example, TCP packets get a reset. Returns the simulated time at which TCP has to act
+        again.
         """
         self._end()
         NETWORK.closed_at.clear()  # A reply to a program that has ended needs no note.

@@ -23,7 +23,10 @@ def set_option(end: End, level: int, number: int, value: Any) -> None:
 
 
 def get_option(end: End, level: int, number: int) -> Any:
-    """Return a socket option as it was set. The default is 0, except for the buffer sizes."""
+    """Implement `getsockopt` as release 0.10 did, for the socket `end`.
+
+    Most options are returned as they were set, or as 0 if they were never set.
+    """
     default = 0
     if level == _socket.SOL_SOCKET:
         if number == _socket.SO_ERROR:

@@ -143,9 +143,10 @@ class Socket:
         return self._end
 
     def _timeout_for(self, event: int, flags: int = 0) -> float | None:
-        """Return the seconds that a read or write may block, or None for no limit.
+        """Return the seconds that a call may block, or None for no limit.
 
-        A timeout from `settimeout` takes precedence over `flags` and the socket options.
+        `event` is `READ` or `WRITE`. A timeout from `settimeout` takes precedence over `flags` and
+        the socket options.
         """
         if self.timeout is not None or flags & _socket.MSG_DONTWAIT:
             return self.timeout or 0

@@ -83,7 +83,7 @@ def _deny(action: str) -> NoReturn:
 
 
 def _guard_times_of_files() -> None:
-    """Patch `os.stat_result` to report a note when a program reads a new file's timestamp.
+    """Patch `os.stat_result` to warn when the program reads the timestamp of a file it wrote.
 
     Such a timestamp is in real time, not in simulated time.
     """
@@ -469,7 +469,7 @@ class Terminal(io.TextIOBase):
         return text
 
     def write(self, text: str) -> int:
-        """Record `text` as output of the program, and return its length."""
+        """Record `text` as the program's output, and return its length. Long output is cut."""
         if not isinstance(text, str):
             raise TypeError(f"write() argument must be str, not {type(text).__name__}")
         before = RECORDS.pop()[1] if RECORDS and RECORDS[-1][0] == "printed" else ""

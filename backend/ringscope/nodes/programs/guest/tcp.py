@@ -68,7 +68,7 @@ class Stream(End):
         return readable | writable | hung_up | (ERROR if self.error else 0)
 
     def room(self) -> int:
-        """Return the free space in the send buffer, in bytes."""
+        """Return the free space in the send buffer, in bytes. Before rules 10 it is unlimited."""
         if not NETWORK.is_faithful:
             return sys.maxsize
         return _SEND_BUFFER_BYTES - (
@@ -80,15 +80,19 @@ class Stream(End):
         return self.state == "listening" and not self.at_end
 
     def has_finished(self) -> bool:
-        """Return whether both sides have sent FIN, and everything sent from here is acknowledged.
+        """Return whether both sides have shut down the connection, and all sent data has arrived.
 
-        This is always False for a `socketpair`, and under rules before version 10.
+        This is always False for a `socketpair`, and under simulation rules before version 10.
         """
         is_done = self._has_fin and self.is_shut and not self._unconfirmed
         return is_done and not self.partner and NETWORK.is_faithful
 
     def bind(self, host: str = ANY, port: int = 0) -> None:
-        """Bind to a port, or raise `EADDRINUSE` if a socket or recent connection holds it."""
+        """Bind the socket to `host` and `port`. Raises `EADDRINUSE` if the port is taken.
+
+        From version 10 of the simulation rules on, a recently closed connection also holds its
+        port.
+        """
         if port and NETWORK.is_faithful:
             until, last = _ENDED.get(port, (0, self))
             for stream in (*_STREAMS.values(), *[last] * (SCHEDULER.now < until)):
@@ -101,7 +105,10 @@ class Stream(End):
         return bool(self._other)
 
     def is_confirmed(self) -> bool:
-        """Return whether all sent data has been acknowledged, or the connection is not open."""
+        """Return whether all sent data has been acknowledged.
+
+        This is also True if the connection is not open, because there is nothing to wait for.
+        """
         return not self._unconfirmed or self.state != "open"
 
     def on_option(self) -> None:
@@ -110,7 +117,11 @@ class Stream(End):
             _BUSY[self._token] = self
 
     def begin(self, state: str, peer: int, ip: str, port: int) -> None:
-        """Start the handshake with `peer`: send SYN if `state` is "connecting", else SYN-ACK."""
+        """Start the TCP handshake with `peer` at `ip` and `port`.
+
+        `state` is "connecting" on the client, which sends SYN. It is "greeted" on the server, which
+        sends SYN-ACK.
+        """
         self.state, self._peer, self.remote, self._place = state, peer, (ip, port), place()
         self._token = SCHEDULER.random.getrandbits(60) + 1
         _STREAMS[self._token] = self
@@ -275,7 +286,10 @@ def _transmit(peer: int, packet: Packet, where: str) -> None:
 
 
 def receive(peer: int, packet: Packet) -> None:
-    """Pass a TCP packet from `peer` to its connection, start a new one, or reply with a reset."""
+    """Handle a TCP packet from `peer`, normally by passing it to its connection.
+
+    A SYN for a listening port starts a new connection. Most other unexpected packets get a reset.
+    """
     kind, source, port, data, (other, token, number, confirmed) = packet
     stream = _STREAMS.get(token)
     if stream and stream._other in (0, other):

@@ -67,7 +67,10 @@ class Scheduler:
         return self.now
 
     def busy_clock(self) -> float:
-        """Return the simulated processor time, which grows only by polling and by reading it."""
+        """Return the simulated processor time in seconds, as for `time.process_time`.
+
+        It grows while a thread is in a busy-waiting loop, and by a tiny step with each call.
+        """
         self._busy += CLOCK_READ_SECONDS
         self.now += CLOCK_READ_SECONDS
         return self._busy
@@ -112,7 +115,10 @@ class Scheduler:
         return bool(ready and ready())
 
     def doze(self) -> None:
-        """Suspend a polling thread until a packet arrives, a thread has run, or the tick ends."""
+        """Suspend a thread that is busy-waiting, until something may have changed.
+
+        It resumes when a packet or input arrives, another thread waits or ends, or the tick ends.
+        """
         news, since = self.news, self.now
         self._suspend(
             getcurrent(), lambda: self.news > news, max(self.now, self.until + CLOCK_READ_SECONDS)
@@ -150,7 +156,7 @@ wait = SCHEDULER.wait
 
 
 def note_progress() -> None:
-    """Record that the current thread did useful work, so that its loops do not count as polling."""
+    """Record that the current thread did useful work, so that it does not count as busy-waiting."""
     getattr(getcurrent(), "loops", {}).clear()
 
 
