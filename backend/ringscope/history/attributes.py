@@ -32,8 +32,9 @@ class AttributeChange(msgspec.Struct, frozen=True, gc=False):
 class AttributeTracker:
     """Records the attribute changes of users' nodes in `changes`, in chronological order.
 
-    Each change of role also adds a timeline mark to the list `marks`. If an attribute changes too
-    often, `cut_off` maps its name to the tick at which its recording stopped.
+    When a node's role changes, such as from "follower" to "leader", a timeline mark is added to
+    `marks`. At most `MAX_ATTRIBUTES` attributes are recorded. If one changes too often, `cut_off`
+    maps its name to the tick at which its recording stopped.
     """
 
     def __init__(self, marks: list[Mark]) -> None:
@@ -47,7 +48,11 @@ class AttributeTracker:
         self.handlers = dict.fromkeys((NodeChanged, PeerFailed, PeerLeft, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record the attribute changes in `event`, and add role marks at the end of a tick."""
+        """Record the attribute changes in `event`.
+
+        At the end of a tick, add timeline marks for the nodes that took a new role, such as
+        "leader".
+        """
         if isinstance(event, NodeChanged):
             self._node_changed(event)
         elif not self.changes:  # The built-in store never reports attributes.
@@ -71,7 +76,10 @@ class AttributeTracker:
             self._new_roles[role + next(terms, "")].append(event.peer)
 
     def _record(self, tick: int, peer: int, name: str, value: AttributeValue) -> bool:
-        """Record a change and return True, or return False if a limit has been reached."""
+        """Record an attribute's new value, and return whether it was recorded.
+
+        The number of attributes and the number of changes per attribute are limited.
+        """
         if name not in self._counts and len(self._counts) == MAX_ATTRIBUTES:
             return False
         if self._counts[name] == MAX_CHANGES:

@@ -21,7 +21,10 @@ from ringscope.phrasing import peer_set, pluralize, verb
 
 
 class Breach(NamedTuple):
-    """The first violation of the assumption `name`, with a `cause` such as "peer 1 crashes"."""
+    """The first time that a run violates one of a node's assumptions, such as "no peer crashes".
+
+    `name` identifies the assumption, and `cause` is a phrase such as "peer 1 crashes".
+    """
 
     name: str
     tick: int

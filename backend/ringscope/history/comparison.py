@@ -56,7 +56,10 @@ class NumberDifference(msgspec.Struct, frozen=True):
 
 
 class Comparison(msgspec.Struct, frozen=True):
-    """The differences between runs `a` and `b` in their first `until` ticks.
+    """The differences between the runs with the ids `a` and `b`.
+
+    Results are compared for the first `until` ticks. Action lines are compared for the whole
+    timelines, including later ticks.
 
     Attributes:
         differ_at: The number of ticks after which their states first differ, or None if they never
@@ -132,9 +135,11 @@ def compare(
     differ_at: int | None,
     settings: Sequence[SettingDifference] = (),
 ) -> Comparison:
-    """Compare two runs as they were after `until` ticks.
+    """Return the differences between two runs.
 
     Args:
+        until: Operations and timeline marks are compared for this many ticks. Actions, points and
+            measures are compared in full, as `a` and `b` hold them.
         differ_at: The number of ticks after which their states first differ, or None.
         settings: The differing settings, as returned by `changed_settings`.
     """

@@ -59,8 +59,7 @@ class CopyTracker:
     def replica_set(self, key: str) -> tuple[int, ...]:
         """Return the live members that should hold `key`, with the primary first.
 
-        This uses neither the peers' own rings nor the class `Ring`, because it serves to check
-        them.
+        The result is used to check the peers, so it is computed independently of their `Ring` code.
         """
         self._update_ring()
         if key not in self._replica_sets:
@@ -77,9 +76,10 @@ class CopyTracker:
         return tuple(found)
 
     def counts(self) -> tuple[int, int]:
-        """Return the number of copies that have a value, and the number of missing copies.
+        """Return the numbers of stored copies (without tombstones) and of missing copies.
 
-        Each existing key should have one copy per replica, or one per member in a smaller group.
+        Each existing key should have as many copies as there are replicas. In a group with fewer
+        members than that, it should have one copy per member.
         """
         members, *_ = self._membership.counts()
         wanted = min(self._replicas, members)

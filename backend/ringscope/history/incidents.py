@@ -43,11 +43,11 @@ _IMPACTS: dict[IncidentKind, FaultImpact] = {
 
 @dataclass(eq=False, slots=True)
 class Incident:
-    """A lasting fault, or a peer's start, crash or departure, in the ticks `began` to `ended` - 1.
+    """A lasting fault, such as a partition, or a peer's start, crash or departure.
 
     Attributes:
-        ended: None while the incident lasts. A start lasts one tick, and a crash or departure lasts
-            until the peer returns.
+        ended: The first tick after the incident, or None while it lasts. A start lasts one tick,
+            and a crash or departure lasts until the peer returns.
         peer: The affected peer, or None for a fault that is not about a single peer.
         action: The fault itself, or the action that caused the peer's change, if there is one.
         live: For a fault, the live members when it began.
@@ -122,12 +122,15 @@ class IncidentTracker:
         return [incident for incident in self.all if incident.began <= tick]
 
     def last(self, peer: int, until: int, *kinds: IncidentKind) -> Incident | None:
-        """Return the latest incident of `peer` of one of `kinds` that began by `until`, or None."""
+        """Return the latest incident of `peer` that began by tick `until`, or None.
+
+        Only incidents whose kind is in `kinds` are considered.
+        """
         found = [i for i in self._of_peer[peer] if i.began <= until and i.kind in kinds]
         return found[-1] if found else None
 
     def absence(self, peer: int, tick: int) -> Incident | None:
-        """Return the crash or departure that keeps `peer` from taking its turn in `tick`.
+        """Return the crash or departure because of which `peer` does not run in `tick`.
 
         Returns None if the peer is up, or has not started yet.
         """
@@ -204,9 +207,10 @@ class IncidentTracker:
         self.all.append(history[-1])
 
     def _action_applied(self, event: ActionApplied) -> None:
-        """Record the action as the cause of the matching incidents since the previous action.
+        """Record the event's action as the cause of the starts, crashes or departures that it made.
 
-        This works because an `ActionApplied` event comes after the events that the action caused.
+        An `ActionApplied` event comes after the action's effects. So the candidates are the
+        incidents that began since the previous action.
         """
         recent = self.all[self._attributed :]
         has_crashed = any(new.kind == "crashed" and new.began == event.tick for new in recent)
@@ -221,5 +225,5 @@ class IncidentTracker:
 
 
 def _causes(action: Action | None, impact: FaultImpact) -> bool:
-    """Return whether `action` is a fault of peers, not of the network, with the given `impact`."""
+    """Return whether `action` is a fault with the given `impact` on peers, such as "crashes"."""
     return isinstance(action, Fault) and action.on == "peers" and action.does == impact

@@ -1,4 +1,4 @@
-"""The kinds of timeline marks, with the lane and the sentence template of each kind."""
+"""The kinds of marks on the dashboard's timeline, with the row (lane) and text of each kind."""
 
 from collections.abc import Mapping
 from typing import Literal

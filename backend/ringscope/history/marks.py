@@ -96,12 +96,12 @@ def new_mark(
     words: PeerWords = STORE_CAPABILITIES.words,
     **fields: Any,
 ) -> Mark:
-    """Create a timeline mark, looking up its lane and its sentence template by `kind`.
+    """Create a timeline mark. `kind` selects its row on the timeline and the template of its text.
 
     Args:
         told: A ready-made text for the template's `{told}` placeholder.
-        request: The request line, if the mark is about a workload's operation.
-        words: The phrases that fit the kind of code that the peers run.
+        request: The client's request as text, if the mark is about a workload's operation.
+        words: Phrases for what peers do, such as joining. They depend on the code that peers run.
         **fields: Further fields of `Mark`, which the template may also use.
     """
     lane, sentence = mark_words.SENTENCES[kind]
@@ -124,9 +124,10 @@ class MarkBuilder:
 
     `membership` and `incidents` must receive each event before this builder does.
 
-    `outcome_texts` replaces `PeerWords.outcomes`, the phrases for operations that do not succeed.
-    An outcome without a phrase gets no mark. This suits a log file, which does not show why an
-    operation timed out.
+    Args:
+        outcome_texts: Maps an unsuccessful outcome of an operation, such as "timeout", to the
+            phrase for its mark. An outcome that is left out gets no mark. None selects the default
+            phrases.
     """
 
     def __init__(

@@ -111,7 +111,7 @@ class detection(Measure):
 
     suspected: The mean time until the first live peer suspects the crashed peer.
     removed: The mean time until the last live peer has removed it.
-    missed: The number of crashes after which some peer never removed the crashed peer.
+    missed: The number of crashed peers that were still listed when they restarted or the run ended.
     first_seconds, all_seconds: The mean time in seconds until the first and the last removal. Only
     for peers that are ordinary programs.
     """
@@ -220,7 +220,10 @@ class false_alarms(Measure):
             )
 
     def result(self) -> Numbers:
-        """Return the numbers of false suspicions and removals, or None if there are no lists."""
+        """Return the numbers of false suspicions and removals.
+
+        Both are None if no peer has ever had another peer in its member list.
+        """
         counts = {
             "false_suspicions": self._counts[MembersSuspected],
             "false_removals": self._counts[MembersRemoved],
@@ -277,7 +280,7 @@ class traffic(Measure):
         self._steady_bytes = self._steady_turns = 0  # Counted from `settle_ticks` on.
 
     def on_event(self, event: AnyEvent) -> None:
-        """Add the bytes of the messages in `event`. Gossiped lists omit suspected members."""
+        """Add the sizes of the messages in `event` to the byte counts."""
         self._membership.on_event(event)
         is_steady = event.tick >= self.scenario.capabilities.settle_ticks
         if isinstance(event, BytesSent):
@@ -498,7 +501,10 @@ class staleness(Measure):
                 pass
 
     def result(self) -> Numbers:
-        """Return the numbers of reads and of stale reads, or None if the workload does not fit."""
+        """Return the numbers of reads and of stale reads.
+
+        Both are None if the scenario has a workload other than the key-value workload `lin-kv`.
+        """
         counts = {"reads": self._reads, "stale": self._stale}
         return counts if self._applies else dict.fromkeys(counts)
 
@@ -531,10 +537,10 @@ class _Versions:
 
 
 class _Intervals:
-    """Orders writes by when they began and ended, for peers that have no versions.
+    """Orders writes by when they began and ended, for peers whose values have no version numbers.
 
-    Operations are numbered as they begin, so the latest number serves as the clock. `confirmed`
-    maps each key to the highest number of an acknowledged write.
+    Time is measured in operation numbers, which increase as operations begin. `confirmed` maps each
+    key to the number of its latest acknowledged write.
     """
 
     def __init__(self, scenario: Scenario) -> None:

@@ -1,7 +1,7 @@
 """Track which peers are up, and which members each peer lists and suspects.
 
-The matrices have a row for each observing peer and a column for each member, with peer p at index p
-- 1. The rows of peers that are down are empty, so a sum over a matrix covers only live peers.
+The matrices have a row for each observing peer and a column for each member. Peer 1 is at index 0.
+The rows of peers that are down are empty, so a sum over a matrix covers only live peers.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -97,7 +97,7 @@ class MembershipMatrix:
             self._stale = True
 
     def counts(self) -> tuple[int, int, int]:
-        """Return the numbers of running members, member list entries, and suspected entries."""
+        """Return three totals: running members, member list entries, and suspected entries."""
         if self._stale:
             self._counts = (
                 int(np.count_nonzero(self._member)),
@@ -206,10 +206,15 @@ def list_members(
     weights: RingHashes,
     digests: RingHashes,
 ) -> None:
-    """Set `listed[observer, member]` to `lists` for each pair from `observers` and `members`.
+    """Add `members[i]` to the member list of `observers[i]` for each i, or remove it.
 
-    Pairs of a peer and itself are skipped. Each observer's entry in `digests` is kept equal to the
-    XOR of the `weights` of the members that it lists.
+    Pairs of a peer and itself are skipped.
+
+    Args:
+        lists: True to add the members, and false to remove them.
+        listed: The matrix to update, indexed by [observer, member].
+        weights: A fixed hash for each peer.
+        digests: For each observer, the XOR of the `weights` of its members. It is updated too.
     """
     for index in range(len(observers)):
         observer, member = observers[index], members[index]

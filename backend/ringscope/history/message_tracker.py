@@ -114,7 +114,10 @@ def traced_message(event: MessagesSent, number: int) -> TracedMessage:
 
 
 def _origin(event: MessagesSent, number: int) -> tuple[int, str]:
-    """Return the original message's number, and the id's suffix: `5`, or `5+1` for a copy."""
+    """Return the number of the message's original, and the last part of the message's id.
+
+    This is `(5, "5")` for message 5 itself, and `(5, "5+1")` for its first duplicate.
+    """
     copy = number - (len(event.kinds) - len(event.copies))
     if copy < 0:
         return number, str(number)
@@ -193,7 +196,7 @@ class MessageTracker:
     def _arrivals(self, tick: ComputedTick) -> Iterator[TracedMessage]:
         """Yield the messages that arrive in `tick`, and remove them from `in_flight`.
 
-        These are the messages that are due and not held back, and those that are released.
+        A message that is held back when it is due arrives in the tick in which it is released.
         """
         due = self._due.pop(tick.number, {})
         for event in tick.traffic:
@@ -345,7 +348,10 @@ class MessageSelection:
             self._every *= 2
 
     def _add_changes(self, events: Iterable[AnyEvent]) -> None:
-        """Record the changes of member lists in `events` that involve the query's peer, if any."""
+        """Record the suspicions, their withdrawals and the removals of members in `events`.
+
+        If the query names a peer, only the changes that involve it are recorded.
+        """
         for event in events:
             if type(event) not in _HOW:
                 continue

@@ -99,8 +99,9 @@ class ProgramResults(msgspec.Struct, frozen=True):
         crashes: For each scenario that crashed, a description of the line at which it crashed.
         unbuilt: The checks, all with zero points, if the program was not built.
         skipped: How many runs per scenario were skipped because they could not change the points.
-        lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
-        max: The maximum points, which are used if no test applies to the submission.
+        lacks_mp1: Whether this is a key-value store whose membership code (MP1) is missing or
+            blank.
+        max: The full marks to report if no test applies to the submission.
         doubt: Why the files could not be read, or "" if they could.
     """
 
@@ -131,18 +132,21 @@ class ProgramGrade(msgspec.Struct, frozen=True):
         reason: Why the program was not built, or "".
         error: The first error of a failed build.
         compiler: The output of a failed build, starting at that error.
-        passed: Whether all checks passed in all runs.
-        verdict: "pass", "fail" or "lucky". Unlike `passed`, it also counts errors of a Python node.
+        passed: Whether the program was run, and passed all checks in all runs.
+        verdict: "pass", "fail", or "lucky" if a check passes in only some runs. For a Python node,
+            a run with an error counts as failed.
         totals: The total points of each round of runs. A round runs every scenario once.
-        counted: The rule that selects the round whose points count.
+        counted: Which round determines the points: the "median", "worst" or "best" one.
         counted_run: The number of that round, from 1. `points` and `checks` are its results.
         platform: The learning platform that `student_id` belongs to.
         members: The people who receive the grade, if a group or a roster defines them.
         doubt: Why `points` cannot be used as a grade, such as an unreadable file, or "".
-        live: For C++ that lost points, a command to run in its folder that shows such a scenario.
+        live: A `ringscope serve` command that shows a scenario in which C++ code lost points, or
+            "".
         built_with: The C++ compiler, such as `g++ 12.2.0`, or "" if none was used.
-        lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
-        staff_mp1: Whether this is a store that earned these points on the staff's MP1.
+        lacks_mp1: Whether this is a key-value store whose membership code (MP1) is missing or
+            blank.
+        staff_mp1: Whether the store was graded with the staff's MP1 instead of the student's.
         is_superseded: Whether another submission of the same student counts instead.
         unread: A description of other submitted files that could not be graded, or "".
         is_excused: Whether the student is excused or has dropped out, so `points` do not count.
@@ -277,9 +281,12 @@ def _live_command(
 
 
 def are_points_certain(results: Runs, done: int, planned: int, count: CountedRun) -> bool:
-    """Return whether the remaining runs cannot change the points, so that they can be skipped.
+    """Return whether the remaining runs can be skipped because they cannot change the points.
 
-    `done` of the `planned` runs of each scenario have finished. `done` must be at least 1.
+    Args:
+        done: The number of finished runs of each scenario. It must be at least 1.
+        planned: The total number of runs planned for each scenario.
+        count: Which run determines the points: the "median", "worst" or "best" one.
     """
     totals, full = _totals(results, done), sum(runs[0].section.max for runs in results.values())
     lowest, highest = (_COUNTED[count]([*totals, *[rest] * (planned - done)]) for rest in (0, full))
@@ -303,7 +310,10 @@ def _checks_of_run(found: ProgramResults, number: int) -> Iterator[Check]:
 
 
 def _crash_notes(found: ProgramResults) -> Iterator[str]:
-    """Yield a note on each kind of crash, even if it cost no points. Hidden tests are omitted."""
+    """Yield a note for each distinct crash of the program, even if it cost no points.
+
+    Crashes in tests that are hidden from students are left out.
+    """
     scenarios: dict[str, list[str]] = {}
     for scenario, done in found.runs.items():
         crashed = [run for run in done if run.crashed]

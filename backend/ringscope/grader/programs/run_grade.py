@@ -42,7 +42,10 @@ class ProgramTest(NamedTuple):
 
     @property
     def demands(self) -> Demands | None:
-        """The requirements of a custom test whose scenario has no rubric, or else None."""
+        """The conditions that a run must meet to pass this custom test.
+
+        This is None if the test is graded by one of the course's rubrics instead.
+        """
         return self.own.demands if self.own and course_test(self.scenario) is None else None
 
     def grade(self, log: BinaryIO) -> Section:
@@ -59,9 +62,12 @@ class ProgramTest(NamedTuple):
         return section if self.own is None else Section.of([self.own.check(section)])
 
     def without_points(self, need: defects.Need, seen: str, causes: Sequence[str] = ()) -> Section:
-        """Return this test's checks with zero points, for a run that did not meet `need`.
+        """Return this test's checks with zero points, for a run that cannot be graded.
 
-        `seen` describes what happened instead, and `causes` adds sentences to the explanation.
+        Args:
+            need: The basic requirement that was not met, such as a readable log.
+            seen: What happened instead.
+            causes: Further sentences for the explanation of the lost points.
         """
         checks = [self.own.check(Section(0, 1, ()))] if self.own else self._of_lines([], 0).checks
         return without_points(checks, need, seen, causes)
@@ -79,7 +85,8 @@ def program_tests(
 ) -> list[ProgramTest]:
     """Return the tests for the assignment `kind`: first the official ones, then the custom ones.
 
-    Custom tests that require a Python node are included only if `is_node` is true.
+    `own` holds the staff's custom tests, and can turn the official tests off. Custom tests that
+    require a Python node are included only if `is_node` is true.
     """
     names = TESTS[kind] if kind and own.official else ()
     return [ProgramTest(load_scenario(shipped()[name]), edition) for name in names] + [
@@ -90,7 +97,10 @@ def program_tests(
 
 
 def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
-    """Read a node's `NodeReport`, and return one check that passes if all `demands` are met."""
+    """Grade a Python node's run from the JSON `NodeReport` in the file `written`.
+
+    The result has a single check, which passes if the run meets all `demands`.
+    """
     report = msgspec.json.decode(written.read(), type=NodeReport)
     faults = " ".join(report.unmet_demands(scenario, demands))
     return Section.of([Check("", "", int(not faults), 1, not faults, faults)])

@@ -98,13 +98,14 @@ def new_sandbox(folder: Path) -> Path:
 
 
 class Sandboxes:
-    """Runs commands in folders under `base`, isolated from each other and from the grader.
+    """Runs untrusted commands in folders under `base`, isolated as well as the machine allows.
 
-    This class is thread-safe if each thread uses a different `slot`. It makes `base` accessible to
-    other users.
+    This class is thread-safe if each thread passes a different `slot` number to `run`. It changes
+    the permissions of `base`, so that other users can enter it.
 
     Args:
-        bubblewrap: Whether to use bubblewrap. None means to use it if it works on this machine.
+        bubblewrap: Whether to isolate commands with the tool bubblewrap. None means to use it if it
+            works on this machine.
         secrets: Files and folders for bubblewrap to hide, even if they are inside system folders.
         slots: How many commands may run at the same time.
         janitor: A helper that is notified of each command, so that it can kill leftover processes.
@@ -129,7 +130,7 @@ class Sandboxes:
         self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
 
     def protections(self) -> dict[str, str]:
-        """Describe for reports what commands can access.
+        """Return short descriptions of how commands are isolated, to be shown in reports.
 
         The keys are "network", "files", "processes" and "user".
         """
@@ -159,8 +160,9 @@ class Sandboxes:
     ) -> CommandResult:
         """Run `command` in the `work` folder of `sandbox`, and write its output to `printed`.
 
-        The command may print any amount, but only the beginning and the end are kept. When it ends,
-        all processes that it started are killed.
+        Only the beginning and the end of a long output are kept. When the command ends, we try to
+        kill all processes that it started. Commands that run at the same time need different `slot`
+        numbers.
         """
         sandbox.chmod(0o700)
         if (user := self._users.of(slot)) is not None:
@@ -238,7 +240,10 @@ class Sandboxes:
         )
 
     def share(self, folder: Path) -> Path:
-        """Make `folder` readable for all commands, and return its path inside the sandbox."""
+        """Mount `folder` read-only for later commands, and return the path at which they see it.
+
+        Without bubblewrap, nothing is mounted and `folder` itself is returned.
+        """
         self._shared[_SHARED / folder.name] = folder
         return _SHARED / folder.name if self.bubblewrap else folder
 
@@ -256,7 +261,7 @@ class Sandboxes:
     def _test_bubblewrap(self) -> bool:
         """Return whether make and the compiler work under bubblewrap.
 
-        Raises `IntakeError` if they do not work without it either.
+        Raises `IntakeError` if they fail even without bubblewrap.
         """
         limits = SandboxLimits(
             cpu=10, wall=30, memory=0, output=MEGABYTE, space=10 * MEGABYTE, processes=16
@@ -315,9 +320,13 @@ def _bubblewrap(sandbox: Path, visible: Sequence[str]) -> list[str]:
 
 
 def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
-    """Return a command prefix that applies `limits` and forbids gaining new privileges.
+    """Return a command prefix that applies `limits`, and forbids new privileges if possible.
 
     The prefix waits for a line on standard input, and exits if the grader dies before sending it.
+
+    Args:
+        own_user: Whether the command runs under a user id that is reserved for it.
+        slots: How many commands may run at the same time.
     """
     seconds = max(1, -int(-limits.cpu // 1))
     # The kernel counts all processes of the user, which may be the one who runs the grader.
@@ -371,10 +380,10 @@ def _watch(
 
 
 def _slowdown(commands: int) -> float:
-    """Estimate by what factor the machine is slower than when idle, so that load costs no points.
+    """Estimate by what factor the machine is slower than when idle, to extend time limits.
 
-    `commands` is the number of commands that the grader is running. It is needed because the load
-    average reflects them only after a minute.
+    `commands` is the number of commands that the grader is running. The system's load average alone
+    would reflect them only after a minute.
     """
     load = 1.0
     with suppress(OSError):

@@ -1,8 +1,8 @@
-"""Build a user's own C++ folder as the grade book does, and run it with chosen seeds.
+"""Build a user's C++ folder as `grade-program` does, and run it with chosen random seeds.
 
-The course's `Application` takes its seed from the clock, so the grade book waits a second between
-two runs, and cannot repeat one. Here the program is linked with `driver/clock.cpp`, whose clock
-starts at a second that depends on the seed. Nothing else differs from `grade-program`.
+The course's `Application` takes its seed from the clock. So `grade-program` waits a second between
+two runs, and cannot repeat a run. This module links the program with `driver/clock.cpp`, a fake
+clock whose start time depends on the seed.
 """
 
 import queue
@@ -54,15 +54,14 @@ _SECONDS_PER_RUN = 0.7
 class SeededProgram:
     """A context manager that builds a copy of a C++ folder in a sandbox, and runs it with seeds.
 
-    Entering the context and all methods raise `GraderError`, `IntakeError` or `OSError` if the
-    machine causes a failure.
+    A problem of the machine, such as a full disk, raises `GraderError`, `IntakeError` or `OSError`.
 
     Args:
         files: The files of the folder, with the Makefile at the top level.
         jobs: How many commands may run at the same time.
 
     Attributes:
-        sources: The folder with the copy. Builds and runs do not change it.
+        sources: The folder with the copy. Builds and runs use further copies of it.
     """
 
     def __init__(self, files: Files, jobs: int) -> None:
@@ -109,10 +108,10 @@ class SeededProgram:
         return built
 
     def run_all(self, wanted: Sequence[tuple[str, int]]) -> Iterator[ProgramRun | None]:
-        """Run each (scenario name, seed) pair in parallel, and yield the results in order.
+        """Run the (scenario name, seed) pairs in `wanted` in parallel, and yield results in order.
 
-        Once a run has lost points, further runs only show how often that happens. So if the runs
-        are slow, those that have not started yet are skipped, and None is yielded for them.
+        The remaining runs are skipped once some run has lost points and the time budget is used up.
+        None is yielded for each skipped run.
         """
         has_failed, seconds_left = False, _SECONDS_PER_RUN * len(wanted)
 
@@ -137,9 +136,10 @@ class SeededProgram:
             remove(sandbox)
 
     def find_crash(self, name: str, seed: int, last_tick: int) -> CrashReport | None:
-        """Repeat a run that crashed at `last_tick` with sanitizers, to find the faulty lines.
+        """Find the source lines behind a crash, by repeating the run with sanitizers.
 
-        Returns None if the sanitizers report no line of the student's code.
+        `name` and `seed` identify the scenario and the run, which crashed at `last_tick`. Returns
+        None if the sanitizers report no line of the student's code.
         """
         install_scenarios(self.sources, [self._test(name).scenario])
         reports = find_crash(

@@ -46,10 +46,10 @@ class SimilarPair(msgspec.Struct, frozen=True):
 
 
 def fingerprint(source: str) -> frozenset[int]:
-    """Return the hashes of all sequences of `SEQUENCE` tokens in the C++ code `source`.
+    """Return a set of hashes by which the C++ code `source` is compared with other solutions.
 
-    Comments, layout, literals and the student's own names do not affect the result. The hashes are
-    the same in every process.
+    Each hash covers `SEQUENCE` consecutive tokens. Comments, layout, the values of literals and the
+    student's own names are ignored. The hashes are the same in every process.
     """
     tokens = [
         token[0] if token.lastgroup == "sign" or _FIXED.fullmatch(token[0]) else token.lastgroup
@@ -67,15 +67,15 @@ def similar_pairs(
 ) -> list[SimilarPair]:
     """Return the pairs of similar solutions, with the most similar pair first.
 
-    Comparing all pairs would be slow, so we use prefix filtering. A solution that is similar to a
-    longer one must share one of its rarest sequences with it. Independent solutions almost never
-    share those, so few pairs are compared, and no similar pair is missed.
+    Very short solutions are skipped. For speed, two solutions are compared only if the longer one
+    contains one of the rarest token sequences of the shorter one. This is called prefix filtering,
+    and it misses no similar pair.
 
     Args:
         solutions: The `fingerprint` of each solution of one assignment, by name.
         template: The fingerprint of the code that all students were given, which is ignored. By
-            default, it is inferred as the sequences that more than half of the solutions have. Then
-            a pair can only be found among at least four solutions.
+            default, it is inferred as the sequences that more than half of the solutions have. With
+            that default, at least four solutions are needed to find a pair.
     """
     frequency = Counter(chain.from_iterable(solutions.values()))
     given = template or {seq for seq, times in frequency.items() if 2 * times > len(solutions)}

@@ -1,4 +1,7 @@
-"""Check the staff's skeleton and MP1 before grading, so their defects cost students no points."""
+"""Check the files that staff supply, so that defects in them cost students no points.
+
+These are the skeleton (the assignment's starter code) and the staff's membership protocol (MP1).
+"""
 
 import re
 from collections.abc import Callable, Mapping, Sequence
@@ -53,7 +56,11 @@ class _Source(NamedTuple):
 def check_assignment(
     kind: Assignment | None, maxima: Mapping[Assignment, int], skeleton: Skeleton
 ) -> None:
-    """Raise `IntakeError` if the assignment `kind` has no tests, or the skeleton is for another."""
+    """Check that the assignment `kind` can be graded, and raise `IntakeError` if not.
+
+    It must have tests, which means that its full marks in `maxima` are above 0. The starter code in
+    `skeleton`, if any, must be for the same assignment.
+    """
     kinds = [kind] if kind else [named for named in skeleton if named]
     if kinds and not any(maxima[named] for named in kinds):
         raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
@@ -66,9 +73,10 @@ def check_assignment(
 def check_staff_files(
     submissions: Sequence[Submission], skeleton: Skeleton, staff_mp1: Files, try_files: TryFiles
 ) -> None:
-    """Raise `IntakeError` if the skeleton does not build, or the staff's MP1 is unusable.
+    """Raise `IntakeError` if a trial build or run shows a defect in the staff's files.
 
-    The staff's MP1 must build with the skeleton, and must fill the member list that a store reads.
+    The starter code `skeleton` must build, apart from errors in the files that students complete.
+    The staff's membership code `staff_mp1` must build with it, and must fill the member list.
     """
     programs = [work for work in submissions if work.files and not work.is_node]
     for files in skeleton.values() if programs else ():
@@ -101,9 +109,10 @@ def check_staff_files(
 
 
 def _probe(files: Files) -> Files:
-    """Return a modified MP2Node.cpp that only prints whether MP1 has found enough members.
+    """Return a changed MP2Node.cpp that tests whether the membership code (MP1) works.
 
-    The result is empty if `files` have no `updateRing` to modify.
+    Its `updateRing` only prints whether MP1 has found enough members. The result is empty if
+    `files` contain no `updateRing`.
     """
     name = SOLUTION["mp2"]
     code = source_text(files[name]) if name in files else ""

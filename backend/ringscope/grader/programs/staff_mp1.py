@@ -39,7 +39,7 @@ _SUGGESTED_FIX = (
 
 
 def home_of_mp1(path: Path) -> Path:
-    """Return the folder of `path` if it names an `MP1Node` file, and otherwise `path` itself."""
+    """Return the parent folder if `path` is MP1Node.cpp or MP1Node.h, and otherwise `path`."""
     return path.parent if path.name in _MP1_FILES else path
 
 
@@ -105,11 +105,11 @@ def with_staff_mp1(store: Submission, staff: Files) -> Submission:
 
 
 def account_for_mp1(store: Submission, files: Files, found: ProgramResults) -> ProgramResults:
-    """Adjust the results of a store that was built from `files` for the MP1 that it used.
+    """Adjust a key-value store's results `found` to the membership code (MP1) that it used.
 
-    If the MP1 is missing or blank, the lost points are attributed to that, and not to the code in
-    which the store happened to fail. If it is the staff's MP1, warnings about those files and
-    quotations from them are removed.
+    `files` are the files from which the store was built. If their MP1 is missing or blank, that is
+    reported as the cause of the lost points. If it is the staff's MP1, the compiler's warnings
+    about it and quotations from it are removed.
     """
     built = found.build
     if store.lent:
@@ -190,9 +190,11 @@ def _describe_own(own: ProgramGrade) -> str:
 
 
 def flag_staff_build_error(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
-    """Return `grade`, marked as doubtful if the build for `lent` failed in the staff's files.
+    """Return `grade`, with its `doubt` set if the staff's membership code (MP1) did not compile.
 
-    `lent` is the grade of the same store on the staff's MP1, whose files are `staff`.
+    Args:
+        lent: The grade that the same submission got when it was built with the staff's MP1.
+        staff: The files of the staff's MP1.
     """
     if grade.doubt or not _is_about(lent.error, staff):
         return grade

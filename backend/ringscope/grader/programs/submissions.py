@@ -83,7 +83,10 @@ class Submission(NamedTuple):
 
 
 class FoundClass(NamedTuple):
-    """The submissions of one or more students, with an inventory of all that was not matched."""
+    """The submissions that were found for one or more students.
+
+    `inventory` lists the files and people that could not be matched with a submission or student.
+    """
 
     submissions: list[Submission]
     inventory: Inventory = Inventory()
@@ -178,7 +181,7 @@ def _is_one_archive(path: Path, found: FoundClass) -> bool:
 def find_submissions(
     folders: Sequence[Path], skeleton: Path | None, student: str | None = None
 ) -> list[Submission]:
-    """Return the submissions in `folders`. This is a shortcut for `find_class`."""
+    """Return only the list of submissions that `find_class` finds in `folders`."""
     return find_class(folders, skeleton, student).submissions
 
 
@@ -206,7 +209,7 @@ def read_skeleton(path: Path | None) -> Skeleton:
 def submissions_in(
     tree: FileTree, origin: Path, skeleton: Skeleton, student: str | None = None
 ) -> list[Submission]:
-    """Return the submissions in an opened `tree`. This is a shortcut for `class_in`."""
+    """Return only the list of submissions that `class_in` finds in `tree`."""
     return class_in(tree, origin, skeleton, student).submissions
 
 
@@ -218,7 +221,11 @@ def class_in(
     language: Language = "auto",
     roster: Roster | None = None,
 ) -> FoundClass:
-    """Find the submissions as `find_class` does, but in a `tree` already read from `origin`."""
+    """Find all submissions in `tree`, and the student who submitted each.
+
+    `tree` holds the files that were read from the path `origin`. The other arguments mean the same
+    as in `find_class`.
+    """
     layout = _Layout(tree, skeleton, student)
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)
@@ -244,9 +251,9 @@ def files_found(files: Files) -> str:
 
 
 def _in_language(submitted: Sequence[Submission], language: Language) -> list[Submission]:
-    """Return those of one student's submissions that are in a language that the course accepts.
+    """Filter one student's submissions, keeping those in the `language` that the course accepts.
 
-    If there are none, the first submission is returned with a `problem`.
+    If none is left, return the first submission with its `problem` set to the reason.
     """
     accepted = [
         work for work in submitted if language == "any" or work.is_node == (language == "python")
@@ -269,9 +276,9 @@ def _with_unique_names(found: Sequence[Submission]) -> list[Submission]:
 
 
 def assignment_of(files: Files) -> Assignment | None:
-    """Infer a program's assignment from the names of its sources, or else from its scenarios.
+    """Infer a program's assignment from the names of its source files or its scenario files.
 
-    Returns None if neither determines the assignment.
+    Source files take precedence. Returns None if the names do not determine the assignment.
     """
     for kind in reversed([*SOLUTION]):
         if SOLUTION[kind] in files or SOLUTION[kind].replace(".cpp", ".h") in files:
@@ -298,10 +305,11 @@ def unique_name(name: str, taken: set[str]) -> str:
 
 
 class _Layout:
-    """Locates the programs in a file tree: Python nodes, and outermost folders with a Makefile.
+    """Locates the students' programs in a file tree.
 
-    If there is a skeleton, a file such as MP1Node.cpp marks a program instead of a Makefile. If
-    `student` is given, all programs belong to that student.
+    A program is a Python node, or an outermost folder with a Makefile. If starter code is given as
+    `skeleton`, the folder needs a file such as MP1Node.cpp instead of a Makefile. If `student` is
+    given, all programs belong to that student.
     """
 
     def __init__(self, files: FileTree, skeleton: Skeleton, student: str | None) -> None:
@@ -338,7 +346,7 @@ class _Layout:
                     self.programs[folder].append(path)
 
     def _holds_students(self, folder: str, is_solved: bool, holding: set[str]) -> bool:
-        """Return whether `folder` contains the folders of several students, and is no submission.
+        """Return whether `folder` is a class's folder, with a subfolder for each student.
 
         Args:
             is_solved: Whether `folder` itself directly contains a solution.
@@ -382,10 +390,11 @@ class _Layout:
         return FoundClass(_with_unique_names(found), inventory)
 
     def owned(self, rows: Sequence[str], found: Sequence[Submission]) -> list[str]:
-        """Return the paths that belong to a student, so that they are not reported as unassigned.
+        """Return the paths that belong to some student, and so are not reported as unassigned.
 
-        These are the students' paths `rows` and the files that nodes need. If there is only one
-        student, other files such as notes count too, unless they look like someone else's work.
+        `rows` has each student's folder or file. The result adds the files of the Python nodes in
+        `found`. For a single student, it also adds stray files that do not look like another
+        person's work.
         """
         used = {id(file) for work in found if work.is_node for file in work.files.values()}
         owned = [*rows, *(path for path, file in self.tree.files.items() if id(file) in used)]
@@ -470,9 +479,9 @@ class _Layout:
 
 
 def _for_skeleton(submitted: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
-    """Select one student's submissions for the assignments that `skeleton` covers.
+    """Select one student's submissions for the assignments that `skeleton` has starter code for.
 
-    One folder may become a submission for both assignments.
+    A folder with both solutions may become two submissions. If no submission fits, all are kept.
     """
     only = next(iter(skeleton)) if len(skeleton) == 1 else None
     found = [work._replace(kind=only) for work in submitted if work.is_node]

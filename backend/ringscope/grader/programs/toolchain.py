@@ -75,7 +75,10 @@ def with_compiler(run: Runner, compiler: Compiler | None, flags: str = "") -> Ru
 
 
 def has_compiled(sandbox: Path) -> bool:
-    """Return whether a command run through `with_compiler` in `sandbox` used the C++ compiler."""
+    """Return whether the C++ compiler was called in `sandbox`.
+
+    This detects only the calls that go through the wrapper scripts of `with_compiler`.
+    """
     with suppress(OSError):
         return (sandbox / "bin" / _USED).exists()
     return False

@@ -21,9 +21,10 @@ _LOCK_PARENTS = ("/run", "/var/run", "/tmp")
 
 
 class Users:
-    """Reserves a user id for each of the slots in which commands run concurrently.
+    """Reserves Unix user ids, so that commands that run at the same time have different users.
 
-    A file lock holds each reservation until `close` is called or the process ends.
+    Each concurrent command has a slot number, and each slot gets one id. A file lock holds the
+    reservation until `close` is called or the process ends.
     """
 
     def __init__(self) -> None:

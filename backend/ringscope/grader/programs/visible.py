@@ -73,9 +73,10 @@ class Visible:
 
 
 def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
-    """Yield the installations under /opt that contain one of `tools` or are on PATH.
+    """Yield the software folders under /opt that commands in the sandbox may need.
 
-    The grader's own Python environment does not count just because it is on PATH.
+    These contain one of the folders in `tools`, or a folder on PATH. The PATH entry of the grader's
+    own Python environment is ignored.
     """
     on_path = (Path(folder) for folder in os.environ.get("PATH", "").split(os.pathsep))
     others = (folder for folder in on_path if folder.parent != Path(sys.prefix))

@@ -31,19 +31,21 @@ _MAX_FILES_LISTED = 8
 
 
 class IncompleteError(IntakeError):
-    """The submission is readable, but definitely contains no program that the course accepts."""
+    """A submission was read successfully, but contains no program that the course accepts."""
 
 
 def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> Files:
-    """Return the files from which the student's submission `own` is built.
+    """Combine a student's files `own` with the starter code `skeleton`, ready for building.
 
-    Without a skeleton, these are the student's files. With one, they are the skeleton's files plus
-    the student's `SUBMITTED_FILES`. Sources that the student's files include are added too, unless
-    the skeleton has a file with the same name.
+    Without a skeleton, the result has only the student's files. Otherwise it has:
+
+    - the skeleton's files,
+    - the student's MP1Node and MP2Node files, which replace those of the skeleton,
+    - the student's other sources that these files include, if the skeleton lacks them.
 
     Raises:
-        IncompleteError: The Makefile or the student's solution is missing. The skeleton may contain
-            a solution, which must not be graded in its place.
+        IncompleteError: There is neither a Makefile nor a skeleton. Or there is a skeleton, but the
+            student's solution is missing.
         IntakeError: `kind` is None, so the assignment is unknown.
     """
     own = _regular_files(own)
@@ -74,7 +76,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
 
 
 def included_files(root: str, files: Files) -> Iterator[str]:
-    """Yield the name `root`, and the names of all `files` that it includes, even indirectly."""
+    """Yield the file name `root`, and the names in `files` that it reaches through `#include`."""
     return included(root, files, lambda name: source_text(files[name]))
 
 

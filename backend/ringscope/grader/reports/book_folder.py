@@ -36,7 +36,7 @@ class BookFolder:
 
     Attributes:
         results: The subfolder that caches results for the next grading. Pass it to `BatchOptions`.
-        corrections: The staff's table of corrections. It is only written if it is missing.
+        corrections: The path of the table in which staff override grades. It is never overwritten.
 
     Raises:
         IntakeError: If a report file was edited, or if another grader has locked the folder.

@@ -113,10 +113,10 @@ def read_corrections(path: Path) -> list[Correction]:
 
 
 def _is_valid_as_written(cells: Sequence[str], columns: Mapping[str, Sequence[int]]) -> bool:
-    """Return whether a row is a valid correction without merging cells, and has no extra cells.
+    """Return whether a CSV row parses as a correction as it is, with no cells left over.
 
-    In such a row, a number after the points is the reason, such as a ticket number. It is not the
-    fractional part of the points.
+    This decides what `67,5` means in the row. If the result is true, it means 67 points with the
+    reason "5", such as a ticket number. Otherwise it means 67.5 points.
     """
     try:
         _parse_correction(*(_cell(cells, columns[field]) for field in _HEADINGS))

@@ -16,7 +16,7 @@ class FinalGrade(NamedTuple):
     Attributes:
         kind: The assignment, or None if it cannot be recognised from the submission.
         max: The full marks.
-        source: The path and assignment of the log set that counts. The path is "" if nothing was
+        source: The path and assignment of the submission that counts. The path is "" if nothing was
             submitted.
         earned: The points before any correction, or None if there is a `doubt` or no submission.
         doubt: A problem that staff must solve before points can be given, or "".
@@ -49,9 +49,9 @@ class FinalGrade(NamedTuple):
         return notes
 
     def apply(self, graded: GradedLogSet) -> GradedLogSet:
-        """Return a copy of `graded` with this grade's total and notes, for use in reports.
+        """Return a copy of `graded` with this grade's points and notes, for use in reports.
 
-        If this grade has no points, the copy has no checks either.
+        If `self.points` is None, the copy has neither points nor checks.
         """
         graded, section = replace(graded, notes=(*self.notes, *graded.notes)), graded.section
         if self.points is None:

@@ -1,4 +1,4 @@
-"""Write graded log sets as JSON, CSV, JUnit XML, Markdown and HTML.
+"""Write the grades of submissions as JSON, CSV, JUnit XML, Markdown and HTML.
 
 All text that comes from a log is untrusted, and must be escaped for the output format.
 """
@@ -45,7 +45,8 @@ def rubrics_of(grades: Iterable[GradedLogSet]) -> list[Rubric]:
 def outcome(grade: GradedLogSet) -> str:
     """Return a short summary of a grade: the ids of the first ten checks that lost points.
 
-    If the logs were not graded, return the reason instead. Full marks give an empty string.
+    Full marks give an empty string. If the logs were not graded or the student is excused, the
+    result is the reason.
     """
     if grade.problem is not None:
         return f"not graded: {grade.problem}"
@@ -59,12 +60,16 @@ def outcome(grade: GradedLogSet) -> str:
 
 
 def write_json(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write the grades as JSON Lines, with one object for each log set."""
+    """Write the grades as JSON Lines, with one object for each grade."""
     out.writelines(msgspec.json.encode(_grade_value(grade)).decode() + "\n" for grade in grades)
 
 
 def _grade_value(grade: GradedLogSet) -> dict[str, object]:
-    """Return a grade as a dict for JSON. If it has both rubrics, `strict` holds the second."""
+    """Return a grade as a dict for JSON.
+
+    If both rubrics were graded, the official result is at the top level and the other under
+    "strict".
+    """
     section = grade.section
     fields: dict[str, object] = {"path": grade.path, "kind": grade.kind, **_section_value(section)}
     fields["total"] = section.total if grade.sections else None
@@ -92,7 +97,7 @@ def _check_value(check: Check) -> dict[str, object]:
 
 
 def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write a CSV table with a row for each log set and a column for each check."""
+    """Write a CSV table with a row for each grade and a column for each check."""
     rows = list(grades)
     ordered = sorted(rows, key=lambda grade: grade.kind or "")  # MP1's checks come first.
     columns = list(dict.fromkeys(check.id for grade in ordered for check in grade.checks))
@@ -117,7 +122,7 @@ def write_csv(grades: Iterable[GradedLogSet], out: TextIO) -> None:
 def escape_csv_cell(text: str) -> str:
     """Escape `text` so that a spreadsheet cannot run it as a formula.
 
-    This also protects spreadsheets that split cells at semicolons.
+    A formula after a semicolon is escaped too, because some spreadsheets split cells there.
     """
     prefix = "'" if text.startswith(("=", "+", "-", "@", "\t", "\r")) else ""
     return prefix + re.sub(r';(?="?[-=+@])', ";'", escape_unprintable(text))
@@ -139,10 +144,10 @@ def write_junit(
     command: str = "grade-log",
     problems: Sequence[str] = (),
 ) -> None:
-    """Write JUnit XML with a test suite for each log set.
+    """Write JUnit XML with a test suite for each grade.
 
-    `command` is the subcommand that names the report. `problems` concern the whole class, and are
-    written as the error of an extra suite.
+    The report is named "ringscope `command`". `problems` are messages about the whole class, and
+    are written as the error of an extra suite.
     """
     suites = [
         Suite(
@@ -165,7 +170,7 @@ _MARKDOWN_ESCAPES |= {ord("<"): "&lt;", ord(">"): "&gt;", ord("&"): "&amp;"}
 
 
 def write_markdown(grades: Iterable[GradedLogSet], out: TextIO) -> None:
-    """Write the checks of each log set as Markdown, after an overview if there are several sets."""
+    """Write the checks of each grade as Markdown. Several grades get an overview table first."""
     all_grades = list(grades)
     lines = [*(_class_lines(all_grades) if len(all_grades) > 1 else ())]
     for grade in all_grades:

@@ -120,10 +120,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
-        """Return a copy of the book with the class's inventory and roster, and the staff's choices.
+        """Return a copy of the book with the class's roster and inventory, and staff `choices`.
 
-        The inventory is left out for a single student, unless there is a roster, a correction, or
-        something notable in the inventory.
+        The inventory lists files and people that could not be matched. It is omitted in the
+        simplest case: one student, no roster, no corrections and nothing to report.
         """
         choices = choices or self.choices
         if found.students > 1 or found.roster or found.inventory.is_notable or choices.corrections:
@@ -175,7 +175,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def rules(self) -> str:
-        """A sentence that states which run counts, the edition of the scripts, and the compiler."""
+        """A sentence for reports that states how the programs were graded.
+
+        It names the run that counts, the edition of the course's grading scripts, and any compiler.
+        """
         runs = pluralize(self.runs, "run")
         rule = f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}"
         compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")
@@ -203,15 +206,15 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def sets(self) -> list[GradedLogSet]:
-        """The final grades of all students as log sets, one for each student and assignment."""
+        """The final grade of each student for each assignment, in the form that reports take."""
         return [graded for row in self.rows for graded in row.sets]
 
     @property
     def lines(self) -> list[ProgramGrade]:
         """The grades for the JSON report, normally one for each submission.
 
-        Corrections apply to people. So if there are any, the list has one grade for each student
-        and assignment instead.
+        If staff have corrected any grade by hand, there is one for each student and assignment
+        instead, because corrections apply to people.
         """
         if self.choices.corrections:
             return [grade for row in self.rows for grade in row.grades.values()]
@@ -224,10 +227,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         ]
 
     def list_scored_sets(self, row: StudentRow) -> list[GradedLogSet]:
-        """Return the log sets whose points are added up for a platform that takes a single score.
+        """Return the student's grades that are added up for a platform that takes a single score.
 
-        If the student has submitted both assignments, only the better one counts, unless staff have
-        selected both.
+        Normally only the assignment with the most points counts. Both assignments count if staff
+        have selected both.
         """
         if len(row.sets) == 1 or len(self.choices.assignments) > 1:
             return row.sets
@@ -242,7 +245,11 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         write_gradescope(self.list_scored_sets(row), out, self.rules, extra=extra)
 
     def without_secrets(self) -> "GradeBook":
-        """Return a copy that students may see, in which hidden tests show no details but points."""
+        """Return a copy of the book that students may see.
+
+        The checks of hidden tests keep their points but lose their explanations. The statistics per
+        scenario are removed.
+        """
         grades = [
             replace(grade, checks=tuple(map(_conceal, grade.checks)), scenarios=())
             for grade in self.grades

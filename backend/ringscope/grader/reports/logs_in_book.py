@@ -24,14 +24,14 @@ def counting_logs(
     options: BatchOptions,
     logs: bool | None = None,
 ) -> Iterator[ProgramGrade]:
-    """Yield `grades`, but grade the submitted logs of each student who submitted no program.
+    """Yield `grades`, with new grades for the students who submitted logs instead of a program.
 
     Logs never count if the course has added its own tests.
 
     Args:
-        logs: Whether submitted logs count. If None, they count only when a class is graded without
-            skeleton code. With skeleton code the grade is left for staff to decide, because anyone
-            can copy a log.
+        logs: Whether submitted logs count. None means that they count if a whole class is graded.
+            But if `options.skeleton` is set too, staff are asked to decide, because anyone can copy
+            a log.
     """
     by_name = {submission.name: submission for submission in submissions}
     with_program = {
@@ -70,7 +70,10 @@ def _has_program(submission: Submission) -> bool:
 
 
 def _save_logs(logs: LogSet, name: str, options: BatchOptions) -> None:
-    """Copy submitted logs to where the logs of a program's first run are saved, if any are."""
+    """Copy submitted logs into the folder `options.logs`, if it is set.
+
+    They are saved as if they came from the first run of the program `name`.
+    """
     for test, log in logs.logs.items() if options.logs else ():
         assert options.logs is not None
         (path := log_path(options.logs, name, test, 1)).parent.mkdir(parents=True, exist_ok=True)

@@ -41,7 +41,10 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def titles(self) -> dict[Assignment | None, str]:
-        """The chosen Canvas column by assignment. The key is None if no assignment was named."""
+        """The title of the Canvas column that staff have chosen for each assignment.
+
+        A title that was given without an assignment is stored under the key None.
+        """
         titles: dict[Assignment | None, str] = {}
         for column in self.columns:
             before, _, title = column.partition("=")
@@ -51,11 +54,11 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class CountedWork(msgspec.Struct, frozen=True):
-    """The submission that counts for one person and assignment, which is the best one.
+    """A person's best submission for one assignment, which determines the grade.
 
     Attributes:
         max: The full marks of the tests that it was graded with, or 0 if unknown.
-        doubt: The reason why one of the submissions could not be graded, or "".
+        doubt: The reason why one of the person's submissions could not be graded, or "".
         submissions: The number of the person's submissions for this assignment.
     """
 
@@ -66,14 +69,13 @@ class CountedWork(msgspec.Struct, frozen=True):
 
 
 class PersonMark(msgspec.Struct, frozen=True):
-    """One person's points for each assignment, before any correction.
+    """One person's points for each assignment, before any correction by staff.
 
     Attributes:
         is_certain: Whether all of the person's submissions could be graded.
-        has_other: Whether the person submitted work that belongs to no assignment and earns
-            nothing.
-        paths: The paths of the person's graded log sets.
-        folders: The names under which these log sets were submitted.
+        has_other: Whether the person also submitted work that fits no assignment. It earns nothing.
+        paths: The paths of the person's submissions.
+        folders: The student or group names under which they were submitted.
         counted: The best submission for each assignment. The key "" means an unknown assignment.
             Release 0.11 did not store this field.
     """
@@ -90,9 +92,9 @@ class PersonMark(msgspec.Struct, frozen=True):
 
     @classmethod
     def of(cls, who: Member, graded: Sequence[tuple[Student, GradedLogSet]]) -> "PersonMark":
-        """Create a person's mark from the best of their submissions for each assignment.
+        """Collect the points of the person `who`, from their best submission for each assignment.
 
-        A submission that could not be graded is recorded as a `doubt`, for staff to resolve.
+        If a submission could not be graded, the reason is recorded for staff to resolve.
         """
         grades = sorted((grade for _, grade in graded), key=_rank_key, reverse=True)
         points, counted = {}, dict[str, CountedWork]()
@@ -155,7 +157,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         inventory: Inventory | None = None,
         maxima: Mapping[Assignment, int] | None = None,
     ) -> "MarkSheet":
-        """Create a sheet from graded log sets, each paired with the student who submitted it.
+        """Create a sheet from pairs of a student and the grade of one of their submissions.
 
         `maxima` gives the full marks of each assignment, and defaults to `compute_maxima()`.
         """
@@ -174,11 +176,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def assignments(self) -> list[Assignment]:
-        """The assignments that are exported to the learning platform.
+        """The assignments whose grades are exported to the learning platform.
 
-        Unless staff have chosen, these are the assignments that most students submitted (or all, if
-        there is no majority), plus any with a chosen column. This keeps old work that a few
-        students submit again from replacing its grade.
+        Staff can choose them. The default is those that most students submitted, or all if none has
+        a majority. This protects an earlier assignment's grades if a few students submit it again.
+        The default also includes any assignment for which staff have chosen a Canvas column.
         """
         if self.choices.assignments:
             return sorted(self.maxima.keys() & self.choices.assignments)
@@ -189,7 +191,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def everybody(self) -> list[PersonMark]:
-        """All marks, plus an empty mark for each student on the roster who submitted nothing."""
+        """Each person's points, with empty entries for enrolled students without submissions."""
         return [mark for mark, _ in self._people]
 
     @cached_property
@@ -253,7 +255,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def _indexes(self) -> list[RosterIndex]:
-        """Two indexes of `_people`, to be tried in order: by name or id, and by folder name."""
+        """Two indexes for finding the person whom a correction names, to be tried in order.
+
+        The first searches names and ids, and the second searches the names of submitted folders.
+        """
         people, folders = [], []
         for mark, enrolled in self._people:
             aliases = [mark.id, label_of(mark.who), label_of(enrolled), *enrolled.aliases]
@@ -265,7 +270,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
-        """The final grades by person and assignment, for all with a submission or correction."""
+        """The final grades by person and assignment.
+
+        A person is included if they submitted work, or if staff entered a correction for them.
+        """
         return {
             mark.who: grades
             for mark in self.everybody
@@ -315,10 +323,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     def pair_final_sets(
         self, graded: Iterable[GradedLogSet]
     ) -> Iterator[tuple[GradedLogSet | None, GradedLogSet]]:
-        """Yield each log set that counts, paired with a copy that has the final grade applied.
+        """Yield (original, final) pairs for the submissions in `graded` that count for a grade.
 
-        A group's set is yielded once for each member if the members' grades differ. Corrections for
-        people who submitted nothing come last, with None as the first item.
+        The second item is a copy with the final points and notes. A group's submission is yielded
+        once per member if the members' grades differ. Corrections for people who submitted nothing
+        come last, with None as the original.
         """
         owners = defaultdict(list)
         for who, grades in self.final_grades.items():
@@ -340,11 +349,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 yield None, final.apply(GradedLogSet(label_of(who), final.kind))
 
     def list_final_sets(self, graded: Iterable[GradedLogSet]) -> list[GradedLogSet]:
-        """Return the log sets that count, with their final grades applied, for use in reports."""
+        """Return the submissions in `graded` that count, with their final points and notes."""
         return [shown for _, shown in self.pair_final_sets(graded)]
 
     def corrected(self, grade: GradedLogSet) -> GradedLogSet:
-        """Return a log set with its final grade applied. This exists for users of release 0.11."""
+        """Return `grade` with its final points and notes. Kept for users of release 0.11."""
         return next((shown for source, shown in self.pair_final_sets([grade]) if source), grade)
 
     @property

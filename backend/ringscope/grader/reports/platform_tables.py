@@ -110,7 +110,10 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
 
 def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
-    """Describe the import table for Canvas and for Moodle, if any student has an id there."""
+    """Describe what importing the grades into Canvas and into Moodle would do.
+
+    A platform is included only if at least one graded student has an id on it.
+    """
     tables = []
     for form, platform in IMPORTERS.items():
         if sheet.assignments and any(can_import(who, form) for who in sheet.final_grades):
@@ -143,10 +146,10 @@ def can_import(who: Member, form: str) -> bool:
 
 
 def check_importable(people: Iterable[Member], form: str, roster: Roster | None = None) -> None:
-    """Raise `IntakeError` if grades cannot be imported into the platform `form`.
+    """Raise `IntakeError` if grades cannot be imported into `form`, which is "canvas" or "moodle".
 
-    That is the case if none of `people` has an id there, or if Moodle grades by a scale of words
-    instead of points.
+    At least one of `people` must have an id on that platform. A Moodle assignment must also be
+    graded in points, not by a scale of words.
     """
     _check_worksheet(roster if form == "moodle" else None)
     if any(can_import(person, form) for person in people):
@@ -165,9 +168,10 @@ def check_importable(people: Iterable[Member], form: str, roster: Roster | None 
 
 
 def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
-    """Raise `IntakeError` unless each chosen Canvas column is "new" or exists on the roster.
+    """Raise `IntakeError` if staff have chosen a Canvas column that cannot be used.
 
-    Call this before grading, to fail early.
+    Choosing a column requires Canvas's exported grades as the `roster`. The choice must be one of
+    its columns, or "new". Call this before grading, to fail early.
     """
     for title in choices.titles.values():
         _chosen_column(title, _roster_of(roster, "canvas"))
@@ -190,7 +194,10 @@ def _roster_of(roster: Roster | None, form: str) -> Roster:
 
 
 def _chosen_column(asked: str, roster: Roster) -> str | None:
-    """Return the roster's heading for a column's title or id, or None if a new column is wanted."""
+    """Return the heading of the roster's column whose title or id is `asked`.
+
+    Returns None if `asked` is "new". Raises `IntakeError` if no single column matches.
+    """
     if not roster.maxima:
         raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
     for key_of in str, lambda title: _ID.sub("", title), lambda title: "".join(_ID.findall(title)):
@@ -255,7 +262,7 @@ class _Export:
         return columns
 
     def _choose_moodle_columns(self) -> dict[Assignment, str]:
-        """Map all assignments to the worksheet's only grade column, where their points add up."""
+        """Map each assignment to Moodle's single grade column, which gets their sum."""
         sheet, title = self._sheet, self._roster.words.grade
         _check_worksheet(self._roster)
         most = self._roster.maxima.get(title)
@@ -396,9 +403,9 @@ class _Export:
         )  # fmt: skip
 
     def _list_doubts(self) -> list[str]:
-        """Ask staff to confirm the exported assignment if some students have only the other one.
+        """Return a warning if some students submitted only an assignment that is not exported.
 
-        By default the majority's assignment is exported, and these students would get no grade.
+        Those students would get no grade. There is no warning if staff chose the assignments.
         """
         sheet, kinds = self._sheet, self._columns.keys()
         if sheet.choices.assignments or not any(

@@ -28,10 +28,11 @@ def write_gradescope(
     *remarks: str,
     extra: Mapping[str, object] | None = None,
 ) -> None:
-    """Write Gradescope's `results.json` for the log sets of a single submission.
+    """Write Gradescope's `results.json` for the grades of a single submission.
 
     If both rubrics were graded, the official points count and the strict checks have no weight. If
-    a set has no final grade, the score is omitted, because Gradescope would record any number.
+    any grade has no final points, the score and the checks are omitted, because Gradescope would
+    record any number as final.
 
     Args:
         remarks: Lines to show before the notes on the grades.
@@ -139,10 +140,10 @@ def write_prairielearn(sets: Sequence[GradedLogSet], out: TextIO, message: str) 
 
 
 def write_github(sets: Sequence[GradedLogSet], out: TextIO) -> None:
-    """Write the grade as GitHub Actions annotations. If it is final, the last two hold the points.
+    """Write a student's grade as GitHub Actions annotations.
 
-    Text from a student appears only as the escaped message of a workflow command, so it cannot
-    inject a command.
+    The points are written last, and only if they are final. Text from a student is escaped, so that
+    it cannot inject a workflow command.
     """
     combined = _combine_sections(sets)
     points = {"totalPoints": combined.total, "maxPoints": combined.max}

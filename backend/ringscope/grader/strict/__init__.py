@@ -29,8 +29,8 @@ RULES: Mapping[str, tuple[StrictRule, ...]] = {
 
 
 def grade_strict(log: CourseLog) -> Section:
-    """Apply the strict rules of the log's test, and return the checks.
+    """Grade one log by the strict rubric, and return the checks of its test.
 
-    The explanations of lost points have no causes yet. `causes.explain.explain_section` adds them.
+    The checks say what went wrong, but not why. `causes.explain.explain_section` adds the causes.
     """
     return Section.of([rule.check(log) for rule in RULES[log.test]])

@@ -20,7 +20,10 @@ FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
     "address; points by share of the peers.",
 )
 def join(log: CourseLog) -> RuleResult:
-    """Score the share of peers that logged exactly the right joins before the first failure."""
+    """Score the share of peers that logged the joins of all other peers before the first failure.
+
+    A peer also counts as wrong if it logged the join of an unknown address.
+    """
     group = log.group
     first = log.conditions.crash_tick if group.first_failure is None else group.first_failure
     if not group.members:
@@ -47,7 +50,10 @@ def join(log: CourseLog) -> RuleResult:
 
 
 def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
-    """Return the first removal after the failure, for each (survivor, failed peer) pair."""
+    """Map (survivor, failed peer) to the log record in which the survivor removed that peer.
+
+    Only the first removal since the peer's failure is included.
+    """
     failed, survivors = log.group.failed, set(log.group.survivors)
     found: dict[tuple[int, int], RemovedRecord] = {}
     for removed in log.records.of(RemovedRecord):
@@ -58,7 +64,7 @@ def _valid_removals(log: CourseLog) -> dict[tuple[int, int], RemovedRecord]:
 
 
 def _count_failed(log: CourseLog) -> int:
-    """Return the number of failed peers, but at least the number that this test should crash."""
+    """Return the number of failed peers in the log, or the test's planned number if higher."""
     expected = log.group.peers // 2 if log.test == "multifailure" else 1
     return max(expected, len(log.group.failed))
 
@@ -130,7 +136,10 @@ def latency(log: CourseLog) -> RuleResult:
     "No peer removes a failed member twice, or adds it again after its failure.",
 )
 def once(log: CourseLog) -> RuleResult:
-    """Check that failed peers were removed, and that none was removed twice or added again."""
+    """Check that no failed peer was removed twice by the same survivor, or added again.
+
+    A log in which no failed peer is removed earns nothing.
+    """
     first, failed = _valid_removals(log), log.group.failed
     again: list[Record] = []
     changes: list[RemovedRecord | JoinedRecord] = [

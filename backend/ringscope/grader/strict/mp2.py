@@ -52,7 +52,7 @@ def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Describe the mistake if a replica replied twice or after it crashed, or return None."""
+    """Return an error text if a replica answered `request` twice or after its crash, else None."""
     if len({reply.peer for reply in request.replies}) < len(request.replies):
         return "has more than one server line of a peer"
     dead = [
@@ -73,9 +73,10 @@ def _value_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Describe the mistake unless all live peers that stored the key answered `request`.
+    """Return an error text if the wrong replicas answered `request`, and otherwise None.
 
-    In step 1, no other peer may answer. After that, a new replica may answer too.
+    All live peers that stored the key must answer. A new replica may answer too, except in the
+    test's first step, when no peer has crashed yet.
     """
     creators = log.requests.creators(request.key)
     if len(creators) != log.copies:
@@ -88,7 +89,10 @@ def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
 
 
 def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
-    """Describe the mistake unless a full set of live replicas answered, and all had the key."""
+    """Return an error text if `request` shows that the key is not fully replicated, else None.
+
+    A full set of live replicas must answer with success, and none may lack the key.
+    """
     if len(request.accepted) != log.copies or request.refused:
         lacking = f", {peer_set(request.refused)} lacked it" if request.refused else ""
         return f"was answered by {peer_set(request.accepted)}{lacking}"
@@ -158,7 +162,10 @@ def deleted(log: CourseLog) -> RuleResult:
     "replicas did.",
 )
 def all_succeed(log: CourseLog) -> RuleResult:
-    """Check that the coordinator correctly reported success for every create or valid delete."""
+    """Check that each create or delete got one success from its coordinator, after a quorum.
+
+    The test's deliberate delete of a nonexistent key is left out.
+    """
     requests = _valid_requests(log)
     mistakes = [
         (request, mistake) for request in requests if (mistake := _success_mistake(log, request))
@@ -183,7 +190,7 @@ def all_succeed(log: CourseLog) -> RuleResult:
     "Three different replicas log that they cannot delete the invalid key, and none that it can.",
 )
 def refused_by_replicas(log: CourseLog) -> RuleResult:
-    """Check that each replica logs exactly one failure for deleting the nonexistent key."""
+    """Check that each replica logs exactly one failure when a nonexistent key is deleted."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (
         f"fail lines of {peer_set(request.refused)}, success lines of {peer_set(request.accepted)}"
@@ -211,7 +218,7 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
     "The coordinator answers the delete of the invalid key exactly once, with a fail.",
 )
 def refused_by_coordinator(log: CourseLog) -> RuleResult:
-    """Check that the coordinator logs one failure and no success for the nonexistent key."""
+    """Check that the coordinator's only result for deleting a nonexistent key is one failure."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (
         f"{len(request.failures)} fail and {len(request.successes)} success lines"
@@ -251,7 +258,10 @@ def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequ
 def _stepwise(
     log: CourseLog, steps: Sequence[str], mistake_of: FindMistake, expected: str
 ) -> RuleResult:
-    """Check each of `steps` with `mistake_of`, and award an equal share for each correct step."""
+    """Score the share of correct requests among the named `steps` of a read or update test.
+
+    `mistake_of` returns None for a correct request. `expected` describes one, for the report.
+    """
     mistakes: dict[str, str] = {}
     for step in steps:
         request = log.steps[step]
@@ -279,7 +289,10 @@ def _stepwise(
     "written; a quarter of the points for each.",
 )
 def value(log: CourseLog) -> RuleResult:
-    """Score the share of steps 1, 2, 3.2 and 4 that succeed with the value that was written."""
+    """Score the share of reads or updates that succeed with the value that was written.
+
+    Only the four requests of the test that must succeed are counted (steps 1, 2, 3.2 and 4).
+    """
     expected = "success with exactly the value written"
     return _stepwise(log, BEFORE + AFTER, _value_mistake, expected)
 
@@ -314,7 +327,11 @@ def stored(log: CourseLog) -> RuleResult:
     "of them that are alive, and at most one new replica.",
 )
 def holders_answer(log: CourseLog) -> RuleResult:
-    """Score the share of steps 1 and 2 in which the live replicas that stored the key answer."""
+    """Score the share of requests that all live replicas of the key answer.
+
+    This covers the test's first two requests: one before any crash, and one after a replica's
+    crash.
+    """
     return _stepwise(
         log, BEFORE, _holder_mistake, "an answer of each live replica that stored the key"
     )
@@ -328,7 +345,10 @@ def holders_answer(log: CourseLog) -> RuleResult:
     "asked lacks the key.",
 )
 def repair(log: CourseLog) -> RuleResult:
-    """Score the share of steps 3.2 and 4 in which a full set of replicas answers again."""
+    """Score the share of requests that a full set of replicas answers again after crashes.
+
+    This covers the two requests that follow the replacement of lost copies (steps 3.2 and 4).
+    """
     expected = f"success lines of exactly {pluralize(log.copies, 'different live replica')}"
     return _stepwise(log, AFTER, _repair_mistake, expected)
 
@@ -341,7 +361,10 @@ def repair(log: CourseLog) -> RuleResult:
     "replicas succeeded, with a fail only without one.",
 )
 def correct_answers(log: CourseLog) -> RuleResult:
-    """Score the share of the six steps in which the coordinator's answer matches the replies."""
+    """Score the share of the test's six requests that the coordinator answers correctly.
+
+    It must answer once, and its answer must agree with the replies of the replicas.
+    """
     expected = "one answer of its coordinator that agrees with those of the replicas"
     return _stepwise(log, tuple(log.steps), coordinator_mistake, expected)
 
@@ -354,9 +377,9 @@ def correct_answers(log: CourseLog) -> RuleResult:
     "with success.",
 )
 def must_fail(log: CourseLog) -> RuleResult:
-    """Check that the coordinator logs exactly one failure in step 3.1, which has no quorum.
+    """Check that the coordinator logs exactly one failure for the request that has no quorum.
 
-    What the remaining replica logs does not matter.
+    That is step 3.1 of the test, when only one replica is left. Its reply does not matter.
     """
     request, expected = log.steps["3.1"], "exactly one fail line of the coordinator and no success"
     if request is None:
@@ -380,10 +403,10 @@ def must_fail(log: CourseLog) -> RuleResult:
     "were needed.",
 )
 def stabilisation(log: CourseLog) -> RuleResult:
-    """Score the share of the copies made by stabilisation that were actually needed.
+    """Score the share of the copies made by stabilisation that replaced a lost copy.
 
-    If no copies are logged, the rule passes if step 3.2 or 4 shows that the key was replicated
-    again.
+    If the program logs no copies, it passes if a later request shows that the key has all its
+    replicas again. A run in which no copy was lost earns nothing.
     """
     lost, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
     made = sum(map(is_copy, log.requests.unmatched))
@@ -414,7 +437,7 @@ def stabilisation(log: CourseLog) -> RuleResult:
     "a fail, and no peer with success.",
 )
 def invalid(log: CourseLog) -> RuleResult:
-    """Check that the coordinator and a quorum of replicas refuse the nonexistent key in step 5.
+    """Check that the coordinator and a quorum of replicas refuse a request for a nonexistent key.
 
     A quorum is enough, because the peer that crashed last may have been a replica of that key.
     """

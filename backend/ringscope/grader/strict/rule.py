@@ -18,9 +18,9 @@ class RuleResult(NamedTuple):
     """The result of applying a strict rule to a log.
 
     Attributes:
-        earned: Whether the log satisfies the rule, or a share of the points such as `(3, 4)`.
-        expected: What the rule requires, with numbers, to complete "Expected ...".
-        seen: What the log shows, with numbers, to complete "saw ...".
+        earned: Whether the log satisfies the rule, or a fraction of the points: `(3, 4)` is 3/4.
+        expected: What the rule requires. The report says "Expected {expected}; saw {seen}."
+        seen: What the log shows.
         peers: The peers that cost points.
         keys: The keys that cost points.
     """
