@@ -1,8 +1,8 @@
 """Keep the meaning of scenario texts that were stored by releases before 0.8.
 
-Those releases did not have `spelling`. For example, they ignored `SEED=7` after the course's
-settings, and treated curly quotes as part of a key. Such a text is rewritten with explicit comments
-and quotes, so that it still gives the same run.
+Those releases did not correct loosely written lines. For example, they ignored `SEED=7` after the
+course's settings, and treated curly quotes as part of a key. Such a text is rewritten with explicit
+comments and quotes, so that it still gives the same run.
 """
 
 import re
@@ -21,9 +21,10 @@ _SAVED = lazy_pattern(r"^RULES: [67]\n(# by hand\n(AT .*\n)+)?\Z", re.MULTILINE)
 
 
 def as_stored(text: str) -> str:
-    """Rewrite a stored `.conf` text so that `respell` cannot change its original meaning.
+    """Rewrite a `.conf` text from an old release, so that today's parser reads it the same way.
 
-    Most texts need no change and are returned as they are.
+    Text that was ignored becomes a comment, and ambiguous keys get quotes. Most texts need no
+    change and are returned as they are.
     """
     with suppress(ScenarioError):
         if respell(text, ErrorCollector("")) == text:
@@ -49,9 +50,10 @@ def stored_line(line: str) -> str:
 
 
 def as_saved(text: str) -> NotedText:
-    """Apply `as_stored` if `text` is a run that Ringscope saved under rules 6 or 7.
+    """Return the `.conf` `text`, rewritten to keep its meaning if an old release saved it.
 
-    Any other text is returned unchanged. If the text is rewritten, the result has a note about it.
+    This applies to runs saved with `RULES: 6` or `RULES: 7`. See `as_stored`. If the text changes,
+    the result has a note about it.
     """
     plain = normalize_text(text)
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)

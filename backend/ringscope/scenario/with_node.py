@@ -52,7 +52,10 @@ def scenario_of(code: NodeCode) -> Scenario:
 
 
 def default_scenario(code: NodeCode) -> Scenario:
-    """Return a generated scenario for the node: a few operations, and a crash if it allows one."""
+    """Return a generated scenario for a node: a few client operations, and one crash.
+
+    The crash is left out if the node's assumptions allow none.
+    """
     return parse_with_node(_default_text(code), code.name, "the default scenario", code)
 
 
@@ -104,8 +107,8 @@ def _is_store(code: NodeCode) -> bool:
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
     """Parse the `.conf` `text` with all peers running `code`, replacing any `NODE` in the text.
 
-    If the text is a shipped scenario and the node has its own workload, the store's operations are
-    translated to that workload. `source` is the file name to show in errors.
+    If the node has its own client operations, those of a shipped scenario are translated to them.
+    `source` is the file name to show in errors.
     """
     if code.workload and name in shipped() and text == read_conf(shipped()[name]):
         timeline = parse_scenario(text, name, source).timeline

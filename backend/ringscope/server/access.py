@@ -44,9 +44,10 @@ class Caller(NamedTuple):
         return "" if self.trusted else self.key
 
     def check(self, open_to: OpenTo) -> None:
-        """Raise `ProblemError` if this client may not call commands of the level `open_to`.
+        """Raise `ProblemError` if this client may not call a command that is open to `open_to`.
 
-        The level `owner` admits every guest here. `execute` checks the ownership afterwards.
+        If that is `owner`, every guest passes this check. `table.execute` then checks the
+        ownership.
         """
         if not (self.trusted or open_to == "anyone" or (self.is_guest and open_to != "nobody")):
             how = "auth: {token}" if self.client else "'Authorization: Bearer <token>'"

@@ -39,7 +39,10 @@ class Poll(msgspec.Struct, frozen=True):
 
 
 class PollResult(msgspec.Struct, frozen=True):
-    """The votes for each choice of a question, and the lesson scene that asks the question."""
+    """The number of votes for each choice of a question.
+
+    `scene` is the index of the scene in the lesson that asks the question.
+    """
 
     scene: int
     poll: Poll
@@ -68,7 +71,8 @@ class Ballot(msgspec.Struct, frozen=True):
         version: A number that increases whenever the presenter changes the lecture.
         poll: The current question, or null if none is shown.
         choice: This phone's vote on the current question, or null if it has not voted.
-        because: The explanation of the answer. It is empty until the answer is revealed.
+        because: The explanation of this phone's choice, or of the correct one if it has not voted.
+            It is empty until the answer is revealed.
         score: How many of the revealed questions this phone answered correctly.
         revealed: The number of questions whose answers have been revealed.
         over: Whether the presenter has reached the end of the lecture.
@@ -119,8 +123,8 @@ class Lectures:
         """Show a question on the phones, and wake up their waiting requests.
 
         Args:
-            poll: The question. None hides the current question, unless its answer has been
-                revealed.
+            poll: The question, or None to hide the current one. A question whose answer has been
+                revealed stays visible.
             over: Whether the lecture has ended.
             title: A new title, or an empty string to keep the current title.
         """

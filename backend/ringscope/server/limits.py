@@ -188,8 +188,7 @@ class ServerLimits:
         """Parse one or more action lines that a client injects into a run.
 
         `tick` is the next tick that the run will compute. Raises `ProblemError` if a line is
-        invalid, or if the run would have too many actions or peers, or be too large to save as a
-        `.conf`.
+        invalid, or if the run would exceed the limit on actions, peers or the size of its `.conf`.
         """
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:

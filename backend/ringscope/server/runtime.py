@@ -52,9 +52,8 @@ class TimeSlice:
 class Runtime:
     """The server's functions to read the clock, to sleep, and to start a background task.
 
-    Two locks keep the server responsive. Between two polls of the sockets, at most one request and
-    one background task get a time slice, no matter how many are ready. A new request therefore
-    waits for at most two slices.
+    It also keeps the server responsive. Requests take turns to do a short slice of long work, and
+    so do background tasks. A new request therefore waits for at most two slices, one of each.
     """
 
     now: Callable[[], float]
@@ -69,7 +68,7 @@ class Runtime:
             self.sleep(0)
 
     def wait(self, seconds: float) -> None:
-        """Suspend the calling background task for at least `seconds`, until its next turn."""
+        """Sleep for `seconds` in a background task, and then wait for its turn among such tasks."""
         self.sleep(seconds)
         with self._background_turn:
             self.sleep(0)

@@ -80,7 +80,7 @@ class Services:
         self._repeat(_WATCH_SECONDS, self.files.refresh)
 
     def tell_standings(self, say: Callable[[str], object]) -> None:
-        """Report the grade of the served code after each save, until the server stops.
+        """Grade the user's code each time that its file is saved, until the server stops.
 
         `say` is called with a text that contains the points and the next thing to fix.
         """

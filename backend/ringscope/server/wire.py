@@ -144,7 +144,8 @@ class Frame(msgspec.Struct, frozen=True, gc=False):
         number: The sequence number of the frame in its run. A client that misses a frame must send
             `watch` again.
         complete: Whether the frame stands alone. If not, `history` has only the changes since the
-            previous frame, and `snapshot.keys` is null if the keys are unchanged.
+            previous frame, and `snapshot.keys` is null if the keys are unchanged. In a large group,
+            `snapshot.ages` may then be null too.
         history: Null in the response to `seek`.
     """
 
@@ -182,9 +183,9 @@ class Grading(msgspec.Struct, frozen=True):
 
 
 class Assumption(msgspec.Struct, frozen=True):
-    """An assumption that a node declares about its environment.
+    """An assumption that a node declares about its environment, such as that no message is lost.
 
-    `text` describes the assumption. `is_dropped` is true if this search may violate it.
+    `text` describes the assumption. `is_dropped` is true if the failure search may violate it.
     """
 
     name: str
@@ -285,15 +286,13 @@ class LogSetGrade(msgspec.Struct, frozen=True):
 class LogGrading(msgspec.Struct, frozen=True):
     """The grades of an upload. They are stored until the space is needed for newer uploads.
 
-    The fields after `rules` are used when a whole class is graded.
-
     Attributes:
         rules: If programs were uploaded, a description of which run counts for the grade.
-        remarks: Notes on what was assumed, and on which students are missing.
+        remarks: For a class, notes on what was assumed and on which students are missing.
         problems: Issues that staff must resolve, such as files that belong to no student.
-        tables: The file names of the additional reports that can be downloaded.
-        exports: For each learning platform, what importing its table would do.
-        sheet: The points of each person, the roster, and the choices of the staff.
+        tables: For a class, the file names of the additional reports that can be downloaded.
+        exports: For each learning platform, such as Canvas, what importing the grades would do.
+        sheet: For a class, the points of each person, the roster, and the choices of the staff.
     """
 
     id: str

@@ -17,7 +17,7 @@ PeerKind: TypeAlias = Literal["store", "Python", "C++", "program"]
 
 
 def accept_any_words(action: Action) -> None:
-    """Accept any action. This is `Capabilities.check_choices` for peers without a workload."""
+    """Do nothing. This is the default argument check (`check_choices`), which accepts all."""
 
 
 class PeerWords(NamedTuple):

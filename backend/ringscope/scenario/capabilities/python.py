@@ -27,9 +27,10 @@ _STORE_SETTINGS = ("REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM")
 
 
 def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
-    """Return the features (disk, ring, member list, ...) that a node uses under these `rules`.
+    """Return the features (disk, ring, member list, ...) that a node's code uses.
 
-    Older rules detect features differently, and stored runs must not change.
+    `rules` is the version of the simulation. Older versions detect features differently, and their
+    stored runs must not change.
     """
     features = code.features if rules >= SEPARATE_PEERS else code.assumed_features
     if features.has_fixed_ring and rules < FIXED_RING:
@@ -107,15 +108,19 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
 
 
 def _ring_defaults(code: "NodeCode", unread: Collection[str]) -> list[tuple[str, int]]:
-    """Return default settings for one copy per key, if a node has a ring layout but no replicas."""
+    """Return settings that default to one copy per key, for a node that does not replicate.
+
+    They apply if the node defines its own ring layout, and `REPLICAS` and both quorums are
+    `unread`.
+    """
     names = ("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")
     return [(name, 1) for name in names if code.layout and {*names} <= {*unread}]
 
 
 def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[str, str]:
-    """Return the settings that have no effect on this node, in the form of `Capabilities.unread`.
+    """Map each setting that this node never reads to a note for the user, which may be empty.
 
-    A setting also counts as read if the host uses it on the node's behalf.
+    A setting also counts as read if Ringscope uses it on the node's behalf.
     """
     has_protocol, has_clients = membership != "NODE", bool(code.operations)
     is_read = {
@@ -142,7 +147,10 @@ def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[s
 
 
 def _may_read_clock(code: "NodeCode") -> bool:
-    """Return False only if `code` is a Python node in which the name `now` never appears."""
+    """Return whether `code` may read the time.
+
+    Python code may if it contains the name `now`. Other languages are always assumed to.
+    """
     from ringscope.nodes.loading.code import NodeCode
     from ringscope.nodes.loading.loop_guard import nested_code
 

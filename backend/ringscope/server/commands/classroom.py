@@ -42,7 +42,8 @@ def show_question(
 ) -> Lecture:
     """Show a question on the students' phones.
 
-    Without a question, the current one is hidden, unless its answer has been revealed.
+    Leave out `question` to hide the current one. A question whose answer has been revealed stays
+    visible.
     """
     poll = StoredPoll(scene, question, revealed) if question else None
     return server.lectures.show(code, poll, over, title)

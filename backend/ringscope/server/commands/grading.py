@@ -119,9 +119,10 @@ def grade_scenarios(
 def _to_grade(
     server: Services, given: Conf | str, node: str | None, membership: str | None
 ) -> list[tuple[str, str]]:
-    """Return the (name, text) pairs of the scenarios that `given` stands for.
+    """Return the (name, text) pairs to grade for `given`, a scenario or a stored scenario's name.
 
-    As on the command line, the name of a node stands for the course's scenarios with that node.
+    If `given` names a node, the result is the course's scenarios run with that node. `node` and
+    `membership` override those settings in the scenario.
     """
     if isinstance(given, Conf):
         conf = choose_scenario(server, None, given.text, given.name, node, membership)
@@ -154,7 +155,10 @@ def grade_for_ci(
     node: NodeName = None,
     membership: Membership = None,
 ) -> str:
-    """Grade scenarios, wait until all are graded, and return the results as JUnit XML."""
+    """Grade scenarios, wait for the results, and return them as JUnit XML.
+
+    Fails with 409 if the grading has not finished after `wait` seconds.
+    """
     named = scenario, text, name, node, membership
     return _junit(grade_scenarios(server, scenarios, seed, seeds, wait, *named))
 
@@ -233,9 +237,10 @@ def choose_for_class(
     columns: Annotated[Sequence[Column], Meta(max_length=2)] = (),
     corrections: Sequence[Correction] = (),
 ) -> Annotated[GzippedGrading, LogGrading]:
-    """Replace the staff's choices for a graded class, and return the updated grades.
+    """Change how the grades of a class are exported or corrected, and return the updated grades.
 
-    The choices are the assignments to export, their columns in Canvas, and manual corrections.
+    Give the assignments to export, their columns in Canvas, and the manual corrections. They
+    replace all earlier choices.
     """
     return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
 

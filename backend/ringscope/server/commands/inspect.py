@@ -58,7 +58,7 @@ KeyFilter = Annotated[str, Meta(max_length=1000, description="one of the keys it
 
 
 def _run(server: Services, session: Session, task: Task[bytes]) -> bytes:
-    """Return the only result of a query about a run, aborting it if the client disconnects."""
+    """Run `task`, a query about a run, and return its result. Abort if the client disconnects."""
     [result] = session.run_query(task, server.caller.is_connected)
     return result
 
@@ -76,10 +76,10 @@ def _tick_range(session: Session, first: int, to: int | None) -> tuple[int, int]
 
 
 def _ticks_passed(tick: int | None, after: int | None) -> int | None:
-    """Return whichever of `tick` and `after` was given, or None for the current state.
+    """Return the number of ticks after which a client wants the state, or None for the latest.
 
-    Both count the ticks that have passed. `after` exists because it means the same in the
-    dashboard's URLs, where `tick` is the number of the last tick that has passed.
+    A client may give it as `tick` or as `after`, but not both. The synonym `after` exists because
+    `tick` means one less in the dashboard's URLs.
     """
     if tick is not None and after is not None:
         raise invalid("give either tick or after, not both")
@@ -122,7 +122,10 @@ def read_consistency(
     key: Annotated[str, Meta(max_length=1000, description="key to list first")] | None = None,
     after: TicksPassed = None,
 ) -> KeyHistories:
-    """Check for each key whether its operations are linearizable, and if so in which order."""
+    """Check for each key whether its operations are linearizable, and if so in which order.
+
+    If there are many keys, only `key` and those with the worst results are listed.
+    """
     return _simulated_session(server, run).consistency(_ticks_passed(tick, after), key)
 
 
@@ -159,7 +162,10 @@ def list_events(
     to: LastTick = None,
     trace: Annotated[bool, Meta(description="with the events about single messages")] = True,
 ) -> Annotated[bytes, tasks.EventsPage]:
-    """List the events of ticks `from` to `to - 1`."""
+    """List the events of ticks `from` to `to - 1`.
+
+    A long list ends early. `next` in the response is then the tick at which to continue.
+    """
     session = server.runs.find(run)
     until = session.tick if to is None else min(to, session.tick)
     task = tasks.list_events(session.inputs, from_, until, trace, server.limits)
@@ -181,7 +187,10 @@ def list_messages(
     transaction: Number | None = None,
     limit: Annotated[int, Meta(ge=1, le=MAX_MESSAGES)] = DEFAULT_MESSAGES,
 ) -> Annotated[bytes, MessageWindow]:
-    """List the messages sent in ticks `from` to `to - 1` that match all filters."""
+    """List the messages sent in ticks `from` to `to - 1` that match all filters.
+
+    If more than `limit` messages match, an evenly spaced sample is listed.
+    """
     session = _simulated_session(server, run)
     if kind is not None and (kinds := session.inputs.scenario.message_kinds) is not None:
         of_any_protocol = (
@@ -288,8 +297,8 @@ def _simulated_session(server: Services, run: str) -> Session:
 def _file_end(session: Session, to: int | None) -> int:
     """Return the tick at which an exported file ends.
 
-    If `to` is None, the file covers the whole run, including ticks that are not computed yet. Only
-    a broken run ends at its current tick.
+    A given `to` is limited to the ticks computed so far. Without it, the file covers the whole run,
+    including future ticks. If the run is broken, it ends at the current tick instead.
     """
     if to is not None:
         return min(to, session.tick)
@@ -347,7 +356,10 @@ def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
 
 @rest("GET /api/runs/<run>/run.html", media="text/html")
 def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
-    """Download the run as a single HTML file that works without a server."""
+    """Download the run as a single HTML file that works without a server.
+
+    If the whole run is too large, the file covers only the ticks computed so far.
+    """
     session = server.runs.find(run)
     end = _file_end(session, to)
     try:

@@ -44,9 +44,9 @@ def follow_files(server: Services) -> ServedFileList:
 
 @rest("POST /api/runs/<run>/renew")
 def renew(server: Services, run: RunId) -> RunInfo:
-    """Repeat a run with the latest version of the served files, up to its current tick.
+    """Repeat a run up to its current tick, with the latest version of its node or scenario file.
 
-    This creates a new run. If the files have not changed, the existing run is returned.
+    The result is a new run. If the files have not changed, the existing run is returned instead.
     """
     old = server.runs.find(run).stored
     scenario = old.inputs.scenario
@@ -114,8 +114,8 @@ def read_standing(
 ) -> Standing:
     """Grade a node with the course's scenarios, and report the next thing to fix.
 
-    The points of C++ code are provisional until the course's own driver confirms them. Repeat the
-    request while `confirmation.state` is "pending".
+    The points of C++ code are provisional until the course's own test program confirms them. Repeat
+    the request while `confirmation.state` is "pending".
     """
     server.files.refresh(may_build=False)
     return server.standings.of(node)

@@ -210,7 +210,10 @@ def branch(
 
 @rest("GET /api/runs/<run>/family")
 def list_family(server: Services, run: RunId) -> list[RunInfo]:
-    """List all runs that are related to a run by branching, including itself, oldest first."""
+    """List the runs that are related to a run by branching, including itself, oldest first.
+
+    Another guest's branches are listed only if that guest owns the run or one of its ancestors.
+    """
     return server.runs.family(run, server.caller.key)
 
 
@@ -269,7 +272,7 @@ def preview(
 
 @event("watch", open_to="anyone")
 def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
-    """Subscribe to the frames of `run`. The response is the first frame, which is complete."""
+    """Subscribe to the state updates (frames) of `run`. The response has its complete state."""
     _check_client_keeps_up(server)
     # This may have to compute the run again, and the client may disconnect in the meantime.
     server.runs.get_viewable(run)
@@ -282,7 +285,7 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
 
 @event("unwatch", open_to="anyone")
 def unwatch(server: Services, run: str) -> Done:
-    """Unsubscribe from the frames of `run`."""
+    """Unsubscribe from the state updates of `run`."""
     server.broadcast.unwatch(server.caller.client, run)
     return Done()
 

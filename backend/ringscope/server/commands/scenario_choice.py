@@ -90,9 +90,9 @@ def choose_scenario(
 
 
 def served_run(server: Services, node: str, membership: str | None) -> RunName:
-    """Return the `RunName` that runs a served node in its default scenario.
+    """Return the description of a run of the node named `node` in its own default scenario.
 
-    Raises `ScenarioError` if the node does not exist.
+    `membership` overrides its membership protocol. Raises `ScenarioError` if there is no such node.
     """
     server.files.refresh()
     offered = server.files.name_of(find_node(node))
@@ -100,10 +100,9 @@ def served_run(server: Services, node: str, membership: str | None) -> RunName:
 
 
 def has_lost_line_ends(text: str) -> bool:
-    """Return whether `text` looks like a scenario whose line breaks were removed.
+    """Return whether `text` looks like a scenario whose line breaks were removed, as by `curl -d`.
 
-    `curl -d` does this. Like the course's parser, ours accepts settings without separators. A
-    comment would therefore hide the rest of the text without causing an error.
+    The parser would accept such a text, but its first comment would silently hide all the rest.
     """
     if "\n" in text or "\r" in text:
         return False

@@ -166,7 +166,7 @@ def list_lessons(server: Services) -> list[LessonInfo]:
 def read_lesson(
     server: Services, name: Annotated[str, Meta(description="name of the lesson, without .toml")]
 ) -> Annotated[Lesson | bytes, Lesson]:
-    """Get a shipped or shared lesson, with the values that depend on its simulation filled in."""
+    """Get a shipped or shared lesson, completed with the results of running its scenario."""
     if name not in lesson_files():
         # A shared lesson is trusted, because storing it required the token.
         if shared := server.storage.lessons.find(name):

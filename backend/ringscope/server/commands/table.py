@@ -41,8 +41,10 @@ class Command(NamedTuple):
     def return_type(self) -> Any:
         """The type of the response, as clients see it.
 
-        This is `T` for a function that returns encoded JSON and is annotated with
-        `Annotated[bytes, T]`. It is `str` for a function that returns a plain `Iterator`.
+        This is usually the function's return type, with two exceptions:
+
+        - `Annotated[bytes, T]`, which stands for already encoded JSON, gives `T`.
+        - `Iterator[...]`, which stands for a streamed file, gives `str`.
         """
         annotated = return_type_of(self.function)
         if get_origin(annotated) is Iterator:

@@ -81,7 +81,10 @@ def json_body(request: Request) -> dict[str, Any]:
 
 
 def _decoded(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
-    """Decode a body or file, and report any guess, such as its encoding, in a response header."""
+    """Decode `data` to text, using any `charset` in the Content-Type `parameters`.
+
+    Guesses, such as the encoding, are reported in a response header, where `data` is called `name`.
+    """
     text, notes = decode(data, parameters.get("charset"))
     for note in notes:
         add_note(f"{name} {note}")
@@ -97,8 +100,8 @@ def _files_in_form(
 ) -> list[FileStorage]:
     """Return the uploaded files in the form field named `files`.
 
-    `texts` and `optional` name the other text fields and file fields that are allowed. Raises
-    `ProblemError` for any other field, or if there is no file or only Python code.
+    The form may also have the text fields `texts` and the file fields `optional`. Raises
+    `ProblemError` if it has any other field, no file, or only Python files.
     """
     for field in files, *optional:
         if field in request.form:
@@ -145,9 +148,9 @@ def renaming_notes(file_name: str) -> tuple[str, ...]:
 
 
 def notes_on_chosen_name() -> tuple[str, ...]:
-    """Return a note if the current request's scenario had to be named differently from its file.
+    """Return a note if the scenario uploaded in this request got a different name than its file.
 
-    The result is empty otherwise.
+    That happens if the file name is not a valid scenario name. Otherwise the result is empty.
     """
     notes: tuple[str, ...] = g.get("renaming_notes", ())
     return notes
@@ -217,11 +220,11 @@ def _read_confs(request: Request, _: ServerLimits) -> dict[str, Any]:
 
 
 def _without_body(request: Request) -> dict[str, Any]:
-    """Return the empty arguments of a request that has no body.
+    """Return no arguments for a request without a body, after checking that none was intended.
 
-    Raises `ProblemError` if the body was probably meant to be the scenario, as with an empty file.
-    We assume this if the Content-Type is set. JSON is an exception, because many clients set that
-    type on every request.
+    An empty body with a Content-Type probably comes from an empty scenario file, and raises
+    `ProblemError`. It is accepted if the query string selects a scenario. It is also accepted as
+    JSON, because many clients set that type on every request.
     """
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
     if request.mimetype not in ("", "application/json") and not is_chosen:

@@ -1,7 +1,8 @@
 """Confirm the points of a served C++ solution in the background, with the course's own driver.
 
-A solution is first graded with Ringscope's driver, which gives provisional *live* points. A
-*confirmation* repeats the grading with the course's driver. A `Standing` is the current grade.
+A *driver* is the main program that runs a solution through the tests. Ringscope's own driver first
+gives provisional *live* points. A *confirmation* repeats the grading with the course's driver. A
+`Standing` is the current grade.
 """
 
 from collections.abc import Iterator
@@ -37,9 +38,9 @@ def confirm_node(
 
 
 class Confirmations:
-    """Checks provisional C++ grades with the course's driver, one solution at a time.
+    """Checks provisional C++ grades by running the course's own test program in the background.
 
-    A confirmation is cancelled as soon as one of the solution's files is saved again.
+    One solution is checked at a time. Saving one of its files again cancels the check.
     """
 
     def __init__(self, workers: WorkerPool, runtime: Runtime, files: ServedFiles) -> None:
@@ -48,10 +49,10 @@ class Confirmations:
         self._one_at_a_time = Lock()
 
     def follow(self, code: NodeCode, membership: str | None, live: Standing) -> Standing:
-        """Return the latest grade of `code` without waiting for its confirmation to finish.
+        """Return the best grade of `code` known so far, without waiting.
 
-        The first call for each saved version starts the confirmation in the background. Until that
-        has a result, the provisional grade `live` is returned.
+        The first call for each saved version starts grading it with the course's own test program,
+        in the background. Until that has a result, the provisional grade `live` is returned.
         """
         # Starting a confirmation would slow down the build that is in progress.
         if self._files.is_loading(code.name):

@@ -30,8 +30,8 @@ def read_peer_variables(
 ) -> Iterator[Variables]:
     """Yield the C++ variables of `peer` after `after` ticks.
 
-    Reading variables changes the program's heap, so this task does not share its rerun with other
-    kinds of query.
+    Reading variables changes the program's heap. So this task computes its own copy of the run,
+    which other queries do not use.
     """
 
     def new_rerun() -> Rerun:

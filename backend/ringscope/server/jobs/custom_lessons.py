@@ -24,8 +24,8 @@ _MAX_CACHED = 32
 def invalid_lesson(error: LessonError, by_scenes: bool = False) -> ProblemError:
     """Convert an error in a lesson into an error for the client.
 
-    If `by_scenes` is true, the author edits scenes and not text, so the error names the scene
-    instead of the line.
+    The error normally names a line of the lesson file. With `by_scenes` it names a scene (a step of
+    the lesson) instead, for authors who use the visual editor.
     """
     if by_scenes:
         message = f"Scene {error.step.number}: {error.reason}" if error.step else str(error)
@@ -45,8 +45,8 @@ def play_lesson(
 ) -> Iterator[bytes]:
     """Parse the lesson file `text`, run its scenario, and yield the finished `Lesson` as JSON.
 
-    Unless the caller is `trusted`, the scenario must be within `limits` and must not run user code.
-    `by_scenes` and `is_stored` are described in `CustomLessons.play`.
+    Only a `trusted` caller may exceed `limits` or run user code. With `by_scenes`, errors name a
+    scene instead of a line. With `is_stored`, parts that no longer fit the run are left out.
     """
     try:
         lesson = parse_lesson(text, name)
@@ -90,9 +90,10 @@ class CustomLessons:
         Raises `ProblemError` if the lesson is invalid.
 
         Args:
-            by_scenes: Whether errors should name a scene instead of a line of the file.
-            is_stored: Whether the lesson was already validated when it was shared, perhaps by an
-                earlier release. It then opens even if a verdict has changed since.
+            by_scenes: Whether errors should name a scene of the lesson instead of a line of the
+                file.
+            is_stored: Whether the lesson was stored earlier, perhaps by an older release. Parts
+                that no longer fit the run's results are then left out, instead of causing an error.
         """
         # The served files are part of the cache key, because saving a node changes its lessons.
         nodes = msgspec.json.encode(self._files.all())

@@ -158,7 +158,10 @@ class GradingJobs(Jobs[Grading]):
             raise too_many(f"a grading takes at most {limit} scenarios", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
-        """Return how many seconds a request waits for `grading` by default: 0 for many seeds."""
+        """Return the default number of seconds for which a request waits for `grading` to end.
+
+        It is 0 if the grading has many seeds, because the client should then poll.
+        """
         is_small = grading.total <= len(grading.scenarios) * self._limits.at_once
         return _DEFAULT_WAIT_SECONDS if is_small else 0.0
 

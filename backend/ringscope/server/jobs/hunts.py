@@ -32,7 +32,7 @@ def hunt_failures(
     promise: Sequence[str],
     seconds: float,
 ) -> Iterator[Hunt]:
-    """Run a failure search, and yield an updated copy of `hunt` after each batch of schedules.
+    """Search for runs that violate a property, and keep yielding `hunt` with the latest progress.
 
     Args:
         text: The base scenario, to which random faults and operations are added.

@@ -46,7 +46,8 @@ class Jobs(ABC, Generic[Job]):
     """The base class that tracks, finds and cancels the jobs of one kind.
 
     A subclass validates a request and then calls `_launch`. It implements `_store` and `_load` to
-    keep ended jobs. A job is cancelled if no client polls it for `max_silence` seconds.
+    keep ended jobs. A job that no client has polled for `max_silence` seconds is cancelled at its
+    next progress report.
     """
 
     #: The state and error that running jobs get when the server stops.
@@ -117,7 +118,8 @@ class Jobs(ABC, Generic[Job]):
     def cleanup(self) -> None:
         """Move ended jobs from memory to storage.
 
-        Jobs that cannot be stored are tried again at the next call. Only the newest are kept.
+        Jobs that cannot be stored stay in memory for the next attempt, up to the newest
+        `_MAX_ENDED`.
         """
         for job, ended in list(self._ended.items()):
             if self._store(ended):

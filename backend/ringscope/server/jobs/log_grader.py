@@ -172,8 +172,11 @@ class UploadArchiver:
     ) -> Iterator[ArchivedLog | GradedUpload]:
         """Yield each log in its stored form, and finally the grades of the whole upload.
 
-        Each student of a class gets a separate result page with a random id. Neither the page nor
-        its replays reveal the id of the class, which gives access to all grades.
+        `sets` pairs each submission's logs with their grade. `book` holds the grades of uploaded
+        programs, and `sheet` the points of a whole class.
+
+        Each student of a class gets a separate result page with a random id. That page does not
+        reveal the id of the class, which gives access to all grades.
         """
         ids = {graded.path: new_id() + new_id() for _, graded in sets}
         # A single log set needs no separate page, unless a book or sheet is stored with it. Those
@@ -218,7 +221,7 @@ class UploadArchiver:
         return StoredReplay(self._created, page, run, grade)
 
     def _chunks(self, log: UserFile) -> list[LogChunk]:
-        """Split a log into compressed chunks of whole lines. A log that is too large has none."""
+        """Split a log into compressed chunks of whole lines. Return [] if it is too large."""
         chunks: list[LogChunk] = []
         first, rest = 1, b""
         if log.size > self._limits.log_bytes:

@@ -33,11 +33,11 @@ _GRADES_DIFFER_MESSAGE = (
 def uploaded_tables(
     files: Mapping[str, Mapping[str, str]], choices: StaffChoices
 ) -> tuple[Roster | None, StaffChoices]:
-    """Read the uploaded roster and corrections, if there are any.
+    """Read the uploaded class roster and grade corrections, if there are any.
 
-    `files` has the saved paths by file name for each form field. The files are renamed after their
-    fields. Returns the roster or None, and `choices` with the uploaded corrections. Raises
-    `IntakeError` if a table is invalid.
+    `files` maps each form field to its uploads, as {file name: saved path}. The saved files are
+    renamed to `roster` and `corrections`. Returns the roster or None, and `choices` with the
+    uploaded corrections. Raises `IntakeError` if a file is invalid.
     """
     paths = {}
     for field in "roster", "corrections":
@@ -78,9 +78,9 @@ def apply_choices(
 
 
 def _with_paths(grading: LogGrading) -> MarkSheet:
-    """Return the grading's mark sheet, filling in which log set counts for each mark.
+    """Return the class's table of marks, with a record of which submission counts for each mark.
 
-    Release 0.11 did not store this.
+    Release 0.11 did not store that record, so it is reconstructed where it is missing.
     """
     assert grading.sheet is not None
     sets = sorted(map(graded_set, _list_uncorrected(grading)), key=lambda s: s.section.total)
@@ -136,7 +136,10 @@ def graded_set(grade: LogSetGrade) -> GradedLogSet:
 
 
 def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:
-    """Return each log set's grade before corrections, omitting rows that corrections added."""
+    """Return each submission's grade as it was before the staff's manual corrections.
+
+    Rows that exist only because of a correction are left out.
+    """
     sets = (shown.uncorrected or shown for shown in grading.sets)
     return [*{(graded.path, graded.kind): graded for graded in sets if graded.path}.values()]
 

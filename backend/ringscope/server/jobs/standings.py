@@ -49,8 +49,9 @@ class Standings:
     def of(self, node: str) -> Standing:
         """Return the current grade of a node, which is named as in the `NODE` setting.
 
-        The grade of C++ code can change between calls, until the course's driver has confirmed it.
-        Raises `ProblemError` if the node is unknown, solves no assignment, or cannot be graded.
+        The grade of C++ code can change between calls, until the course's own test program has
+        confirmed it. Raises `ProblemError` if the node is unknown, solves no assignment, or cannot
+        be graded.
         """
         try:
             code = find_node(node)
@@ -63,9 +64,10 @@ class Standings:
         return self._confirmations.follow(code, membership, live) if live.confirmation else live
 
     def tell(self, say: Callable[[str], object]) -> None:
-        """Call `say` with the grade of each node that was saved or confirmed since the last call.
+        """Call `say` with the grade of each node that has a new version or a newly confirmed grade.
 
-        Only nodes that were passed to the server directly are reported, not those in folders.
+        Only nodes that were named on the server's command line are reported, not those that were
+        found in a folder of nodes.
         """
         for file in self._files.named():
             is_new = self._reported_versions.get(file.name) != file.node
@@ -88,9 +90,10 @@ class Standings:
                 say("\n".join(["", *map(escape_unprintable, lines)]))
 
     def _describe(self, file: str, standing: Standing, earlier: Standing | None) -> list[str]:
-        """Return the lines to print for a grade, omitting what `earlier` has already reported.
+        """Return the lines to print for the grade `standing` of the node in `file`.
 
-        A grade whose confirmation is pending is remembered in `_provisional`.
+        `earlier` is a provisional grade that was already printed, and is not repeated. If the grade
+        is still provisional, it is remembered, so that its confirmation is printed later.
         """
         confirmation = standing.confirmation
         if confirmation and confirmation.state == "pending":

@@ -3,8 +3,8 @@
 It runs the tasks that the server sends, using the protocol in `channel`. If the server exits for
 any reason, the socket between them closes, and the worker exits too.
 
-At first, standard error is a pipe, from which the server reads the reason if the worker fails to
-start. The server passes its own log as standard output, and `main` redirects errors there.
+During startup, standard error is a pipe to the server, so that the server can report why a worker
+failed to start. `main` then redirects it to the server's log, which arrives as standard output.
 """
 
 import logging

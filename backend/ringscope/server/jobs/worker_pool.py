@@ -72,11 +72,14 @@ class WorkerPool:
         wanted: Callable[[], bool] = always_wanted,
         for_guest: bool = False,
     ) -> Worker:
-        """Return the worker that is kept for `topic`, or else a new worker.
+        """Return a worker for tasks of the kind `kind_name`. The caller must close it.
 
-        The caller must close the worker. If all processes of this kind are busy, this waits for
-        `TaskKind.wait` seconds at most, and then raises `ProblemError`. If guests occupy all of
-        them, a client with the token gets one extra process.
+        If this kind keeps its workers, the one for `topic`, such as a run id, is reused. If all are
+        busy, this waits for up to `TaskKind.wait` seconds and then raises `ProblemError`. The wait
+        is aborted when `wanted()` returns False.
+
+        `for_guest` is true for a client without the token. If such clients occupy all workers, a
+        client with the token gets one extra.
         """
         kind = self._kinds[kind_name]
         deadline = self._runtime.now() + kind.wait

@@ -99,7 +99,7 @@ class Broadcaster:
     # --- viewers ---------------------------------------------------------------------------------
 
     def watch(self, client: str, run: str) -> bytes:
-        """Subscribe `client` to the updates of `run`, and return a full frame as JSON.
+        """Subscribe `client` to the updates of `run`, and return its complete state as JSON.
 
         Raises `ProblemError` if the run does not exist or cannot be computed.
         """
@@ -162,7 +162,8 @@ class Broadcaster:
     def run_changed(self, session: Session) -> None:
         """Send the current `RunInfo` of a run to its viewers.
 
-        If the run is not running, its grade is also checked with the next frame.
+        If the run has stopped, a changed grade is sent with the next frame, without the usual
+        delay.
         """
         self._send_all(session.id, "run", session.info)
         if session.state != "running" and (viewers := self._viewers.get(session.id)):

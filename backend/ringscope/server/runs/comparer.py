@@ -70,8 +70,8 @@ class Comparer:
         """Show the effect of the actions that were injected into a run in tick `since` or later.
 
         Side `a` of the result is the run without these actions, and side `b` is the actual run,
-        both up to tick `until`. The result has no measures. States are not compared, so `differ_at`
-        is simply the tick after the first of these actions.
+        both up to tick `until`. Unlike `compare`, this computes no measurements and no state
+        hashes. The runs are assumed to differ from the tick after the first of these actions.
         """
         side_b, other = _side(session, until), session.inputs.truncated(since)
         [(history, grade)] = session.run_query(outcome_at(other, until), wanted)

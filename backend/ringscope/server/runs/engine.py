@@ -84,7 +84,10 @@ def advance(
 
 @task()
 def draw(context: TaskContext, state: RunState, whole: bool = False) -> Iterator[EncodedFrames]:
-    """Yield the encoded changes since the last frame and, if `whole` is true, a full frame too."""
+    """Yield the update for a run's viewers: the changes since the last update, as JSON.
+
+    If `whole` is true, the complete state is included too. `state` is the status to report.
+    """
     frames, began = _engine(context).frames, context.now()
     frame = frames.changes(state, began)
     changes = b"" if frame is None else _json(frame)

@@ -41,9 +41,9 @@ class FrameBuilder:
         self._ages_at = float("-inf")
 
     def changes(self, state: RunState, now: float) -> Frame | None:
-        """Return an incremental frame, or None if the tick and `state` are the same as last time.
+        """Return a frame with the changes since the last call, or None if there are none.
 
-        Each change is returned only once. `now` is the current time in seconds.
+        Only a new tick or a new `state` counts as a change. `now` is the current time in seconds.
         """
         current = (self._cluster.tick, state)
         if self._last == current:
@@ -67,8 +67,8 @@ class FrameBuilder:
     def full(self, state: RunState) -> Frame:
         """Return a frame with the complete state and history.
 
-        It has the same sequence number as the last incremental frame, so the next one can follow
-        it.
+        It has the sequence number of the last frame from `changes`, so a new viewer can continue
+        with the next such frame.
         """
         snapshot = self._cluster.snapshot()
         history = self._history_builder.full()

@@ -1,8 +1,8 @@
 """Manage all runs of a server, both in memory and in the database.
 
-The database holds only the inputs and the progress of a run. When a run is needed that is not in
-memory, it is *restored*: computed again up to the tick that it had reached. When the limit of
-stored runs is reached, the client with the most runs loses its oldest idle run.
+The database holds the inputs, the progress and the final grade of a run, but not its state. When a
+run is needed that is not in memory, it is *restored*: computed again up to the tick that it had
+reached. At the limit of stored runs, the client with the most runs loses its oldest idle run.
 """
 
 from collections import Counter
@@ -83,8 +83,8 @@ class RunManager:
     def family(self, run: str, guest: str = "") -> list[RunInfo]:
         """Return the tree of branches that `run` belongs to, oldest first, without scenario texts.
 
-        `guest` is the caller's guest key. Branches of other guests are left out, unless `run` is or
-        descends from one of their runs.
+        A guest's branch is included only if that guest is the caller, whose key is `guest`, or owns
+        `run` or one of its ancestors.
         """
         if is_replay(run):
             return [self._replays.find(run).info()]
@@ -166,7 +166,7 @@ class RunManager:
     # --- changing --------------------------------------------------------------------------------
 
     def start(self, run: StoredRun, paused: bool = False, client: str = "") -> Session:
-        """Store a new run, compute it up to `run.tick`, and let it continue unless `paused`.
+        """Store a new run, compute it up to `run.tick`, and then leave it running or `paused`.
 
         `client` is the address of the caller. It is used to count the stored runs of each client.
         """
@@ -355,7 +355,7 @@ class RunManager:
         return session
 
     def _make_room_in_storage(self, new: StoredRun) -> None:
-        """Delete idle runs until `new` fits within the limit of stored runs.
+        """Delete idle runs until `new` fits within the limit of stored runs, or none is left.
 
         The client with the most runs loses its oldest run first. The parent of `new` is kept. Runs
         of guests are counted separately, so they never displace a run started with the token.
