@@ -1,4 +1,4 @@
-"""Read users' files and typed values, for the command line, the server and the library alike.
+"""Read the files and values that users enter, for the command line, the server and the library.
 
 Input is often messy: it may have an unknown encoding, be pasted from a terminal, or be a nested
 archive from a learning platform. File readers raise `IntakeError` if the input is unusable, and

@@ -145,8 +145,8 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     A compressed file such as `dbg.log.gz` has one member, whose path is empty.
 
     Raises:
-        IntakeError: If the archive is unreadable, encrypted or unsafe. It is unsafe if it exceeds
-            `allowance`, or has a link, a duplicate name, or a path that leads outside.
+        IntakeError: If the archive is unreadable, encrypted or exceeds `allowance`, or if a path
+            leads outside it. A zip is also refused if it has a link or a duplicate name.
     """
     format_name = format_of(head_of(file)) or "a zip"
     if format_name in _UNSUPPORTED_FORMATS:
@@ -269,9 +269,9 @@ class _MemberStream(RawIOBase):
 
 
 class _ClosedBetweenReads(RawIOBase):
-    """A stream that opens its file again for each read.
+    """A stream that opens its file for each read, and closes it again.
 
-    Windows does not allow an open file to be replaced or deleted, and cached archives live long.
+    Archives stay in a cache for a long time, and Windows cannot replace or delete an open file.
     """
 
     def __init__(self, file: DiskFile) -> None:
@@ -300,7 +300,7 @@ class _ClosedBetweenReads(RawIOBase):
 
 
 class _TarStream(BufferedReader):
-    """A stream that refuses large reads, since `tarfile` trusts the size that a header states."""
+    """A stream that refuses large reads, so a forged tar header cannot exhaust the memory."""
 
     def read(self, size: int | None = -1, /) -> bytes:
         if size is None or not 0 <= size <= _BLOCK_BYTES:
@@ -329,7 +329,10 @@ def _as_zip(archive: _Archive) -> zipfile.ZipFile:
 
 
 def _repack(stream: IO[bytes], module: str | None, target: IO[bytes], archive: _Archive) -> None:
-    """Convert a tar file or compressed file to a zip. `module` names the decompressor, if any."""
+    """Convert the tar file or compressed file in `stream` to a zip, and write that to `target`.
+
+    `module` is the module that decompresses `stream`, such as "gzip", or None for a plain tar.
+    """
     allowance = Allowance(archive.limits, archive.file.size)
     with (
         importlib.import_module(module).open(stream) if module else stream as source,

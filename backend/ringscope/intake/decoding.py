@@ -163,7 +163,10 @@ def encoding_of_names(names: Sequence[bytes]) -> str:
 
 
 def _is_word(word: str) -> bool:
-    """Return whether the capital letters in `word` are plausible for a name, as in JoséMüller."""
+    """Return whether the capitals in `word` are plausible, as a sign that it is decoded correctly.
+
+    For example, `JoséMüller` is plausible, but `JosÚ` is not.
+    """
     if word.isascii() or any(unicodedata.category(letter) == "Lo" for letter in word):
         return True
     capitals_within = [letter for letter in word[1:] if letter.isupper() and not letter.isascii()]

@@ -113,7 +113,10 @@ def is_document(tree: FileTree, path: str) -> bool:
 
 
 def _original_name(name: str | None, path: str) -> str:
-    """Return the original file `name`, or the platform's name if `name` is missing or hidden."""
+    """Return `name`, which the student gave a file, or else the last part of `path`.
+
+    The latter is used if `name` is missing or starts with a dot.
+    """
     return name if name and not name.startswith(".") else basename(path)
 
 
@@ -133,10 +136,10 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
 
 
 def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
-    """Yield each path that has a Brightspace name, with the parsed name.
+    """Yield each of `paths` that is named as Brightspace names files, with the parsed name.
 
-    If one of a student's dates cannot be parsed, the attempts cannot be ordered. Then all of them
-    are kept, so that the best one counts.
+    If any date of a student is unreadable, none of that student's attempts gets a time. They are
+    then all kept, so that the best one counts.
     """
     matches = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
     unordered = {found["user"] for found in matches.values() if not _sortable_time(found)}
@@ -172,10 +175,10 @@ def _moodle(tree: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]
 def _canvas(
     tree: FileTree, paths: Sequence[str], any_case: bool = False
 ) -> Iterator[tuple[str, Entry]]:
-    """Yield each path that has a Canvas name, with the parsed name.
+    """Yield each of `paths` that is named as Canvas names files, with the parsed name.
 
-    With `any_case`, a user's name may contain capitals and spaces, as download scripts write it.
-    Such names need long file ids to count as evidence for Canvas.
+    Canvas writes students' names in lowercase. With `any_case`, capitals and spaces are accepted
+    too, because some download scripts write them.
     """
     named = _canvas_names(paths, any_case)
     names, users = defaultdict(set), defaultdict(set)
@@ -227,10 +230,10 @@ def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[st
 
 
 def _canvas_readings(name: str, any_case: bool) -> list[re.Match[str]]:
-    """Return all possible parses of a file name as a Canvas name.
+    """Return all ways to split a Canvas file name into student, ids and original name.
 
-    Canvas writes a user's name in lowercase and removes numbers from its middle, so a parse in
-    which the user's name breaks these rules is rejected.
+    The student's part cannot have a number in its middle. It may have capitals, spaces or dots only
+    if `any_case` is true.
     """
     readings: list[re.Match[str]] = []
     for found in _CANVAS.finditer(name):

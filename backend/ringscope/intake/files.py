@@ -87,7 +87,10 @@ class DiskFile(NamedTuple):
 
 
 def is_of_the_machine(error: BaseException) -> bool:
-    """Return whether this machine caused the error (such as a full disk), not the user's file."""
+    """Return whether `error` is a problem of this machine, such as a full disk.
+
+    Such an error must not be blamed on the user's file.
+    """
     return isinstance(error, OSError) and error.errno in _MACHINE_ERRNOS
 
 

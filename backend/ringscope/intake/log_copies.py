@@ -53,8 +53,8 @@ _MAX_MARGIN_CHARS = 200
 def restore_log(text: str) -> NotedText:
     """Undo the changes that copying has made to a dbg.log, such as line numbers or wrapped lines.
 
-    A note lists what was removed. If no record can be restored, the text is returned unchanged,
-    with a note only if it looks like a log but has no valid record.
+    A note in the result lists what was removed. If no repair helps, the text is returned unchanged.
+    It then gets a warning note if it looks like a log but has no valid record.
     """
     if _is_plain(text):
         return NotedText(text)
@@ -118,7 +118,10 @@ def _without_columns(log: str) -> str:
 
 
 def _without_margin(log: str) -> str:
-    """Remove the prefix before each record, and prefixes of the same shape from other lines."""
+    """Remove text that was added before each log record, such as line numbers or timestamps.
+
+    Similar text is also removed from lines that are not records.
+    """
     lines = log.split("\n")
     starts = [head.start() if (head := _find_record_head(line)) else None for line in lines]
     margins = [line[:at].strip() for line, at in zip(lines, starts, strict=True) if at is not None]

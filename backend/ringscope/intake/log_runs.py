@@ -10,7 +10,8 @@ from ringscope.intake.decoding import NotedText, decode_leniently, wide_encoding
 from ringscope.intake.files import IntakeError, UserFile, head_of, require_text
 from ringscope.intake.log_copies import restore_log
 
-#: A log with more bytes or lines than this is neither restored nor split into runs, to save memory.
+#: To save memory, a log with more bytes or lines than this is not repaired. With too many bytes, it
+#: is not split into runs either.
 MAX_RESTORED = 32 << 20
 MAX_RESTORED_LINES = 500_000
 #: The maximum number of runs in one file.
@@ -89,9 +90,9 @@ def _restore(data: bytes) -> NotedText:
 
 
 def _refuse_copy(head: bytes, limit: str) -> None:
-    """Raise `IntakeError` if the start of an oversized log shows that the log needs repair.
+    """Raise `IntakeError` if a log that is too large to repair would need a repair.
 
-    `limit` describes the exceeded limit for the message.
+    `head` is the start of the log. `limit` is the size limit in words, for the error message.
     """
     if _restore(head).notes:
         raise IntakeError(

@@ -79,7 +79,10 @@ class Owners:
             self._children[parent_of(path)].append(path)
 
     def find(self) -> dict[str, Student]:
-        """Return the student who owns each folder, by path. Files outside these have no owner."""
+        """Map the path of each submitted folder to the student who owns it.
+
+        Files outside these folders have no owner.
+        """
         names = {folder: name for folder, name in self._search("") if self._is_submission(folder)}
         if len(names) == 1:  # If the folder has a generic name such as `src`, try its parents.
             above = (without_extension(basename(ancestor)) for ancestor in upwards(*names))
@@ -97,7 +100,7 @@ class Owners:
         }
 
     def _search(self, top: str) -> Iterator[tuple[str, str]]:
-        """Yield the folder and name of each student in `top`, skipping over wrapper folders."""
+        """Yield (folder, student's name) for each possible submission at or below `top`."""
         children = self._children[top]
         is_named = top in self._tree.students or self._is_enrolled(top) or self._is_group(top)
         if is_named or self._work_in[top] == [top] or not children:
@@ -191,17 +194,20 @@ class Owners:
         return others < 2 and self._roster.is_mentioned_in(name)
 
     def _is_group(self, folder: str) -> bool:
-        """Return whether a folder is named after a group on the roster and holds that group's work.
+        """Return whether `folder` holds the work of a group on the roster, and is named after it.
 
-        A roster may also list sections as groups. A section's folder is different in that it has
-        the same part of the assignment from several students.
+        A roster may also list whole sections of the class as groups. A section's folder does not
+        count, because it has separate solutions from several students.
         """
         if folder in self._above_students or not self._roster.group(self._name(folder)):
             return False
         return len(self._find_other_students(folder)) < 2 or self._fits(self._work_in[folder])
 
     def _find_other_students(self, folder: str) -> set[int]:
-        """Return the roster indexes of other students whose names appear on folders in `folder`."""
+        """Return the roster indexes of the students after whom subfolders of `folder` are named.
+
+        A student after whom `folder` itself is named is left out.
+        """
         found: set[int] = set()
         for child in self._children[folder]:
             if self._work_in[child] or not self._work_in[folder]:
@@ -215,14 +221,14 @@ class Owners:
 
 
 def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
-    """Return the name of the person who owns a whole input, such as `ann` for ann/mp2.
+    """Return the name of the student who owns a whole input, such as `ann` for the path ann/mp2.
+
+    If `name` is generic, the two parent folders are looked up on the roster. For a folder called
+    `mp1` or `mp2`, the parent's name is used even without a match.
 
     Args:
         origin: The path of the input.
-        name: The part of the input's name that may be a person's name. If it is generic, the two
-            parent folders are tried.
-        roster: The enrolled students. A parent folder must match one of them, unless the input is a
-            folder named `mp1` or `mp2`.
+        name: The name of the input, which is returned if it may be a person's name.
     """
     if personal_part(name) or roster.find_by_name(name):
         return name
@@ -234,18 +240,17 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
 def reconcile_inputs(
     found: Sequence[tuple[Path, Student, object]],
 ) -> dict[tuple[Path, Student], Student]:
-    """Combine the students found in several inputs, and drop attempts that a later one replaces.
+    """Decide which submissions count when several folders or archives are graded together.
 
-    If two inputs have the same name without an id, this may be two people or the same person twice.
-    Only a roster can decide that. So each name gets its input's path as a prefix, which is ignored
-    when names are matched to the roster.
+    A student's earlier attempts are dropped. If a name without an id occurs in two inputs, it may
+    belong to two people. It then gets the input's path as a prefix, to keep the submissions apart.
 
     Args:
-        found: The input, the student and the assignment of each submission. The assignment None
-            stands for any assignment.
+        found: An (input path, student, assignment) tuple for each submission. The assignment None
+            matches any assignment.
 
     Returns:
-        The student to use for each pair of input and student that still counts.
+        Maps each (input path, student) that counts to that student, renamed if necessary.
     """
     attempts, origins = defaultdict(set), defaultdict(set)
     for origin, student, kind in found:

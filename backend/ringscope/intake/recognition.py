@@ -59,7 +59,7 @@ def kind_of(data: bytes, name: str = "") -> FileKind:
 
 
 def is_log(data: bytes) -> bool:
-    """Return whether `data` is the start of a dbg.log. Text that quotes a few records is not."""
+    """Return whether `data` is the start of a dbg.log, and not just text with a few log lines."""
     if format_of(data):
         return False
     text = _sample(data)
@@ -78,9 +78,9 @@ def is_recording(text: str) -> bool:
 
 
 def describe_if_code(text: str) -> str | None:
-    """Return an error message if a supposed scenario is Python code or a notebook, or else None.
+    """Return an error message if `text` is Python code or a notebook instead of a scenario.
 
-    The message is worded to follow the file's name.
+    The message is worded to follow the file's name. Returns None for any other text.
     """
     if re.match(r"\ufeff?\s*+\{", text) and re.search(r'"cell_type"\s*:|"nbformat"\s*:', text):
         return "is a Jupyter notebook, not a scenario; save the cell with its node as a .py file"

@@ -122,7 +122,7 @@ class RosterIndex:
                 self._affix = affix
 
     def find_indexes(self, who: Member) -> list[int]:
-        """Return the roster index of the submitter `who`, or of all members if `who` is a group.
+        """Return the roster indexes that match the submitter `who`: one, or several for a group.
 
         The list is empty if nobody matches, or if the name is ambiguous.
         """
@@ -146,7 +146,8 @@ class RosterIndex:
     def by_id(self, who: Member) -> list[int]:
         """Return the roster indexes of the students who have the id of `who`.
 
-        If `who` and the roster are not from the same platform, any id column can match.
+        If `who` and the roster come from different platforms, logins and email addresses match too.
+        An id from Moodle or Brightspace then never matches, because it is internal.
         """
         if who.platform == self._roster.platform != "":
             return [*self._ids.get(who.id, ())]
@@ -175,12 +176,12 @@ class RosterIndex:
 
 
 def label_of(who: Member | Enrolled) -> str:
-    """Return a display name such as `Ann Lee (1234)`, omitting an id that is empty or the name."""
+    """Return a display name such as `Ann Lee (1234)`, or just the name if the id adds nothing."""
     return who.name if who.id in ("", who.name) else f"{who.name} ({who.id})"
 
 
 def _splits(name: str) -> Iterator[tuple[str, str]]:
-    """Yield every way to split `name` at a separator, as pairs of a prefix or suffix and the rest.
+    """Yield each way to split `name` at a separator into a prefix or suffix and the remainder.
 
     For example, `mp1_ann` gives `("mp1-", "ann")` and `("-ann", "mp1")`.
     """

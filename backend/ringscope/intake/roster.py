@@ -77,9 +77,10 @@ class Enrolled(msgspec.Struct, frozen=True):
 
 
 class MoodleWords(msgspec.Struct, frozen=True):
-    """The column headings and the id prefix of a Moodle grading worksheet.
+    """The column headings of a Moodle grading worksheet, and the word before each student's id.
 
-    Moodle imports a worksheet only if these are in the user's language, so exports reuse them.
+    They depend on the language of the Moodle user. Exported grades must use the same words, or
+    Moodle does not import them.
     """
 
     identifier: str = "Identifier"
@@ -219,7 +220,10 @@ def _moodle_words(
 
 
 def _addressees(text: str) -> Iterator[Enrolled]:
-    """Yield the people in a list such as `Ann Lee <ann@example.edu>`, or nobody for other text."""
+    """Yield the students in a list of email recipients, such as `Ann Lee <ann@example.edu>`.
+
+    Nothing is yielded if `text` has no address in brackets.
+    """
     if not _ADDRESSEE.search(text):
         return
     for line in _without_titles([[line] for line in text.splitlines() if plain_key(line)]):

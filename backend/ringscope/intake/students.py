@@ -14,13 +14,16 @@ _MAX_DEPTH = 8
 
 
 def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, list[str]]:
-    """Group a command's path arguments into inputs, leaving out the staff's `tables`.
+    """Decide which folders and files to read, given the paths on a command line.
 
     A shell expands `download/*` into separate files, but a learning platform's file names can only
     be recognised together. Such files are merged back into one input, their parent folder.
 
+    Args:
+        tables: Files that are not submissions, such as the roster. They are left out.
+
     Returns:
-        For each input, the names of the entries to read in it. An empty list means all of it.
+        For each path to read, the names of the entries to read in it. An empty list means all.
     """
     siblings: dict[Path, list[Path]] = defaultdict(list)
     for path in dict.fromkeys(paths):
@@ -38,9 +41,11 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
 
 
 def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileTree:
-    """Read one input from `group_inputs` as a tree, leaving out the staff's `tables`.
+    """Read a folder, archive or file of submissions as a `FileTree`.
 
-    `only` lists the entries of the folder to read. If it is empty, everything is read.
+    Args:
+        only: The entries of the folder to read. If it is empty, everything is read.
+        tables: Files that are not submissions, such as the roster. They are left out.
     """
     tree = open_tree(path, only=only)
     for table in map(Path.resolve, tables):
@@ -50,10 +55,11 @@ def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileT
 
 
 def by_student(tree: FileTree) -> FileTree:
-    """Return a copy of `tree` in which each student of a platform's download has one folder.
+    """Return a copy of `tree` with one folder for each student in a learning platform's download.
 
-    Files get back the names that the students gave them, and `students` and `downloads` are filled
-    in. Folders that the platform created keep their names. Only a student's last attempt is kept.
+    Files get back the names that the students gave them. If the platform records attempts, only a
+    student's last one is kept. The result has `FileTree.students` and `FileTree.downloads` filled
+    in.
     """
     children = defaultdict(list)
     for path in sorted({*tree.files, *tree.folders}):
@@ -83,10 +89,12 @@ def by_student(tree: FileTree) -> FileTree:
 def _find_downloads(
     tree: FileTree, children: Mapping[str, Sequence[str]], folder: str, is_whole: bool
 ) -> list[Download]:
-    """Find the platform downloads in `folder` and its subfolders.
+    """Find the bulk downloads from learning platforms in `folder` and its subfolders.
 
-    `is_whole` is false if the neighbours of `folder` suggest that it may be one student's work.
-    Then stronger evidence is needed.
+    Args:
+        children: The entries of each folder.
+        is_whole: False if `folder` may be just one student's work. Stronger evidence is then needed
+            to treat it as a download.
     """
     if folder.count("/") >= _MAX_DEPTH:
         return []

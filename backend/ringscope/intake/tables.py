@@ -38,11 +38,12 @@ def table_text(path: Path) -> str:
 
 
 def rows_of(text: str, headings: Collection[str]) -> list[Row]:
-    """Parse a table into its non-empty rows, skipping any title lines above the heading row.
+    """Parse a CSV table into its non-empty rows, starting with the heading row.
 
-    The heading row is the one that contains most of the expected `headings`, which must be
-    normalised by `plain_key`. If no row has any, it is the first row with the most cells. A plain
-    list with fewer than three columns is read from its first line. May raise `csv.Error`.
+    The heading row is the one among the first 20 lines that matches the most `headings`, or else
+    has the most cells. A plain list without headings is read from its first line.
+
+    `headings` must be normalised by `plain_key`. May raise `csv.Error`.
     """
     text = re.sub(r'\A(\s*)"?sep=.(?:"|\b|(?=\s))', r"\1", text)
     best, start, delimiter = (-1, -1), 0, ","

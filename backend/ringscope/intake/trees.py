@@ -34,7 +34,7 @@ class Member(NamedTuple):
 
     @property
     def key(self) -> tuple[str, str]:
-        """A key that identifies the person: the platform and id if known, or else the name and id.
+        """A key that identifies the person: (platform, id) if both are known, else (name, id).
 
         The id is preferred because a name may change between two downloads.
         """
@@ -61,7 +61,7 @@ class Student(NamedTuple):
 
     @property
     def key(self) -> tuple[tuple[str, str], ...]:
-        """A key that identifies the submitter. It consists of the keys of all `people`."""
+        """A key that identifies the student or group. It has one entry for each person."""
         return tuple(person.key for person in self.people)
 
     @property
@@ -75,8 +75,8 @@ class FileTree:
     """Files and folders, by relative path. Paths use `/` and stay within the root, which is "".
 
     Attributes:
-        problems: The reason why a nested archive or a linked folder was not opened, by path. It
-            appears in the tree as an empty folder.
+        problems: The reason why a nested archive or a linked folder was not opened, by path. Each
+            of these paths is listed as an empty folder.
         notes: Sentences about assumptions that apply to a folder and its content, by path.
         students: The owner of each student folder. `by_student` fills this in.
         downloads: The learning platform of each downloaded folder. `by_student` fills this in.
@@ -107,7 +107,7 @@ class FileTree:
     def write(self, target: Path, folder: str = "") -> None:
         """Copy the files under `folder` to the directory `target`, keeping their relative paths.
 
-        Existing files are not overwritten. Raises `IntakeError` or `OSError` on failure.
+        Raises `IntakeError` or `OSError` on failure, which includes a file that already exists.
         """
         target.mkdir(parents=True, exist_ok=True)
         prefix = folder and f"{folder}/"
@@ -231,7 +231,10 @@ def _archives(files: Mapping[str, UserFile]) -> list[tuple[str, UserFile]]:
 
 
 def _unpacked_path(tree: FileTree, path: str) -> str:
-    """Remove the archive extension from `path`, unless the result is already in use or hidden."""
+    """Return the path for the content of the archive `path`, such as `ann` for `ann.zip`.
+
+    The extension stays if the shorter path is already in `tree`, or would be hidden.
+    """
     short = ARCHIVE_ENDING.sub("", path)
     return path if short in tree.files or short in tree.folders or is_hidden(short) else short
 
@@ -239,9 +242,10 @@ def _unpacked_path(tree: FileTree, path: str) -> str:
 def _open_nested_archive(
     tree: FileTree, path: str, allowance: Allowance, depth: int, keep_ending: bool = False
 ) -> None:
-    """Replace the archive at `path` in `tree` by its content.
+    """Replace the archive at `path` in `tree` by a folder with its content.
 
-    If the archive is unusable, record a problem instead, so that the other files can still be read.
+    With `keep_ending`, the folder's name keeps the archive's extension. An unusable archive is
+    recorded in `tree.problems`, so that the other files can still be read.
     """
     folder = path if keep_ending else _unpacked_path(tree, path)
     try:

@@ -1,4 +1,4 @@
-"""Parse typed text with the reader from `ringscope.intake.values` that suits a type annotation."""
+"""Convert text that a user has entered to the type that an annotation asks for."""
 
 from contextlib import suppress
 from typing import Any
@@ -11,9 +11,11 @@ from ringscope.intake.values import UnreadableError, read_choice, read_flag, rea
 def read_as(value: object, annotation: Any) -> object:
     """Convert the strings in `value` to the numbers, booleans or choices that `annotation` expects.
 
-    Lists and the dicts for msgspec structs are converted recursively. An invalid string raises
-    `UnreadableError`, unless it is inside a dict. There it is left unchanged, so that msgspec can
-    later report the error with its location.
+    For example, `["1,000"]` becomes `[1000]` for `list[int]`. A dict is converted if `annotation`
+    is a msgspec struct.
+
+    An invalid string raises `UnreadableError`. Inside a dict it is left unchanged instead, so that
+    msgspec can later report the error with its location.
     """
     return _read(value, inspect.type_info(annotation))
 

@@ -47,8 +47,9 @@ _CELL = lazy_pattern(r'"((?>(?:[^"]|"")*))"[,;\t]*')
 def unwrap(text: str) -> NotedText:
     """Remove decoration such as colour codes, prompts, code fences and line numbers from a text.
 
-    Each line keeps its line number, and a note lists what was removed. A prefix is removed only if
-    all non-blank lines have it. A code fence or prompt is removed only at the start or the end.
+    Removed lines are left blank, so that the other lines keep their positions. A prefix is removed
+    only if all non-blank lines have it. A code fence or prompt is removed only at the start or the
+    end. A note in the result lists what was removed.
     """
     text_alone = text.removeprefix("\ufeff")
     plain = TERMINAL_CODES.sub("", text_alone)
@@ -80,7 +81,10 @@ def without_cell_quotes(line: str) -> str:
 
 
 def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
-    """Blank out the lines at the start and the end that match `frame`, unless all lines match."""
+    """Blank out the leading and trailing lines that match `frame`, such as code fences.
+
+    Nothing changes if all lines match.
+    """
     above, below = (len([*takewhile(frame.fullmatch, side)]) for side in (lines, reversed(lines)))
     if above == len(lines):
         return lines
@@ -88,7 +92,7 @@ def _without_frame(frame: re.Pattern[str], lines: list[str]) -> list[str]:
 
 
 def _without_prompts(lines: list[str]) -> list[str]:
-    """Blank out leading and trailing shell prompts, including one attached to the last line."""
+    """Remove the shell prompts before and after pasted output, even if stuck to its last line."""
     *rest, last = lines
     if rest and (first := _PROMPT.fullmatch(rest[0])) and len(first["prompt"] or "") > 1:
         last = last.rstrip().removesuffix(first["prompt"])

@@ -259,8 +259,8 @@ def read_peers(text: str, highest: int) -> list[range]:
 def read_list(text: str) -> list[str]:
     """Split a list such as `1,2,3` into its items. If the list contains `;`, split there instead.
 
-    A comma before three digits with a leading zero, as in `1,000`, may be a thousands separator.
-    Such a list is split at `, `, or raises `UnreadableError` if no comma is followed by a space.
+    A comma as in `1,000` may be a thousands separator. So `1,000, 2,000` is split only at the comma
+    with a space, and `1,000` alone raises `UnreadableError`.
     """
     word = _clean_word(text).removeprefix("[").removesuffix("]")
     if ";" in word:

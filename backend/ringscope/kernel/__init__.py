@@ -40,7 +40,7 @@ COMPILED = os.environ.get("NUMBA_DISABLE_JIT", "0") == "0" and (
 
 
 def uncompiled_notice() -> str | None:
-    """Return a warning for the user if kernels run uncompiled, or None if they are compiled."""
+    """Return a warning for the user if the inner loops run as slow plain Python, or else None."""
     if COMPILED:
         return None
     return (
@@ -55,10 +55,11 @@ def kernel(function: Callable[P, R]) -> Callable[P, R]:
 
 
 def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Callable[P, R]:
-    """Return a copy of `loop` in which the given global names refer to `functions`.
+    """Return a copy of the function `loop` that calls `functions` in place of its own helpers.
 
-    The copy is compiled if all `functions` are. This lets one loop serve several protocols. We
-    could pass the functions as arguments, but numba would then recompile the loop in every process.
+    Each keyword replaces the global of that name. This lets one loop serve several protocols. The
+    copy is compiled if all `functions` are kernels. If we passed them as arguments instead, numba
+    would recompile the loop in every process.
     """
     assert isinstance(loop, FunctionType)
     named = FunctionType(loop.__code__, loop.__globals__ | functions, loop.__name__)

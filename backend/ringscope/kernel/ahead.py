@@ -19,7 +19,7 @@ _MAX_CACHED_BUILDS = 8
 
 
 class KernelCall(NamedTuple):
-    """A kernel together with its argument types, in the notation of `extension.signature_of`."""
+    """A function to compile and its argument types in numba's notation, such as "i8, b1"."""
 
     kernel: Kernel
     signature: str
@@ -106,7 +106,10 @@ def _take(copy: Path, file: Path) -> bool:
 
 
 def _keep(file: Path, copy: Path) -> None:
-    """Cache the build `file` as `copy`, and delete the oldest cached builds. Ignore disk errors."""
+    """Save the built `file` in the cache, at the path `copy`, and delete the oldest builds there.
+
+    Disk errors are ignored.
+    """
     with suppress(OSError):
         copy.parent.mkdir(parents=True, exist_ok=True)
         Path(shutil.copy(file, copy.with_suffix(f".{os.getpid()}"))).replace(copy)

@@ -35,10 +35,10 @@ def cached(function: Callable[..., Any], digest: KernelDigest) -> Any:
 
 
 def _folder_of(function: Callable[..., Any]) -> Path:
-    """Return the cache folder for the current digest of `function`, and delete outdated folders.
+    """Return the cache folder for this version of `function`, and delete those of older versions.
 
-    numba itself checks only the kernel's source file. It would reuse code that was compiled with
-    older kernels and constants from other modules.
+    The folder's name includes a hash of everything that `function` uses. numba itself checks only
+    one source file, so it would miss changes to constants and functions in other modules.
     """
     name = f"{function.__name__.strip('<>')}-{hashed(name_of(function), sys.version)}"
     folders = [home / f"{name}-{digest_of(function).text}" for home in cache_folders()]

@@ -1,4 +1,4 @@
-"""Run protocols that users write themselves. These peers replace the built-in ones in layer 2.
+"""Run protocols that users write themselves, in place of the built-in peers.
 
 Start with `node`, which defines the base class `Node`, and `runner`, which calls its handlers.
 `loading` turns the user's files into a `NodeCode`, `inspection` analyses that code, and `branches`

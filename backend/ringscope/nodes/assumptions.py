@@ -161,8 +161,7 @@ def assumptions_of(
 ) -> Assumptions:
     """Return the assumptions that a node class declares, or the defaults if it has none.
 
-    Only an instance of `Assumptions` counts, so a class may use the name `assumes` for other
-    things.
+    The declaration is a class attribute whose value is an `Assumptions`, normally `assumes`.
 
     Args:
         name: The name of the node, for warnings.
@@ -207,15 +206,18 @@ class Recovery(NamedTuple):
 
     @property
     def has_hard_deadline(self) -> bool:
-        """Whether missing the user's deadline is a violation even if the nodes recover later."""
+        """Whether the user has set a deadline for recovery, and missing it is a violation."""
         return self.is_strict and self.ticks is not None and not self.is_measured
 
     @property
     def is_for_one_size(self) -> bool:
-        """Whether `tolerates` is a positive number, which may not hold for a smaller group."""
+        """Whether the node tolerates a fixed number of failed peers, rather than a minority.
+
+        Such a number may be too high for a smaller group. The result is False for the number 0.
+        """
         return isinstance(self.tolerates, int) and self.tolerates > 0
 
     def may_be_down(self, peers: int) -> int:
-        """Return how many peers may be down in a group of size `peers`. At least one must run."""
+        """Return how many of `peers` peers may be down while the others still have to recover."""
         most = self.tolerates if isinstance(self.tolerates, int) else (peers - 1) // 2
         return min(most, peers - 1)

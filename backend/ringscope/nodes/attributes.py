@@ -32,7 +32,10 @@ class AttributeWatcher:
         self._values: dict[str, AttributeValue] = {}
 
     def changes(self, node: Node) -> dict[str, AttributeValue]:
-        """Return the attributes that changed since the last call. A deleted one maps to None."""
+        """Return the new values of the attributes that changed since the last call.
+
+        A container is reported by its size, as `len(name)`. A deleted attribute maps to None.
+        """
         disk, values = node.disk, node.__dict__.values()
         # Most turns change nothing. This list detects that without converting every value to text.
         fingerprint = [

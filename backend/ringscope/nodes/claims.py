@@ -48,12 +48,12 @@ class Claim(NamedTuple):
 
     @property
     def sees_pauses(self) -> bool:
-        """Whether the function takes a `paused` argument, and so handles paused peers itself."""
+        """Whether the function requires a `paused` argument, and so handles paused peers itself."""
         return "paused" in _extra_parameters(self.function)
 
     @property
     def sees_crashes(self) -> bool:
-        """Whether the function takes a `crashed` argument, with the nodes as they crashed."""
+        """Whether the function requires a `crashed` argument, with the nodes as they crashed."""
         return "crashed" in _extra_parameters(self.function)
 
     def extras(self, paused: Iterable[int], crashed: Iterable[Node]) -> dict[str, Any]:
@@ -70,11 +70,13 @@ def _extra_parameters(function: Callable[..., object]) -> tuple[str, ...]:
 
 
 class Claims(NamedTuple):
-    """The invariants and liveness conditions of a class.
+    """The invariants and liveness conditions of a node class.
 
     Attributes:
-        flawed: Maps "invariant" or "eventually" to advice on how to fix the faulty claims.
-        forms: The form of each liveness condition in `eventualities`.
+        eventualities: The liveness conditions.
+        flawed: Advice on the methods that cannot be checked as they are written. Its keys are
+            "invariant" and "eventually".
+        forms: The name prefix of each liveness condition, such as "eventually_always".
         helpers: Functions that are named like conditions, but are skipped because the node calls
             them.
     """
@@ -188,7 +190,10 @@ def _signature_advice(name: str) -> str:
 
 
 def _suggest_fix(kind: str, name: str, member: object, function: Any) -> str:
-    """Return advice on how to make `function` a valid claim, or "" if it is valid already."""
+    """Return advice on how to make `function` a valid invariant or liveness condition.
+
+    `kind` is "invariant" or "eventually". Returns "" if the name and the signature are valid.
+    """
     is_named = _kind_by_prefix(name) == kind or name == "promise"
     form = _signature_advice(name if is_named else kind)
     if isinstance(member, property) or (

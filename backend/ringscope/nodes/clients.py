@@ -87,7 +87,10 @@ class NodeClients:
                 self.late[transaction] = call
 
     def answer_late(self, now: int, transaction: int, outcome: Outcome, value: object) -> None:
-        """Emit the answer to a timed-out operation in `late`. The client does not receive it."""
+        """Emit an event for an answer that came after the operation `transaction` timed out.
+
+        The operation must be in `self.late`. The client does not receive the answer.
+        """
         if self.late.pop(transaction).started.reads and value is None:
             outcome = "failure"
         # A value that is not JSON must not crash the node.

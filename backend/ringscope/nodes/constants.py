@@ -62,7 +62,10 @@ class NodeConstants(dict[str, Constant]):
         self._formulas: dict[str, ast.expr] = {}
 
     def only(self, is_wanted: Callable[[Constant], bool]) -> "NodeConstants":
-        """Return a copy with only the wanted constants. The copy keeps all formulas."""
+        """Return a copy with only the constants for which `is_wanted` is true.
+
+        The copy can still recompute constants that are derived from others, such as `B = 2 * A`.
+        """
         subset = NodeConstants()
         vars(subset).update(vars(self))
         subset.update((name, constant) for name, constant in self.items() if is_wanted(constant))
@@ -117,9 +120,10 @@ class NodeConstants(dict[str, Constant]):
         return self
 
     def changes(self, given: Mapping[str, ConstantValue]) -> dict[str, Any]:
-        """Apply the overrides in `given`, recompute the formulas, and return the changed values.
+        """Return the constants that get a new value if a scenario sets those in `given`.
 
-        Raises `ValueError` if a formula fails.
+        This includes derived constants such as `B = 2 * A`. Raises `ValueError` if recomputing one
+        of them fails.
         """
         if not given:
             return {}

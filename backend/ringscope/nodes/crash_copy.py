@@ -8,7 +8,10 @@ from ringscope.nodes.node import Node
 
 
 def copy_at_crash(node: Node) -> Node:
-    """Return a deep copy of `node`. Its runner and any uncopyable values are shared instead."""
+    """Return a deep copy of `node`, to keep its state as it was when its peer crashed.
+
+    The `NodeRunner` and any values that cannot be copied are shared with the original.
+    """
     clone = object.__new__(type(node))
     memo: dict[int, Any] = {id(node): clone, id(node._runner): node._runner}
     for name in Node.__slots__:

@@ -42,7 +42,7 @@ class Cut(NamedTuple):
 
 
 class CrashedRunner:
-    """Replaces the runner of a node from its crash until the interrupted handler returns.
+    """Replaces a node's `NodeRunner` after a crash in a handler, so that the rest has no effect.
 
     It discards all output, messages and timers. `remains` is a copy of the node at the crash.
     """
@@ -54,7 +54,10 @@ class CrashedRunner:
         self._stdout, sys.stdout, node._runner = sys.stdout, None, self
 
     def end(self, handler: str) -> Interruption:
-        """Restore stdout, and return what the handler did and what the crash prevented."""
+        """Return a record of what `handler` sent, and which sends and writes the crash prevented.
+
+        Call this when the handler has returned. It also restores stdout.
+        """
         # If it was None, another thread may have silenced stdout and will restore it.
         if self._stdout is not None:
             sys.stdout = self._stdout
@@ -74,7 +77,11 @@ class CrashedRunner:
         ]
 
     def send(self, to: Any, kind: Any, fields: dict[str, Any]) -> None:
-        """Send nothing, but record the targets of the first message kind that was prevented."""
+        """Discard a message that the node sends after its crash.
+
+        For the report, the targets are recorded for the first kind of message that was lost this
+        way.
+        """
         name, targets = kind_name(kind, self._runner.code.members), [*targets_of(to)]
         self._unsent = self._unsent or (name if targets else "")
         if name == self._unsent:

@@ -44,7 +44,10 @@ class RingLayout:
 
 
 class _Code(Protocol):
-    """The part of `NodeCode` that is needed here. Pickling also uses its `layout` attribute."""
+    """The methods of `NodeCode` that `CheckedLayout` uses.
+
+    The object must also have a `layout` attribute, from which a pickled layout is restored.
+    """
 
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]: ...
 

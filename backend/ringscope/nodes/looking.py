@@ -37,9 +37,10 @@ _CONTAINERS = (list, dict, set, deque)
 def look_views(
     runners: Sequence[NodeRunner], now: int, crashed: Mapping[int, NodeRunner] | None = None
 ) -> list[LookView]:
-    """Return a view for each peer at the end of tick `now`, or [] if there is nothing to draw.
+    """Return how the dashboard should draw each peer at the end of tick `now`.
 
-    `crashed` maps peers that are down to their last runners, whose cells are still shown.
+    The list is empty if there is nothing to draw, or if there are more than `MAX_PEERS` peers.
+    `crashed` has the last runner of each peer that is down, so that its table row is still shown.
     """
     if len(runners) > MAX_PEERS:
         return []
@@ -90,7 +91,10 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
 
 
 class _OnlyLooking:
-    """Replaces the runner and `random` while `_look_` runs. It allows only `replicas`."""
+    """Replaces a node's runner and `random` during `_look_`, so that drawing has no side effects.
+
+    It supports `replicas`, and raises `RuntimeError` for everything else.
+    """
 
     def __init__(self, runner: NodeRunner) -> None:
         self.replicas = runner.replicas
@@ -157,7 +161,10 @@ def _arrows(to: Any, peers: int) -> list[int]:
 
 
 def _pointers(to: Any, peers: int) -> dict[int, str]:
-    """Map each target peer to the name of the first pointer to it. Skip pointers that are None."""
+    """Convert `Look.pointers` to a dict that maps each target peer to the pointer's name.
+
+    The first pointer to a peer wins, and pointers that are None are skipped.
+    """
     if isinstance(to, str) or not isinstance(to, Iterable):
         raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")
     found: dict[int, str] = {}

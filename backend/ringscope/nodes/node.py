@@ -106,9 +106,9 @@ class Node:
     def cancel(self, method: Callable[..., object], /, *arguments: Any) -> None:
         """Cancel the timer that `after` set with this method and these arguments, if there is one.
 
-        If `method` is not a method or arguments are missing, nothing is cancelled and you get a
-        warning. It is an error if the timer is not found because an argument was modified after the
-        call to `after`.
+        You get a warning if `method` is not a method, or if the number of arguments is wrong. Do
+        not modify an argument after passing it to `after`. The timer then cannot be found, which is
+        an error.
         """
         self._runner.cancel_timer(method, arguments)
 
@@ -129,10 +129,11 @@ class Node:
         return list(self._runner.replicas(key))
 
     def say(self, sentence: str) -> None:
-        """Report what this peer is doing. The sentence becomes an event and a caption in the story.
+        """Report what this peer is doing, in a sentence that the dashboard shows.
 
-        The sentence is cut to 120 characters. The story shows up to twelve sentences. It picks the
-        first after each fault, and the first of each wording, ignoring any numbers in it.
+        The sentence is cut to 120 characters, and becomes an event. Up to twelve sentences also
+        become captions in the story, which presents the run as a series of scenes. The story picks
+        the first sentence after each fault, and the first of each wording, ignoring numbers.
         """
         self._runner.say(sentence)
 

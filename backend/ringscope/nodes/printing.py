@@ -14,7 +14,7 @@ MAX_CHARACTERS = 10_000
 
 @contextmanager
 def reporting_prints(now: int, peer: int, emit: Emit) -> Iterator[None]:
-    """Emit a `NodePrinted` event for each line that is printed inside the block.
+    """Emit a `NodePrinted` event for each line printed inside the block, up to a size limit.
 
     This replaces `sys.stdout`, so only one thread may use it at a time.
     """
@@ -28,7 +28,7 @@ def reporting_prints(now: int, peer: int, emit: Emit) -> Iterator[None]:
 
 
 class _Tee:
-    """Forwards writes to `out`, unless that is None, and keeps the first of them in `text`."""
+    """A stream that forwards its output to `out`, if given, and keeps the beginning in `text`."""
 
     def __init__(self, out: Any) -> None:
         self._out, self.text = out, ""

@@ -37,7 +37,7 @@ _WORDS = {
 
 
 def scale_of(peers: int, keys: int) -> int:
-    """Return the factor by which the limits grow for a run with this many peers and keys.
+    """Return the factor by which to raise the limits on messages and log lines for a large run.
 
     It is cubic in `peers`, because every peer may forward every heartbeat to every other peer.
     """
@@ -79,7 +79,7 @@ class Allowance:
 
     @property
     def is_spent(self) -> bool:
-        """Whether enough excess messages or lines have been traced, so that the run has to stop."""
+        """Whether the run must stop: the limit is exceeded, and enough evidence is collected."""
         return len(self.deeds) >= _TRACED_EXCESS
 
     def end_tick(self) -> None:
@@ -140,9 +140,10 @@ class Allowance:
 
 
 def dominant_stack(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
-    """Return the deepest stack (a line and its callers) shared by more than half of `stacks`.
+    """Return the call stack that is responsible for most of `stacks`.
 
-    Stacks list the innermost line first. If there is no majority, return the most frequent one.
+    This is the longest chain of outer calls that more than half of them share. If there is none, it
+    is the most frequent chain. All stacks list the innermost call first.
     """
     counts = Counter[tuple[Caller, ...]]()
     for stack, count in Counter(stacks).items():
@@ -152,7 +153,7 @@ def dominant_stack(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
 
 
 def _describe_trigger(deeds: Sequence[ExcessOutput]) -> str:
-    """Return a sentence on which kind of incoming message caused most of the `deeds`, if any."""
+    """Return a sentence on which incoming messages caused the excess output in `deeds`."""
     [(handled, count)] = Counter(deed.handled for deed in deeds).most_common(1)
     if not handled:
         return "It did so without handling a message."
@@ -165,7 +166,10 @@ def _describe_trigger(deeds: Sequence[ExcessOutput]) -> str:
 
 
 def _is_helper(code: NodeCode, place: Caller) -> bool:
-    """Return whether the function at `place` has several callers, so a caller should be blamed."""
+    """Return whether the function at `place` seems to be called from several source lines.
+
+    Excess output of such a helper is blamed on its caller instead.
+    """
     text = code.sources.modules.get(place.file, "") if code.sources else ""
     calls = re.findall(rf"(?m)^(?![ \t]*(?:#|//|/?\*)).*\b{re.escape(place.function)}\s*\(", text)
     return len(calls) - 1 > 1  # One of the matches is the definition.
@@ -187,7 +191,11 @@ class Failures:
         self._has_limits, self._has_looped = has_limits, False
 
     def add(self, error: NodeFailed, emit: Emit, is_endless: bool) -> None:
-        """Emit `error` and crash its peer at the end of the tick, unless the run stops instead."""
+        """Emit `error`, and mark its peer to crash at the end of the tick.
+
+        `is_endless` means that the error is an endless loop. With limits, a second endless loop
+        stops the whole run instead. After a stop, errors are ignored.
+        """
         if self.stop:
             return
         if is_endless and self._has_looped:  # Every further peer would waste as much time.
@@ -199,7 +207,10 @@ class Failures:
         self.peers.append(error.peer)
 
     def end_tick(self, now: int, running: Callable[[], list[int]], emit: Emit) -> Sequence[int]:
-        """Return the peers that crash in this tick. If the run was stopped, that is all of them."""
+        """Return the peers that crash in this tick because their code failed.
+
+        If the run was stopped, all running peers crash, and a failure is emitted for each.
+        """
         if stop := self.stop:
             for peer in sorted(running(), key=lambda peer: peer != stop.peer):
                 if peer not in self.peers:

@@ -207,7 +207,7 @@ class NodeRunner:
         }
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the node's state as text, for the hash with which two runs are compared."""
         timers = [(timer.due, timer.arguments) for timer in self._timers.values()]
         random_state = self.node.random.getstate()[1][-2:] if self.is_running else ()
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
@@ -236,7 +236,10 @@ class NodeRunner:
     def start_operation(
         self, now: int, request: QueryRequest, shown: str | None, ring: Ring, quorum: int
     ) -> int:
-        """Start a client operation and queue its handler. Return `now`, the tick it is due in."""
+        """Start a client operation and queue its handler. Return the tick in which that runs.
+
+        The result is always `now`. `shown` is the value to put in the operation's start event.
+        """
         client, kind, key, value = request.transaction, request.kind, request.key, request.value
         replicas, quorum = (
             (ring.replicas(key), quorum) if self._host.features.uses_ring else ((), 0)
@@ -260,11 +263,14 @@ class NodeRunner:
         self._request("leave")
 
     def is_overdue(self, now: int) -> bool:
-        """Return whether skipping this tick made the peer miss a timer or its `tick` handler."""
+        """Return whether the peer has work due by tick `now`: a timer or its `tick` handler."""
         return bool(self._tick) or any(timer.due <= now for timer in self._timers.values())
 
     def forget_reads(self) -> None:
-        """Discard an invariant's reads of `store`, so they are not credited to the next handler."""
+        """Forget which keys of the node's `store` were read since the last handler ended.
+
+        Otherwise the reads of an invariant would be reported as reads of the next handler.
+        """
         self._store.store.touched.clear()
 
     def abort_pending(self, now: int) -> None:
@@ -326,11 +332,11 @@ class NodeRunner:
     # --- handlers ---------------------------------------------------------------------------
 
     def _own_class(self) -> type[Node]:
-        """Return the class for this peer's node, with its own copy of mutable class attributes.
+        """Return the class for this peer's node, so that peers share no mutable class attributes.
 
-        `_start` copies lists, dicts and sets to the instance. Other mutable values go into a
-        subclass, because instance attributes would alter the events and hashes of stored runs.
-        Under the oldest rules, all peers share these values.
+        If the user's class has mutable values other than lists, dicts and sets, the result is a
+        subclass with copies of them. Copying them to the instance would alter the events and hashes
+        of stored runs. Under the oldest `RULES`, the peers do share these values.
         """
         cls, state = self._host.node_class, self._code.class_state
         if state and self._host.features.are_observed:
@@ -435,9 +441,10 @@ class NodeRunner:
         return result
 
     def _crash_if_due(self, kind: str, count: int) -> None:
-        """Crash the peer if its crash point triggers on the last `count` messages in the outbox.
+        """Crash the peer in the middle of the current send, if a fault asks for that.
 
-        For a reply to a client, `kind` is "" and `count` is 0.
+        The send consists of the last `count` messages in the outbox. For a reply to a client,
+        `kind` is "" and `count` is 0.
         """
         outbox, point = self._outbox, self._crash_points.get(self._peer)
         if point is None or self._first_sent is None:
@@ -454,10 +461,10 @@ class NodeRunner:
         self._crashed = CrashedRunner(self.node, Cut(place, kind, told, untold))
 
     def _check_has_run(self, handler: Callable[..., object], results: list[Any]) -> None:
-        """Report a handler that only created a generator or coroutine, which will never be run.
+        """Report a handler that returned a generator or coroutine which will never run.
 
-        `results` holds our only reference to the result of `handler`. If the result outlives that
-        reference, the node has kept it and may run it later.
+        `results` is a list with just the handler's result, so that we can drop our only reference
+        to it. If the result is still alive then, the node has kept it and may run it later.
         """
         compiled = _find_unstarted_code(results[0])
         if compiled is None:
@@ -491,7 +498,7 @@ class NodeRunner:
         self._store.report(self._now, self._transaction)
 
     def _count_outbox(self, allowance: Allowance) -> None:
-        """Charge this turn's messages to `allowance`, and stop the run if it is used up."""
+        """Count this turn's messages against the run's limit, and stop the run if it is used up."""
         allowance.room -= len(self._outbox)
         if allowance.is_spent:
             failures = self._host.failures

@@ -50,7 +50,10 @@ for _name in ("update", "clear", "popitem", "__ior__"):
 
 
 def _is_refused(call: ClientCall, current: str | None) -> bool:
-    """Return whether a key-value operation must fail on a peer whose value is `current`."""
+    """Return whether the operation `call` must fail on a peer that holds `current` for its key.
+
+    For example, an update fails if `current` is None, which means that the key is missing.
+    """
     op = call.started
     return not op.request and not OPERATIONS[op.kind].allows(current, op.operands)
 
@@ -100,7 +103,11 @@ class StoreWatcher:
                 self._change(now, key, new, writer, is_write)
 
     def _value(self, key: str, entry: object) -> str | None:
-        """Extract the client's value from an entry like `(version, value)`. None means deleted."""
+        """Return the value that a client wrote, from a store entry such as `(version, value)`.
+
+        Returns None if the key is missing or deleted, and the entry as text if it is not
+        recognised.
+        """
         if entry is None or type(entry) is str:
             return entry
         fields = getattr(entry, "__dict__", None) or entry

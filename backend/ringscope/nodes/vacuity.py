@@ -49,17 +49,18 @@ _SIMULATOR_ATTRIBUTES = "id", "now", "peers"
 
 
 class VacuityTracker:
-    """Tracks each invariant of one run until a value that it reads changes.
+    """Finds the invariants that prove nothing in a run, because the values they read never change.
 
-    Invariants are identified by their index in `code.invariants`.
+    An invariant is *exercised* once such a value changes. Invariants are identified by their index
+    in `code.invariants`.
 
     Args:
         exercised: Indexes of the exercised invariants. The tracker adds to this set and skips the
             invariants already in it, so a failure search can share one set between runs.
 
     Attributes:
-        unchanged: Maps each invariant that is still tracked to the paths that it reads, or to None
-            if they have to be recorded at the next `check`.
+        unchanged: Maps each invariant that is not exercised yet to a record of what it reads, or to
+            None if that has to be recorded at the next `check`.
     """
 
     def __init__(self, code: NodeCode, exercised: set[int]) -> None:
@@ -77,10 +78,10 @@ class VacuityTracker:
     def check(
         self, running: list[NodeRunner], paused: Collection[int], crashed: Sequence[Node]
     ) -> bool:
-        """Compare the nodes with their baselines at the end of a tick.
+        """Remove the invariants whose inputs have changed from `unchanged`. Call this every tick.
 
-        Returns True if the caller should report `unchanged`: on the first call, and whenever an
-        invariant has just become exercised. Always returns False once nothing is tracked.
+        Returns whether the caller should report `unchanged`, which is on the first call and after a
+        removal. Returns False if `unchanged` was already empty.
         """
         if not self.unchanged:
             return False
@@ -117,17 +118,17 @@ class VacuityTracker:
 
 
 class _ValueChanged(BaseException):
-    """Aborts an invariant that is about to use a baseline value which is out of date.
+    """Aborts a trial call of an invariant when it reads a value that has changed in the run.
 
     This is a `BaseException` so that `except Exception` in the user's code does not catch it.
     """
 
 
 class _ReadSet:
-    """The paths that one invariant reads, with their baseline values.
+    """Records which values one invariant reads from the nodes, and what they were initially.
 
     Attributes:
-        is_reusable: False if the invariant reads `node.now`. It may then read other paths in a
+        is_reusable: False if the invariant reads `node.now`. It may then read other values in a
             later tick, so it has to be recorded again after every tick.
         paused: The invariant's `paused` argument, or None if it has no such parameter.
     """
@@ -143,7 +144,7 @@ class _ReadSet:
     ) -> None:
         """Call `invariant` with proxies for the nodes, and record what it reads.
 
-        If the invariant is false or raises an exception, it counts as exercised.
+        If the invariant is false or raises an exception, `has_changed` returns True from then on.
         """
         if not (nodes or invariant.sees_crashes):
             return
@@ -163,17 +164,20 @@ class _ReadSet:
         return [_Proxy(self, node, (), self._baselines[node.id]) for node in nodes]
 
     def add(self, node: Node, path: _Path, baseline: object) -> None:
-        """Add `path` to the set. Raise `_ValueChanged` if it is new and differs from `baseline`."""
+        """Record that the value at `path` in `node` was read. Its initial value is `baseline`.
+
+        On the first read, raise `_ValueChanged` if the current value differs from `baseline`.
+        """
         if (key := (id(node), path)) not in self._paths:
             self._paths[key] = node, path, baseline
             if _any_changed([self._paths[key]]):
                 raise _ValueChanged
 
     def read(self, node: Node, path: _Path, baseline: object) -> object:
-        """Record a read of `path`, and return the value that the invariant should see.
+        """Record a read of `path` in `node`, and return its initial value `baseline`.
 
-        Dicts and instances of the user's classes are wrapped in another proxy, and only their type
-        is recorded here. That way, a change to a key or field that is never read does not count.
+        A dict or an instance of a user's class is returned as a proxy, which records the keys and
+        fields that are read. That way, a change to one that is never read does not count.
         """
         proxy_class = _find_proxy_class(cast(type, type(baseline)))
         if proxy_class is None:
@@ -183,7 +187,7 @@ class _ReadSet:
         return proxy_class(self, node, path, baseline)
 
     def has_changed(self) -> bool:
-        """Return whether a recorded value differs from its baseline, or recording has failed."""
+        """Return whether a value that the invariant reads has changed, or recording has failed."""
         return self._is_changed or _any_changed(self._paths.values())
 
 
@@ -207,7 +211,7 @@ def _get_type(value: object, *_: object) -> type:
 
 
 class _Proxy:
-    """Returns the baseline attributes of a node, or of an object inside it, and records reads."""
+    """Acts like a node, or an object inside it, as it was initially, and records all reads."""
 
     # One slot with an unusual name, so that it does not hide an attribute of the user's class.
     __slots__ = ("_of_",)
@@ -235,12 +239,15 @@ class _Proxy:
 
 
 def _binds_to_instance(value: object, name: str) -> bool:
-    """Return False if `name` is a static method, or is shadowed by an instance attribute."""
+    """Return whether `value.name` is an ordinary method or property of its class.
+
+    It is not if it is a static method, or if an instance attribute hides it.
+    """
     return getattr_static(value, name) is getattr(type(value), name)
 
 
 class _ObjectProxy(_Proxy):
-    """A proxy for an object inside a node. `==`, `len` and similar operations read all of it."""
+    """Records reads of an object in a node. `==`, `len` and so on count as reading all of it."""
 
     __slots__ = ()
 
@@ -316,10 +323,10 @@ def _copy_node(node: Node, class_state: Iterable[str]) -> Node:
 
 
 def _external_state(function: Any) -> list[object] | None:
-    """Return a comparable snapshot of the containers outside the nodes that an invariant uses.
+    """Return a snapshot of the containers outside the nodes that the invariant `function` uses.
 
-    An invariant may keep a history in such a container, although most are constants. Returns None
-    if the containers cannot be found or compared.
+    Comparing two snapshots shows whether it keeps a history, for example in a global list. Returns
+    None if the containers cannot be found or compared.
     """
     if not isinstance(function := unwrap(getattr(function, "__func__", function)), FunctionType):
         return None

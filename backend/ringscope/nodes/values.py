@@ -64,7 +64,10 @@ def _is_like_repr(value: Any) -> bool:
 
 
 def is_plain_container(value: object) -> bool:
-    """Return whether `value` is a list, dict or set, which each peer copies from its class."""
+    """Return whether `value` is a list, dict or set.
+
+    If a node class has such an attribute, each peer gets its own copy.
+    """
     return isinstance(value, list | dict | set)
 
 
@@ -99,10 +102,10 @@ def short_text(value: object) -> str:
 
 
 class SetText:
-    """Computes the `short_text` of one large set incrementally, as the set changes.
+    """Formats one large set repeatedly as short text, without converting all elements each time.
 
-    The text is sorted, so it depends on every element. While the set only grows, only the new
-    elements have to be converted.
+    The text shows the elements that sort first. While the set only grows, only the new elements
+    have to be converted.
     """
 
     def __init__(self) -> None:
@@ -125,7 +128,7 @@ class SetText:
 
 
 def _is_constant(value: object) -> bool:
-    """Return whether the value cannot change, so that its text stays the same."""
+    """Return whether `value` is a string, an integer or a tuple of those, and so cannot change."""
     return all(map(_is_constant, value)) if type(value) is tuple else type(value) in (str, int)
 
 
@@ -143,7 +146,7 @@ class NodeMessage:
         self.kind, self.keys, self.transaction, self.body = kind, keys, transaction, body
 
     def state_for_hash(self) -> object:
-        """Return the state that `state_hash` covers."""
+        """Return the message's content, for the hash with which two runs are compared."""
         return self.kind, self.transaction, describe(self.fields())
 
     def fields(self) -> dict[str, Any]:
@@ -152,7 +155,7 @@ class NodeMessage:
         return fields
 
     def details(self) -> str:
-        """Format the message like `text`, but shorten each field separately to show more."""
+        """Format the message as a call such as `vote(term=3)`, shortening each field separately."""
         fields = (f"{name}={shorten(describe(value))}" for name, value in self.fields().items())
         return f"{self.kind}({', '.join(fields)})"
 
@@ -169,10 +172,10 @@ def describe_error(error: BaseException) -> str:
 
 
 def kind_name(kind: object, members: Container[str]) -> str:
-    """Return the string for a message kind, so that its handler is called `on_` plus that string.
+    """Return the name of the message kind `kind`, such as "vote" for the handler `on_vote`.
 
-    For an enum member, try its string value and then its name, and prefer the one that has a
-    handler among the class's `members`.
+    For an enum member, the candidates are its string value and its name. The first one that has a
+    handler in `members`, the attribute names of the node's class, is preferred.
     """
     names = [f"{kind}"]
     if isinstance(kind, Enum):

@@ -28,7 +28,7 @@ class CppProfile(SearchProfile):
     breaks_on_hyphens = False
 
     def starting_point(self) -> Scenario:
-        """Return the scenario, without its timeline if that is just the default example."""
+        """Return the scenario to add faults to. A default example timeline is removed from it."""
         return assignment.without_example(self.scenario)
 
     def own_classes(self) -> Sequence[str]:
@@ -36,7 +36,7 @@ class CppProfile(SearchProfile):
         return assignment.course_classes(self.scenario)
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
-        """Return a random schedule of the class `faults` that stays within the assignment."""
+        """Return a random scenario of the fault class `faults`, within the assignment's limits."""
         return assignment.course_schedule(self.starting_point(), faults, operations, randbelow)
 
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
@@ -44,9 +44,9 @@ class CppProfile(SearchProfile):
         return assignment.one_at_a_time(actions, self.scenario)
 
     def message_kinds(self) -> Sequence[str]:
-        """Return the kinds of membership messages and store messages.
+        """Return the kinds of messages that the membership protocol and the store can send.
 
-        The last kind of each layer is left out, because it stands for unknown messages.
+        The placeholder kinds that stand for unrecognised messages are left out.
         """
         return [*self.offered.gossip[:-1], *super().message_kinds()[:-1]]
 

@@ -57,9 +57,9 @@ class SearchProfile:
         return self.scenario
 
     def own_classes(self) -> Sequence[str]:
-        """Return the fault classes that this profile generates itself, with `own_schedule`.
+        """Return the names of the fault classes that `own_schedule` generates for these peers.
 
-        If there are any, they replace the default classes.
+        If there are any, a search uses them instead of the default fault classes.
         """
         return ()
 
@@ -68,7 +68,7 @@ class SearchProfile:
         raise NotImplementedError
 
     def stretches(self) -> Sequence[int]:
-        """Return the time scales from which each swarm schedule draws a factor for its durations.
+        """Return factors for scaling the durations of faults. Each swarm schedule picks one.
 
         A factor of 1 suits peers whose messages take one tick, and that replace a leader within 30
         ticks. A long scenario gets larger factors too, because its peers may have long timeouts.
@@ -76,27 +76,28 @@ class SearchProfile:
         return range(1, max(1, self.scenario.ticks // 250) + 1)
 
     def liveness_interval(self) -> int:
-        """Return n, such that every nth swarm schedule ends with a long fault-free period.
+        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
 
-        Liveness can be checked only in such a period, but it costs many ticks.
+        Such a schedule must end with a long fault-free period, which costs many ticks.
         """
         return 9
 
     def watch_ticks(self, number: int) -> int:
-        """Return for how many ticks swarm schedule `number` continues after liveness is due.
+        """Return how many extra ticks schedule `number` runs after the deadline for recovery.
 
-        These extra ticks can reveal a condition that becomes true but does not stay true.
+        These ticks can reveal a liveness condition that becomes true but does not stay true.
         """
         return 0
 
     def writes_after_recovery(self) -> bool:
-        """Return whether clients check progress with writes after the final fault-free period."""
+        """Return whether a schedule ends with writes that check that the peers have recovered."""
         return False
 
     def may_limit_lost_state(self) -> bool:
-        """Return whether most schedules should crash at most `max_lost_peers` different peers.
+        """Return whether most schedules should crash only a few different peers.
 
-        This is useful if more crashes would exempt the run from consistency and durability.
+        Consistency and durability are not checked once too many peers have lost their state.
+        `max_lost_peers` gives the limit.
         """
         return False
 
@@ -117,7 +118,7 @@ class SearchProfile:
         return self.offered.messages or ()
 
     def source(self) -> str:
-        """Return the node's Python source, which is scanned for possible roles, or "" if none."""
+        """Return the node's Python source, or "". Coverage scans it for roles such as "leader"."""
         return ""
 
     def probing(self) -> AbstractContextManager[None]:
@@ -131,13 +132,14 @@ class SearchProfile:
     # --- the result of a search -----------------------------------------------------------------
 
     def listed_properties(self) -> Collection[str]:
-        """Return the properties that the author listed explicitly, which a search must check."""
+        """Return the properties that the node's author declared. A search must check them all."""
         return ()
 
     def advise_on_skipped(self, reason: str) -> str:
-        """Return advice on how to avoid schedules being skipped for `reason`, or "".
+        """Return advice on how to get more schedules checked, or "".
 
-        `reason` is the name of an exemption.
+        `reason` names why a property was not checked in some schedules, such as "outside" for a run
+        outside the node's assumptions.
         """
         return ""
 
@@ -152,9 +154,10 @@ class SearchProfile:
     # --- findings -------------------------------------------------------------------------------
 
     def check_judged(self) -> None:
-        """Raise `ScenarioError` if a node's condition or member list could not be checked.
+        """Raise `ScenarioError` if a mistake in the node's code prevents some check.
 
-        This is called after a search without violations, which must then not count as a pass.
+        An example is a misnamed invariant. A search calls this if it found no violation, so that
+        such a node does not pass.
         """
         if fixes := self.offered.flawed_claims:
             name, fix = self.offered.name, " ".join(fixes.values())
@@ -165,7 +168,10 @@ class SearchProfile:
         return ()
 
     def may_shrink_to(self, variant: Scenario) -> bool:
-        """Return whether shrinking may use `variant`, which must not demand more of the peers."""
+        """Return whether `variant` may replace the scenario when a failing run is shrunk.
+
+        A variant is refused if it demands something that the peers are not designed for.
+        """
         return True
 
     def explain(self, seed: int, broken: Violation) -> Remarks:
@@ -173,11 +179,14 @@ class SearchProfile:
         return explain_violation(RunInputs.of(self.scenario, seed), broken.property)
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return the kinds of faults in a finding that the author could forbid by an assumption."""
+        """Return the kinds of faults, such as message loss, that the violation `broken` needs.
+
+        Each is paired with the assumption that the node could declare to forbid it.
+        """
         return []
 
     def advise(self, seed: int, broken: Violation) -> Iterator[str]:
-        """Yield notes on situations in a finding that the peers may not be designed to handle."""
+        """Yield notes for the user if `broken` may stem from a case the peers need not handle."""
         yield from ()
 
     def repeat_advice(self) -> str:

@@ -32,13 +32,14 @@ class ProgramProfile(PythonProfile):
 
     @property
     def _can_kill(self) -> bool:
-        """Whether the fault `KILL` can be used, which it cannot if an operation is named "kill"."""
+        """Whether the fault `KILL` is available. A client operation named "kill" hides it."""
         return "kill" not in self._program.operations
 
     def crash(self, tick: int, peer: int) -> Fail:
         """Return either a process kill (`Kill`) or a power cut (`Fail`) of `peer` at `tick`.
 
-        The choice depends on the parity of `tick + peer`, so each occurs about half of the time.
+        Each occurs about half of the time. If the program has a client operation named "kill", the
+        result is always a power cut.
         """
         return Kill(tick, peer) if self._can_kill and (tick + peer) % 2 else Fail(tick, peer)
 
@@ -49,18 +50,19 @@ class ProgramProfile(PythonProfile):
         return (action for action in known if not isinstance(action, Join))
 
     def stretches(self) -> Sequence[int]:
-        """Return time scales that match how long the program took to detect a crash in its trial.
+        """Return factors for scaling the durations of faults to the program's timeouts.
 
-        A fault has to last longer than the timeouts that it is meant to trigger.
+        They are based on how long the program took to detect a crash in a trial run. A fault has to
+        last longer than the timeouts that it is meant to trigger.
         """
         pace = self._program.pace
         usual = max(1, round((pace.detected or pace.settled or 0) / _USUAL_TICKS))
         return usual, 2 * usual, 3 * usual
 
     def liveness_interval(self) -> int:
-        """Return n, such that every nth swarm schedule ends with a long fault-free period.
+        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
 
-        It is 1 for a program with a member list, since most of its bugs show only in such a period.
+        It is 1 for a program with a member list, since most of its bugs show only in that check.
         """
         return 1 if self.offered.has_member_lists else super().liveness_interval()
 
@@ -77,9 +79,9 @@ class ProgramProfile(PythonProfile):
         return nullcontext()
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return the kinds of faults that a finding needs, which may include a power cut.
+        """Return the kinds of faults, such as message loss, that the violation `broken` needs.
 
-        A power cut is needed if the violation disappears when every `Fail` is replaced by a `Kill`.
+        They include a power cut if the violation disappears when only the processes are killed.
         """
         needs, lines = super().needs(seed, broken), self.scenario.timeline
         kills = tuple(

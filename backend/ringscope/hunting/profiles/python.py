@@ -43,7 +43,11 @@ _MAX_WATCH_TICKS = 300
 
 
 class PythonProfile(SearchProfile):
-    """The search profile for a Python node. Its protocol is unknown, so the swarm is used most."""
+    """The failure search's settings for a node that a user has written as a Python class.
+
+    The protocol is unknown, so most schedules choose their faults by watching the run (see
+    `swarm`).
+    """
 
     unfit_classes = STORE_CLASSES
     draws_timeouts = crashes_within_steps = True
@@ -60,20 +64,19 @@ class PythonProfile(SearchProfile):
         return cast(NodeCode, self.scenario.code)
 
     def liveness_interval(self) -> int:
-        """Return n, such that every nth swarm schedule ends with a long fault-free period.
+        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
 
-        Convergent workloads and liveness conditions can be checked only then, so they get a lower
-        n.
+        Nodes with liveness conditions or a `Convergent` workload are checked more often.
         """
         if (workload := self.offered.workload) and issubclass(workload.cls, Convergent):
             return 1
         return 3 if self.offered.eventualities else super().liveness_interval()
 
     def watch_ticks(self, number: int) -> int:
-        """Return for how many ticks swarm schedule `number` continues after liveness is due.
+        """Return how many extra ticks schedule `number` runs after the deadline for recovery.
 
-        Every third schedule that checks liveness continues for longer, to catch conditions that
-        become false again only after a while.
+        It is 0 if the node has no property that must stay true. Every third schedule that checks
+        liveness runs longer, to catch conditions that become false again only after a while.
         """
         scenario, has_conditions = self.scenario, bool(self.offered.eventualities)
         if not has_conditions and _LASTING.isdisjoint(self.offered.properties or ()):
@@ -85,15 +88,19 @@ class PythonProfile(SearchProfile):
         return least if has_conditions else 0
 
     def writes_after_recovery(self) -> bool:
-        """Return whether clients check progress with writes after the final fault-free period.
+        """Return whether a schedule ends with writes that check that the peers have recovered.
 
-        They do not if the node's operations may block, because a timeout would then prove nothing.
+        The node must promise progress. Its operations must not block, or else a timeout would prove
+        nothing.
         """
         may_wait = self.offered.may_block or self.offered.waiting
         return "progress" in (self.offered.properties or ()) and not may_wait
 
     def may_limit_lost_state(self) -> bool:
-        """Return whether the node promises consistency or durability, but uses no disk."""
+        """Return whether most schedules should crash only a few different peers.
+
+        They should if the node promises consistency or durability but has no disk to survive on.
+        """
         has_data = not {*STORE_PROPERTIES}.isdisjoint(self.offered.properties or ())
         return has_data and crash_loses_state(self.scenario)
 
@@ -102,9 +109,10 @@ class PythonProfile(SearchProfile):
         return () if self._code.cls.properties is None else self.offered.properties or ()
 
     def advise_on_skipped(self, reason: str) -> str:
-        """Return advice on how to avoid schedules being skipped for `reason`, or "".
+        """Return advice on how to get more schedules checked, or "".
 
-        `reason` is the name of an exemption.
+        `reason` names why a property was not checked in some schedules, such as "outside" for a run
+        outside the node's assumptions.
         """
         scenario, assumed = self.scenario, self.scenario.assumptions
         if reason == OUTSIDE:
@@ -121,7 +129,10 @@ class PythonProfile(SearchProfile):
         return ""
 
     def advise_on_unchecked(self, name: str) -> str:
-        """Suggest removing the unchecked property `name` from `properties`, if the node has it."""
+        """Return advice to stop declaring the property `name`, which no schedule has checked.
+
+        Returns "" if `name` is not one of the node's properties.
+        """
         if name not in (self.offered.properties or ()):
             return ""
         advice = "If the node does not promise it, declare properties = [...] without it."
@@ -130,7 +141,10 @@ class PythonProfile(SearchProfile):
         return advice
 
     def advise_on_tolerance(self) -> str:
-        """Suggest declaring `tolerates` if peers may crash and the node does not declare it."""
+        """Return advice to declare `tolerates`, so that liveness is checked with a peer down.
+
+        Returns "" if the node already declares it, or if no peer may crash.
+        """
         scenario = self.scenario
         may_crash = scenario.assumptions.most_crashed(scenario.peers) and scenario.peers > 1
         if self.offered.recovery.tolerates or not may_crash:
@@ -164,13 +178,16 @@ class PythonProfile(SearchProfile):
         return code_coverage(self._code, taken) if taken else CodeCoverage()
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
-        """Return the settings that shrinking must keep. For progress, these include the timeout."""
+        """Return the settings that shrinking must keep, since the node may rely on them.
+
+        If `broken` is a violation of progress, they include the operation timeout.
+        """
         return (*RELIED_ON, "operation_timeout") if broken.property == "progress" else RELIED_ON
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return the kinds of faults that a finding needs, such as a lost message.
+        """Return the kinds of faults, such as message loss, that the violation `broken` needs.
 
-        If it needs no fault, the result may say that it needs a very small group.
+        If it needs no fault, the result may instead name a very small group as its cause.
         """
         return needs_of(self.scenario, seed, broken.tick) or [*self._needs_size(seed, broken)]
 
@@ -220,7 +237,10 @@ class PythonProfile(SearchProfile):
             yield f"If it need not recover from this, write properties = {others} in its class."
 
     def _needs_size(self, seed: int, broken: Violation) -> Iterator[Need]:
-        """Yield a `Need` if a fault-free run fails with one or two peers but passes with more."""
+        """Yield a `Need` for a small group if the violation `broken` goes away with more peers.
+
+        This is tested only for a run that has no faults and at most two peers.
+        """
         scenario = self.scenario
         has_faults = any(isinstance(action, Fault) for action in scenario.timeline)
         if has_faults or "peers" in self.offered.assumptions.declared:
@@ -237,9 +257,9 @@ class PythonProfile(SearchProfile):
 
 
 def passes_property(scenario: Scenario, seed: int, broken: Violation) -> bool:
-    """Run `scenario`, and return whether the property that `broken` violated now passes.
+    """Return whether the property that `broken` is about holds in a run of `scenario`.
 
-    A property that had nothing to check passes. One whose verdict is still open does not.
+    A property that had nothing to check counts as holding. An undecided one does not.
     """
     verdicts = (verdict for verdict in judge_run(scenario, seed) if verdict.name == broken.property)
     return any(verdict.standing == "holds" or verdict.is_unchecked for verdict in verdicts)

@@ -4,9 +4,10 @@ from ringscope.hunting.profiles.profile import SearchProfile
 
 
 class StoreProfile(SearchProfile):
-    """The search profile for the built-in store.
+    """The failure search's settings for the built-in store.
 
-    The swarm is off by default, because the fault classes in `aimed` test this store better.
+    The generic fault class "swarm" is off by default. The classes in the module `aimed` are
+    designed for this store, and test it better.
     """
 
     unfit_classes = ("swarm",)

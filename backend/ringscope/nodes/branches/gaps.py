@@ -121,9 +121,9 @@ def _fixed_conditions(function: Function, taken: frozenset[int], file: str) -> I
 def protocol_functions(code: NodeCode) -> Sequence[Function]:
     """Return the functions that count for coverage: the node's methods and the functions they use.
 
-    This omits functions without probes, and functions that ran at import, when nothing is recorded.
-    It also omits code that only checks or displays the node: invariants, liveness conditions, the
-    workload's model, `_look_`, and their helpers.
+    Invariants, liveness conditions, the workload's model, `_look_` and their helpers are left out,
+    because they only check or display the node. So are functions that could not be measured, for
+    example because they ran at import.
     """
     probed = probed_code(code)
     functions = [func for func in probed.functions if (func.file, func.lines[0]) in probed.places]
@@ -148,7 +148,10 @@ def _names(function: Function) -> list[str]:
 
 
 def _closure(roots: Iterable[Function], functions: Sequence[Function]) -> set[Function]:
-    """Return `roots` and all `functions` that they refer to, transitively, by name or by class."""
+    """Return `roots` and all `functions` that they use, directly or indirectly.
+
+    A function counts as used if its name or the name of its class is mentioned.
+    """
     found = {*roots}
     new = [*found]
     while new:
