@@ -1,4 +1,4 @@
-"""Collect the errors in a user's node, which every command must report."""
+"""Collect the exceptions and invariant violations of a user's node, for commands to report."""
 
 from ringscope.events import AnyEvent, InvariantViolated, NodeFailed
 from ringscope.phrasing import pluralize
@@ -26,7 +26,7 @@ class NodeErrors:
 
     @property
     def text(self) -> str:
-        """A description of the first error and the number of later ones, or "" if there is none."""
+        """A message with the first error and the number of later ones, or "" without errors."""
         if len(self.events) < 2:
             return "".join(event.text for event in self.events)
         stop = f" Ringscope stopped all peers at tick {self.stop.tick}." if self.stop else ""

@@ -32,8 +32,8 @@ def quote(peers: Sequence[int], sentence: str) -> str:
 class OutputTracker:
     """Collects the `lines` that nodes print, in chronological order.
 
-    Each sentence passed to `Node.say` adds a timeline mark to the list `marks`. Peers that say the
-    same sentence in one tick share a mark.
+    A text passed to `Node.say` adds a timeline mark to the list `marks` instead. Peers that say the
+    same text in one tick share a mark. Lines and marks beyond a limit are dropped.
     """
 
     def __init__(self, marks: list[Mark]) -> None:
@@ -45,7 +45,7 @@ class OutputTracker:
         self.handlers = dict.fromkeys((NodeSaid, NodePrinted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record a printed line or a `say` sentence. Marks are added at the end of the tick."""
+        """Record output from `print` or `Node.say`. The latter gets its mark when the tick ends."""
         match event:
             case NodeSaid() if self._sentences <= MAX_SENTENCES:
                 self._said[event.text][event.peer] = None

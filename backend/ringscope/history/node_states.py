@@ -30,7 +30,10 @@ _MAX_STATES = 2
 
 
 class _Value(NamedTuple):
-    """An attribute's value from `time` on. `started` is the time of the peer's latest start."""
+    """The value that a node's attribute has after `time` ticks, until its next change.
+
+    `started` is the time at which the peer had last started.
+    """
 
     time: int
     value: AttributeValue
@@ -38,10 +41,10 @@ class _Value(NamedTuple):
 
 
 class StateChange(NamedTuple):
-    """A change of the attribute `name` of `peer` to a `value` that lasts for some time.
+    """A lasting change of a peer's state attribute `name`, such as `role` becoming "leader".
 
     Attributes:
-        time: The number of ticks after which the attribute has the new value.
+        time: The number of ticks after which the attribute has the new `value`.
         since: The time at which the previous lasting value ended.
         before: The previous lasting value, followed by the short-lived values in between.
     """
@@ -55,7 +58,9 @@ class StateChange(NamedTuple):
 
 
 class NodeStateTracker:
-    """Records the attributes, errors and sentences of users' nodes. Query it after the run ends.
+    """Records the attribute values and errors of users' nodes, and their calls of `Node.say`.
+
+    Query it only after the run has ended.
 
     Attributes:
         errors: The nodes' exceptions, by (tick, peer).
@@ -71,7 +76,7 @@ class NodeStateTracker:
         self._starts: dict[int, list[int]] = defaultdict(list)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record an attribute change, peer start, sentence, exception or invariant violation."""
+        """Record an attribute change, peer start, `Node.say` call, exception or violation."""
         if isinstance(event, NodeChanged):
             started = self._starts[event.peer][-1]
             for name, value in event.attributes.items():
@@ -88,10 +93,10 @@ class NodeStateTracker:
 
     @cached_property
     def states(self) -> list[str]:
-        """The names of up to two attributes that act as states, such as `role`.
+        """The names of up to two attributes that act as a node's state, such as `role`.
 
-        A state changes among a few values. Attributes with string values are preferred, and others
-        are used only if there is no such attribute.
+        Such an attribute switches among a few values. Attributes with string values are preferred.
+        If the node calls `Node.say`, only the names in `ROLE_ATTRIBUTES` are considered.
         """
         values = {
             name: {entry.value for seen in peers.values() for entry in seen}

@@ -1,4 +1,4 @@
-"""Collect what the simulated operating system noticed about a program, such as a cut datagram."""
+"""Collect the simulated operating system's notes on a program, such as a truncated datagram."""
 
 from collections.abc import Sequence
 from typing import NamedTuple
@@ -7,9 +7,10 @@ from ringscope.events import NodeSaid
 
 
 class Observation(NamedTuple):
-    """Something that the simulated operating system noticed at one line of a user's program.
+    """A note from the simulated operating system about one line of a user's program.
 
-    `first` is the event of its first occurrence, and `peers` lists all peers at which it occurred.
+    An example is a truncated datagram. `first` is the event of the first occurrence, and `peers`
+    lists all peers at which it occurred.
     """
 
     first: NodeSaid
@@ -17,14 +18,17 @@ class Observation(NamedTuple):
 
 
 class Observations:
-    """Collects what the simulated operating system noticed, grouped by kind and code location."""
+    """Collects the simulated operating system's notes on a program, such as a truncated datagram.
+
+    Notes of the same kind about the same line of code are merged into one `Observation`.
+    """
 
     def __init__(self) -> None:
         self._found: dict[tuple[str, str], Observation] = {}
         self.handlers = {NodeSaid: self.on_event}
 
     def on_event(self, event: object) -> None:
-        """Record `event` if it reports an observation of the simulated operating system."""
+        """Record `event` if it is a note from the simulated operating system about the program."""
         if isinstance(event, NodeSaid) and event.observed:
             found = self._found.setdefault((event.observed, event.place), Observation(event, []))
             found.peers.extend({event.peer} - {*found.peers})

@@ -36,7 +36,10 @@ TEMPLATE: PlotlyFigure = {
 
 
 def traffic(history: History) -> PlotlyFigure:
-    """Plot the messages sent, received and lost per tick, with a line at each network fault."""
+    """Plot the messages sent, received and lost per tick.
+
+    Vertical lines mark the ticks in which network faults begin or end.
+    """
     series = history.series
     return _figure(
         "Messages per tick",
@@ -51,7 +54,10 @@ def traffic(history: History) -> PlotlyFigure:
 
 
 def members(history: History) -> PlotlyFigure:
-    """Plot the live members and the listed and suspected entries, with a line at each crash."""
+    """Plot the numbers of live members, member list entries and suspected entries per tick.
+
+    Vertical lines mark the crashes.
+    """
     series = history.series
     listed_by = _line("listed", series.start, series.listed, BLUE)
     suspected = _line("suspected", series.start, series.suspected, AMBER, dash="dash")
@@ -113,7 +119,7 @@ def _line(
 
 
 def _mark_lines(marks: Iterable[Mark], lane: Lane, colour: str) -> list[dict[str, Any]]:
-    """Return a thin vertical line at each tick with a mark in `lane`."""
+    """Return a Plotly shape, a vertical line, for each tick with a timeline mark in `lane`."""
     ticks = sorted({mark.tick for mark in marks if mark.lane == lane})
     line = {"color": colour, "width": 1, "dash": "dot"}
     return [

@@ -18,14 +18,14 @@ from ringscope.scenario import Scenario
 
 @dataclass(slots=True)
 class Incarnation:
-    """One incarnation of a peer, from a start to the next crash or departure.
+    """One period in which a peer is up, from a start to the next crash or departure.
 
     Attributes:
         origin: "first" for the first start of an initial peer, and "back" for a restart after a
-            crash. It is "new" if the peer is new, had left or was forgotten.
+            crash. It is "new" if the peer is new, had left, or was given up with `FORGET`.
         has_disk: Whether the peer started with the disk of its previous incarnation.
-        remembers_since: The tick since which the peer has lost no data. If a peer starts at 0,
-            crashes and restarts at 20, this is 0 if it kept a disk that its code uses, else 20.
+        remembers_since: The tick since which the peer has lost no data. This is `started`, unless
+            the peer kept its disk and its code uses that disk.
         is_leaving: Whether the peer has announced that it leaves.
         stopped: The tick in which the peer crashed or left, or None while it is up.
     """
@@ -46,15 +46,14 @@ class Incarnation:
 class Presence:
     """Tracks the starts, crashes and departures of peers.
 
-    A leaving peer still takes turns, so it is in `up`. Nobody can rely on it, so it is not in
-    `running`.
-
     Attributes:
         lives: The latest incarnation of each peer that has ever started.
-        up: The incarnations of the peers that take turns, oldest first.
+        up: The incarnations of the peers whose code runs, oldest first. This includes leaving
+            peers.
         running: The peers that are up and not leaving.
         down: The peers that have crashed or left, and have not started again.
-        roster: The initial and the joined peers, except those that have left or were forgotten.
+        roster: The peers that belong to the group, even if crashed. Leaving or `FORGET` removes
+            one.
         crashed: The peers in `roster` that are down.
         changed: The last tick in which a peer started, crashed, began to leave or left.
     """
@@ -77,7 +76,7 @@ class Presence:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Update the peer sets if `event` starts, stops or forgets a peer."""
+        """Update the peer sets if `event` starts or stops a peer, or is a `FORGET` action."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 

@@ -44,8 +44,8 @@ class Series(msgspec.Struct, frozen=True, gc=False):
 class History(msgspec.Struct, frozen=True, gc=False):
     """What has happened in a run: its operations, timeline marks, counts and property results.
 
-    In a complete frame, the history covers the whole run so far. In other frames it has only what
-    is new or changed, and an operation replaces the earlier one with the same transaction number.
+    A history either covers the whole run so far, or is an update with only what is new or changed.
+    An operation in an update replaces the earlier one with the same transaction number.
 
     Attributes:
         attributes: The changes of the attributes of users' nodes.
@@ -138,9 +138,10 @@ class HistoryBuilder:
         attributes: int,
         lines: int,
     ) -> History:
-        """Return a history with the given `transactions` and the tail of each other list.
+        """Return a history that has the operations `transactions`, and skips older entries.
 
-        Each integer argument is the number of entries to skip in the list of that name.
+        Each integer argument is the number of entries to skip. For example, `marks=5` omits the
+        first five marks.
         """
         known = self._operations.operations
         return History(

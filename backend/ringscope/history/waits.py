@@ -25,7 +25,7 @@ _MAX_PEERS_FOR_CUT_CHECK = 20
 
 
 class Cure(msgspec.Struct, frozen=True, gc=False):
-    """A suggested fix that ends a wait of the store.
+    """A suggested fix for a store that cannot answer because it is waiting for some peers.
 
     Attributes:
         line: The first of `lines`.
@@ -48,10 +48,10 @@ class Wait(NamedTuple):
     """A state in which the store cannot answer some clients until the `awaited` peers respond.
 
     Attributes:
-        reason: "outage" if they may have newer copies, "hand-over" if they must hand over keys, or
-            "quorum" if too few peers are running or connected.
-        down: The crashed peers that must restart or be forgotten. After an outage these are all
-            crashed peers, because an awaited peer's disk may show that another peer served later.
+        reason: "outage" if they may have newer copies, "hand-over" if they must pass keys to new
+            replicas, or "quorum" if too few peers are running or connected.
+        down: The crashed peers that must be restarted, or given up with `FORGET`. After an outage
+            these are all crashed peers, because any of them may have the newest data.
         can_forget: Whether the store can go on without the peers in `down`.
         wiped: The peers that restarted without their disks, and so cannot replace the awaited ones.
         ends_at: The tick in which the store stops waiting by itself, or None if it never does.
@@ -84,7 +84,10 @@ class Wait(NamedTuple):
 
     @property
     def cures(self) -> tuple[Cure, ...]:
-        """The suggested fixes, the harmless one first. It is empty if the wait ends by itself."""
+        """The suggested ways to end this wait, starting with the one that loses no data.
+
+        The tuple is empty if the wait ends by itself.
+        """
         if self.ends_at is not None:
             return ()
         steps = self._steps(name_peers)
@@ -98,7 +101,7 @@ class Wait(NamedTuple):
 
     @property
     def advice(self) -> str:
-        """A sentence that describes the suggested fixes to the user."""
+        """A sentence that tells the user how to end this wait, or that it will end by itself."""
         if self.ends_at is not None:
             return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
         steps = [f"{words} ({_abridge(lines)})" for words, lines in self._steps(self._refer_to)]
@@ -109,7 +112,7 @@ class Wait(NamedTuple):
         return f"{text[0].upper()}{text[1:]}."
 
     def _steps(self, name: Callable[[Sequence[int]], str]) -> list[tuple[str, list[str]]]:
-        """Return the steps of the harmless fix as pairs of a description and its action lines.
+        """Return the steps that end this wait without data loss, as (description, action lines).
 
         `name` formats a list of peers for the description.
         """
@@ -124,7 +127,7 @@ class Wait(NamedTuple):
 
     @property
     def _forget_lines(self) -> tuple[str, ...]:
-        """The FORGET lines for the crashed peers, or none if they would not end the wait."""
+        """The `FORGET` actions that give up the crashed peers, or () if that would not help."""
         is_enough = self.can_forget and not (self.paused or self.is_cut)
         return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
 
@@ -137,10 +140,11 @@ def _abridge(lines: Sequence[str]) -> str:
 
 
 class WaitTracker:
-    """Tracks the waits that peers report, to determine what the store as a whole is waiting for.
+    """Determines which peers the store needs before it can answer clients again.
 
-    If `presence` is given, it must receive each event before this tracker does. The attributes
-    `roster`, `running` and `crashed` are the peer sets of that `Presence`.
+    It combines the reports of the individual peers. `presence` tracks which peers are up. If it is
+    given, it must receive each event before this tracker does. The attributes `roster`, `running`
+    and `crashed` are its peer sets.
     """
 
     def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
@@ -151,7 +155,7 @@ class WaitTracker:
         self._reported: dict[int, WaitChanged] = {}
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record a peer's reported wait, or discard it when the peer crashes or leaves."""
+        """Record which peers a peer is waiting for, or drop that record when it stops."""
         if self._has_own_presence:
             self._presence.on_event(event)
         if isinstance(event, WaitChanged | PeerFailed | PeerLeaving):
@@ -160,7 +164,10 @@ class WaitTracker:
             self._reported[event.peer] = event
 
     def quorum(self, wanted: int) -> int:
-        """Return the quorum size `wanted`, limited to the number of peers in the roster."""
+        """Return the quorum size `wanted`, or the size of the group if that is smaller.
+
+        Crashed peers count as part of the group.
+        """
         return min(wanted, len(self.roster))
 
     def wait(self, obstacles: Sequence["Obstacle"]) -> Wait | None:
@@ -198,7 +205,10 @@ class WaitTracker:
         reason: WaitReason | Literal["quorum"],
         obstacles: Sequence["Obstacle"] = (),
     ) -> Wait:
-        """Build the `Wait` for the `awaited` peers, given the currently active `obstacles`."""
+        """Return a `Wait` for the `awaited` peers, with the crashes and faults that must be fixed.
+
+        `obstacles` are the active faults that block, lose or delay messages.
+        """
         down = self.crashed.intersection(awaited) if reason == "hand-over" else self.crashed
         faults = [obstacle.incident.fault for obstacle in obstacles]
         paused = {fault.peer for fault in faults if isinstance(fault, Pause)}
@@ -214,9 +224,10 @@ class WaitTracker:
 
 
 def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> set[int]:
-    """Return the largest subset of `peers` that a single peer can reach, including itself.
+    """Return the largest group of `peers` that one of them can reach despite the `cuts`.
 
-    The search stops at `enough` peers. Without cuts, or in a large group, all peers are returned.
+    The group includes that peer, and the search stops once it has `enough` peers. All `peers` are
+    returned if there are no cuts, or too many peers to search.
     """
     if not cuts or len(peers) > _MAX_PEERS_FOR_CUT_CHECK:
         return peers

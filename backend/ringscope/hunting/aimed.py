@@ -1,8 +1,8 @@
-"""Generate schedules that target one key and the hand-over of its copies between replicas.
+"""Generate test schedules that target one key while its copies move to new replicas.
 
-Faults at random peers and ticks rarely hit the few messages that decide a hand-over. Each fault
-class in this module therefore changes the group in one specific way while clients use the key. To
-add a class, write a function that takes an `AimedBuilder`, and list it in `AIMED`.
+Faults at random peers and ticks rarely hit the few messages that decide such a move (a hand-over).
+Each fault class in this module therefore changes the group in one specific way while clients use
+the key. To add a class, write a function that takes an `AimedBuilder`, and list it in `AIMED`.
 """
 
 from collections.abc import Callable, Sequence
@@ -56,7 +56,7 @@ class AimedBuilder:
         return [rest.pop(self.randbelow(len(rest))) for _ in range(min(count, len(rest)))]
 
     def wait(self, least: int, most: int) -> None:
-        """Advance `now` by `least` to `most` ticks, but not past the last tick for faults."""
+        """Advance `now` by a random `least` to `most` ticks, but keep it before `faults_end`."""
         self.now = max(
             self.now, min(self.now + self.choose(range(least, most + 1)), self.faults_end - 1)
         )
@@ -125,7 +125,7 @@ class AimedBuilder:
         )
 
     def block_briefly(self, source: int, targets: Sequence[int]) -> None:
-        """Block or delay messages from `source` to `targets`, too briefly to cause a removal."""
+        """Block or delay the messages from `source` to `targets` for up to 12 ticks."""
         if others := tuple(sorted(peer for peer in targets if peer != source)):
             links, until = LinkSet((source,), others, not self.randbelow(4)), self.until(3, 12)
             cut, late = Cut(self.now, links, until), Delay(self.now, (2, 8), links, until)
@@ -144,10 +144,10 @@ class AimedBuilder:
         )))  # fmt: skip
 
     def disturb(self, before: Sequence[int]) -> None:
-        """Usually add a random network fault that disturbs the hand-over of the key.
+        """Add a random network fault that hinders the key's move to its new replicas.
 
         The fault affects either all links, or links from the old replicas (`before`) to the current
-        replicas.
+        replicas. One time in six, no fault is added.
         """
         match self.randbelow(6):
             case 0:
@@ -174,7 +174,7 @@ class AimedBuilder:
             self.operations.append(kind(tick, self.key, value, via))
 
     def write_narrowly(self) -> list[int]:
-        """Add a write that reaches only a bare quorum, and return the replicas that it reaches."""
+        """Add a write that reaches just enough replicas for a quorum, and return those replicas."""
         via, replicas = self.choose(self.members), self.replicas
         spare = max(0, len(replicas) - self.scenario.write_quorum)
         missed = self.sample([peer for peer in replicas if peer != via], spare)
@@ -213,9 +213,9 @@ def _crowd(builder: AimedBuilder) -> None:
 
 
 def _rejoin(builder: AimedBuilder) -> None:
-    """Stop replicas, and bring them back just after a write that reaches only a bare quorum.
+    """Stop some replicas, write the key to just a quorum, and then bring the replicas back.
 
-    This is repeated three times.
+    This is done three times.
     """
     for _ in range(3):
         gone = builder.choose_victims(builder.choose((1, 1, 1, 2)))
@@ -260,7 +260,7 @@ def _growth(builder: AimedBuilder) -> None:
 
 
 def _turnover(builder: AimedBuilder) -> None:
-    """Add waves of leaves, crashes and starts, often too close for a hand-over to complete."""
+    """Add waves of leaves, crashes and starts, often too fast for keys to reach new replicas."""
     for _ in range(2 + builder.randbelow(3)):
         before = builder.replicas
         builder.write_narrowly()
@@ -361,7 +361,11 @@ def _outage(builder: AimedBuilder) -> None:
 
 
 def _severed(builder: AimedBuilder) -> None:
-    """Cut a link for good while the replicas change, or restart a peer while it is cut off."""
+    """Add a lasting network cut, in one of two ways.
+
+    Either one link is cut permanently while the key's replicas change, or a replica is isolated and
+    then restarted.
+    """
     if len(builder.members) < 3:
         return
     if builder.randbelow(3):
@@ -475,9 +479,14 @@ STORE_CLASSES = ("founding", "outage", "severed", "haste", "survivor")
 def aimed_actions(
     faults: str, operations: int, scenario: Scenario, randbelow: RandBelow, at: GenerationContext
 ) -> list[Action]:
-    """Return the actions of a schedule for `faults`, the name of a fault class in `AIMED`.
+    """Return random faults and client operations that target one key.
 
-    The faults come first in the list, followed by at most `operations` client operations.
+    The faults come first in the list.
+
+    Args:
+        faults: The name of a fault class in `AIMED`, such as "blackout".
+        operations: The maximum number of client operations.
+        at: Supplies the key, and the range of ticks for the faults.
     """
     builder = AimedBuilder(scenario, randbelow, at)
     builder.add_operation(Create, builder.now)

@@ -29,7 +29,10 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
 
 
 def check_whole(parameter: str, given: object, low: int, high: int | None = None) -> None:
-    """Raise `ScenarioError` unless `given` is an integer from `low` to `high`, inclusive."""
+    """Raise `ScenarioError` unless `given` is an integer from `low` to `high`, inclusive.
+
+    `parameter` is the name to show in the message. If `high` is None, there is no upper limit.
+    """
     if (
         not isinstance(given, Integral)
         or int(given) < low
@@ -51,7 +54,10 @@ def _as_whole(given: Any) -> Any:
 
 
 def _read_non_negative(parameter: str, given: Any, high: int | None = None) -> int:
-    """Validate an integer from 0 to `high`. A negative integer becomes 0, with a warning."""
+    """Return `given` as an integer from 0 to `high`, or raise `ScenarioError` about `parameter`.
+
+    A negative integer becomes 0, with a warning.
+    """
     if isinstance(given, Integral) and int(given) < 0:
         logging.getLogger("ringscope").warning("%s is %s, so 0 is used instead", parameter, given)
         return 0

@@ -32,12 +32,18 @@ _KEYS = [f"k{number}" for number in range(200)]
 
 
 def course_classes(scenario: Scenario) -> Sequence[str]:
-    """Return the fault classes that the assignment covers, in the order of their rotation."""
+    """Return the fault classes, such as "crash" and "loss", that the course's assignment covers.
+
+    The search uses them in turn, so a class that is listed twice is used twice as often.
+    """
     return STORE_ROTATION if scenario.capabilities.has_clients else DETECTOR_ROTATION
 
 
 def without_example(scenario: Scenario) -> Scenario:
-    """Return `scenario`, without its timeline if that is just the code's default example."""
+    """Return `scenario` without its actions, if they are just the example that comes with the code.
+
+    Otherwise return `scenario` unchanged.
+    """
     assert scenario.code is not None
     lines = re.findall(r"^AT .*", scenario.code.scenario or "", re.MULTILINE)
     return scenario.with_(timeline=[]) if lines == [*map(str, scenario.timeline)] else scenario
@@ -46,10 +52,14 @@ def without_example(scenario: Scenario) -> Scenario:
 def course_schedule(
     scenario: Scenario, faults: str, operations: int, randbelow: RandBelow
 ) -> Scenario:
-    """Return `scenario` with random faults of the class `faults`, and clients if it is a store.
+    """Return `scenario` with random faults like those in the course's tests.
 
-    `faults` must be one of `course_classes`. The length of the run is adjusted, so that the peers
-    have time to recover.
+    A key-value store also gets client operations. The length of the run is adjusted, so that the
+    peers have time to recover.
+
+    Args:
+        faults: One of the names that `course_classes` returns, such as "crash".
+        operations: The maximum number of client operations to add.
     """
     start, limits = settle_tick(scenario), recovery_limits(scenario)
     crash = start + MIN_GAP_TICKS + randbelow(12)
@@ -101,8 +111,8 @@ def course_schedule(
 def one_at_a_time(actions: Iterable[Action], scenario: Scenario) -> Iterator[Action]:
     """Yield `actions`, adjusted so that the clients behave like those in the course's tests.
 
-    An operation is dropped if it is within `MIN_GAP_TICKS` ticks of another one on the same key. A
-    second create of a key becomes an update. The operations already in `scenario` count too.
+    An operation is dropped if another one on the same key is fewer than `MIN_GAP_TICKS` ticks away.
+    A second create of a key becomes an update. The operations already in `scenario` count too.
     """
     existing = [
         operation for operation in scenario.timeline if isinstance(operation, ClientOperation)
@@ -141,7 +151,7 @@ def is_contended(scenario: Scenario) -> bool:
 def _choose_keys(
     scenario: Scenario, holders: Sequence[int], count: int, randbelow: RandBelow
 ) -> Sequence[str]:
-    """Return up to `count` random keys, preferring keys that all of `holders` are replicas of."""
+    """Return up to `count` random keys, if possible keys that every peer in `holders` stores."""
     assert scenario.code is not None
     scenario.code.prepare(_KEYS)
     ring = Ring(range(1, scenario.peers + 1), *scenario.placement)
@@ -177,10 +187,10 @@ def _clients(
 
 @lru_cache(maxsize=4)
 def _repair_ticks(quiet: Scenario) -> range:
-    """Measure when the student's code removes a crashed peer and restores the lost copies.
+    """Return the ticks after a crash in which the student's code repairs the lost copies.
 
-    Returns a range of ticks relative to the crash, taken from a trial run. A write can race with
-    this repair for only a tick or two, so the clients need to know when it happens.
+    The range is relative to the crash, and is measured in a trial run of the scenario `quiet`. It
+    includes the removal of the crashed peer. Writes are aimed at these ticks to provoke races.
     """
     start, ticks = settle_tick(quiet), list[int]()
     crash, victim = start + MIN_GAP_TICKS, min(4, quiet.peers)

@@ -46,17 +46,17 @@ def find_violation(
     reached: Reached | None = None,
     is_lean: bool = False,
 ) -> Violation | None:
-    """Run `scenario` and return the first violation that counts, or None.
+    """Run `scenario`, and return the first violation of a guarantee that the peers make, or None.
 
     With a deliberately buggy store, a violation is ignored if the correct store also fails in the
     same scenario. That comparison is skipped if `promise` is not empty.
 
     Args:
-        promise: The properties whose violations count even if they have an exemption.
+        promise: The names of properties that must hold even under faults that normally excuse them.
         drive: Advances the cluster to the end of the run.
         reached: If given, collects statistics on what the run has checked.
-        is_lean: Whether to allow the faster network. The caller must confirm a violation without
-            it.
+        is_lean: Whether to allow a faster simulation of the network. The caller must then confirm
+            any violation in a normal run.
     """
     if reached is None:
         violation = first_violation(scenario, seed, promise, drive, is_lean=is_lean)
@@ -76,9 +76,9 @@ def find_violation(
 def _count_checks(
     checks: Sequence[RunCheck], violation: Violation | None, reached: Reached
 ) -> None:
-    """Add the checks of one run to `reached`.
+    """Add the property `checks` of one run to the statistics in `reached`.
 
-    If `broken` is None, a violated check was not confirmed, so it counts as not checked at all.
+    If `violation` is None, no violation was confirmed. A violated check then counts as not checked.
     """
     reached.checks.add_run(
         RunCheck(check.name) if check.is_violated and not violation else check for check in checks
@@ -99,8 +99,8 @@ def attempt(
 ) -> tuple[Schedule | Swarm, Violated | None]:
     """Run schedule `number` of `plan`, and return the schedule and its violation, if any.
 
-    The coverage of the run is added to `reached`. `promise` names the properties whose violations
-    count even if they have an exemption.
+    Statistics on what the run has tested are added to `reached`. `promise` names the properties
+    that must hold even under faults that normally excuse them.
     """
     drawn = _draw(plan, number)
     if isinstance(drawn, Schedule):
@@ -120,9 +120,10 @@ def attempt(
 def _confirm(
     plan: SchedulePlan, swarm: Swarm, number: int, promise: Collection[str], seen: Violation
 ) -> Violation | None:
-    """Rerun the scenario that `swarm` recorded, and return the violation to report, or None.
+    """Check the violation `seen` by running it again, and return the violation to report.
 
-    `seen` is the violation that occurred while the swarm was running.
+    `swarm` is the schedule that chose its faults during the run and recorded them as a scenario.
+    Returns None if `seen` was a false alarm.
     """
     # The rerun takes precedence. If it passes, we report `seen`, and the finding is later marked as
     # not repeatable.

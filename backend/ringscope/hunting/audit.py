@@ -16,8 +16,8 @@ def doubtful_reads(
 ) -> Iterator[tuple[str, int]]:
     """Yield the (key, peer) pairs at which a read may return a missing or stale value.
 
-    If some of `peers` lack a key, the first of them is yielded. Otherwise, if the peers have
-    different values for the key, one peer is yielded for each value.
+    If some of `peers` lack a key, the first peer that lacks it is yielded. Otherwise, if the peers
+    have different values for the key, one peer is yielded for each value.
     """
     tables = {node.id: _tables(node) for node in nodes if node.id in peers}
     for key in keys:

@@ -115,10 +115,10 @@ def properties_of(scenario: Scenario) -> tuple[type[Property], ...]:
 
 
 class PropertyChange(msgspec.Struct, frozen=True, gc=False):
-    """A new verdict on a property, which is valid from the snapshot `tick` on.
+    """A new verdict on a property, which is valid once `tick` ticks have been run.
 
     Attributes:
-        standing: The status of the property: "holds", "open" or "violated".
+        standing: The status of the property: "holds", "open" (undecided) or "violated".
         text: A sentence that gives the reason.
         key: A key that shows the problem, if it is about keys.
         cures: Suggested fixes, if the store is waiting for peers.
@@ -129,8 +129,8 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
         place: The `file:line` of an exception.
         brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
         advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
-        checked: How many cases were checked. It is 0 if `kind` is "unchecked", and null if there is
-            no count, as for the verdict "assumptions".
+        checked: How many cases, such as keys or answers, were checked. Null if they are not
+            counted.
         needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
         unchanged: The user's invariants that were not exercised, because their inputs never
             changed.
@@ -183,8 +183,9 @@ class PropertyMonitor:
         counts_along: Whether to record a change when only the number of checked cases grows, as the
             dashboard needs. If False, the number is recorded at the end or by `record_counts`.
         only: The name of the only property to check, or None to check all.
-        postpones: Whether to skip a property until the end while its `can_wait` returns True. Then
-            `changes` may lack intermediate verdicts, but not violations and recoveries from them.
+        postpones: Whether to save time by delaying the checks that cannot find a violation.
+            `changes` may then lack intermediate verdicts. It still has all violations and
+            recoveries.
     """
 
     def __init__(
@@ -273,22 +274,23 @@ class PropertyMonitor:
     def standing(self, name: str) -> PropertyStatus | None:
         """Return the current status of a property, or None if it has not been checked yet.
 
-        An invariant whose inputs have never changed counts as "holds" here, because that is the
-        best result that a lesson can expect of it.
+        An invariant whose inputs have never changed counts as "holds" here, although it is
+        untested.
         """
         last = self._last.get(name)
         return None if last is None else "holds" if last.unchanged else last.standing
 
     def due_records(self) -> dict[str, DueRecord]:
-        """Return, by property name, whether the run has reached the deadline for recovery so far.
+        """Return a `DueRecord` for each liveness property of a user's node, by property name.
 
-        Only the liveness properties of a user's node are included.
+        A record shows whether the property's recovery deadline has passed, so that it could have
+        failed.
         """
         records = {prop.name: prop.due_record(self._now) for prop in self._properties}
         return {name: record for name, record in records.items() if record is not None}
 
     def record_counts(self) -> None:
-        """Update `changes`: check the postponed properties and record the latest case counts."""
+        """Add any postponed verdicts and the latest numbers of checked cases to `changes`."""
         if self._postponed:
             self._due, self._postponed = self._due | self._postponed, set()
             self._judge_due(self._now)
@@ -374,7 +376,10 @@ class PropertyMonitor:
             self._judge_due(now)
 
     def _is_minor_count_update(self, last: Verdict, verdict: Verdict) -> bool:
-        """Return whether `verdict` only updates the count of `last`, and may be recorded later."""
+        """Return whether recording `verdict` can wait, because it is no real change from `last`.
+
+        That is so if the property still holds, and only the number of checked cases has changed.
+        """
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
         return (last.advice, last.unchanged) == (verdict.advice, verdict.unchanged) and (
@@ -402,7 +407,10 @@ class PropertyMonitor:
 
 
 def _with_count(verdict: Verdict, last: Verdict | None, cases: int | None) -> Verdict:
-    """Return `verdict` with `checked` set to `cases`, or to the old count if it repeats `last`."""
+    """Return `verdict` with its number of checked cases, `checked`, set to `cases`.
+
+    If it otherwise equals the previous verdict `last`, it keeps the old number and so is no change.
+    """
     is_same = last is not None and verdict == last._replace(checked=None)
     return verdict._replace(checked=last.checked if last and is_same else cases)
 
@@ -451,9 +459,9 @@ class PropertySummary(msgspec.Struct, frozen=True):
 
     @builtins.property
     def passed(self) -> bool | None:
-        """True if the property holds at the end, False if it is violated, None if it is open.
+        """True if the property holds at the end, False if it is violated, None if it is undecided.
 
-        Unlike this property, `kept` is True for an open verdict.
+        The field `kept` differs only in being True for an undecided property.
         """
         return None if self.standing == "open" else self.kept
 
@@ -466,9 +474,9 @@ class PropertySummary(msgspec.Struct, frozen=True):
 
     @builtins.property
     def text_with_count(self) -> str:
-        """The verdict's `text`, plus the number of checked cases if the property does not hold.
+        """The verdict's `text`, possibly followed by a sentence with the number of checked cases.
 
-        If the property holds, `text` already includes that number.
+        That sentence is added if the status is "open" or "violated", and some case was checked.
         """
         if self.standing == "holds" or not self.checked:
             return self.text
@@ -498,7 +506,10 @@ def summarize_properties(changes: Sequence[PropertyChange]) -> list[PropertySumm
 
 
 def violated_liveness(changes: Sequence[PropertyChange]) -> list[PropertySummary]:
-    """Return the liveness properties of users' nodes that are violated at the end of a run."""
+    """Return the liveness properties that are violated at the end of a run.
+
+    Only "progress", "convergence" and "eventually" are considered.
+    """
     names = {Eventually.name, *(prop.name for prop in NODE_LIVENESS)}
     return [
         summary
@@ -510,7 +521,10 @@ def violated_liveness(changes: Sequence[PropertyChange]) -> list[PropertySummary
 def new_monitor(
     scenario: Scenario, only: str | None = None, postpones: bool = False
 ) -> tuple[PropertyMonitor, list[EventObserver]]:
-    """Return a monitor for a run of `scenario`, and the observers that the run needs for it."""
+    """Return a `PropertyMonitor` for `scenario`, and the observers to attach to the run.
+
+    The observers include the monitor. `only` and `postpones` are passed on to `PropertyMonitor`.
+    """
     membership = MembershipMatrix()
     copies = CopyTracker(membership, scenario.placement)
     monitor = PropertyMonitor(
@@ -544,15 +558,17 @@ def judge_run(
 def judge_events(scenario: Scenario, events: Iterable[AnyEvent]) -> list[PropertySummary]:
     """Return the final verdict on each property, given the recorded `events` of a run.
 
-    This is faster than `judge_run`, because it postpones checks where it can. As a result, an open
-    verdict may count the cases up to the end of the run, instead of up to the tick in which it
-    arose.
+    Checks are postponed where possible, for speed. So the number of checked cases in an undecided
+    verdict may be higher than with `judge_run`.
     """
     return summarize_properties(monitor_events(scenario, events).changes)
 
 
 def monitor_events(scenario: Scenario, events: Iterable[AnyEvent]) -> PropertyMonitor:
-    """Pass all `events` of a run to a new monitor that postpones checks, and return the monitor."""
+    """Check the properties of a run from its `events`, and return the monitor with the results.
+
+    For speed, the monitor skips some intermediate verdicts, but no violation.
+    """
     monitor, needed = new_monitor(scenario, postpones=True)
     EventDispatcher(needed).dispatch(events)
     monitor.record_counts()

@@ -22,7 +22,10 @@ class ActivityWatcher:
         self._started: dict[int, int] = {}
 
     def shows_activity(self, event: AnyEvent) -> bool:
-        """Return whether `event` shows a sent message, an answer, or a changed variable or copy."""
+        """Return whether `event` shows a sent message, an answer, or a changed variable or copy.
+
+        Variables and copies that a peer sets in the tick of its start do not count.
+        """
         match event:
             case PeerStarted():
                 self._started[event.peer] = event.tick

@@ -1,4 +1,4 @@
-"""The consistency property for a node with a workload, which defines the right answers."""
+"""Check that a user's node answers its clients as its workload (a reference model) requires."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
@@ -43,9 +43,9 @@ class ObjectHistory:
     Attributes:
         mistakes: The wrong answers by operation number, in order of time.
         unchecked: The tick in which checking stopped, or None if all answers are checked.
-        checked_by: The tick of each answer that `Checker.checked` counts.
+        checked_by: One tick for each correct answer that counts as checked, in ascending order.
         error: The message of the error in the workload's own code that stopped the check, if any.
-        overlap: The concurrent operations that made the check too expensive, if it was.
+        overlap: The concurrent operations that made the check too expensive, or None.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -99,7 +99,7 @@ class ObjectHistory:
         return f"{capitalize(result)}. {self.mistakes[number].objection}"
 
     def answers(self, calls: Mapping[int, Call]) -> KeyAnswers:
-        """Return the mistakes in the format that is used for the built-in store.
+        """Return this object's wrong answers as `KeyAnswers`, the form used for the built-in store.
 
         `calls` must contain this object's operations as `Call` objects, by operation number.
         """
@@ -168,11 +168,13 @@ class AnswerTracker:
             self._on_disturbance(event)
 
     def verdict_on(self, checked: int, is_current: bool = True) -> Verdict:
-        """Return the verdict for the case that no answer was wrong: "holds" or unchecked.
+        """Return the consistency verdict for a run in which no answer was wrong.
+
+        It is "holds", or undecided if the run has not really tested consistency.
 
         Args:
             checked: How many answers count as checked.
-            is_current: Whether the verdict is about the current tick, and so may name active
+            is_current: Whether the verdict is about the current tick. Only then may it name active
                 faults.
         """
         workload = self.workload

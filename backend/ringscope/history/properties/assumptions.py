@@ -14,7 +14,10 @@ RULE = "The run stays within what the node assumes."
 
 
 class AssumptionWatcher(BreachTracker):
-    """Detects when a run breaks the node's declared assumptions, and adjusts the verdicts."""
+    """Detects when a run breaks an assumption of a user's node, such as "no message is lost".
+
+    From then on, new violations of properties are not blamed on the node.
+    """
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario.assumptions, scenario.peers)
@@ -22,7 +25,10 @@ class AssumptionWatcher(BreachTracker):
         self._reported = 0  # The number of breaches that the last verdict reported.
 
     def new_verdict(self) -> Verdict | None:
-        """Return a verdict that lists the broken assumptions, or None if no new one was broken."""
+        """Return a verdict that lists all of the node's assumptions that the run has broken.
+
+        Returns None if no further assumption was broken since the last call.
+        """
         if self._reported == len(self.breaches):
             return None
         self._reported = len(self.breaches)
@@ -35,10 +41,11 @@ class AssumptionWatcher(BreachTracker):
         return Verdict("open", text, kind="outside")
 
     def exempt_after_breach(self, verdict: Verdict, last: Verdict | None) -> Verdict:
-        """Return `verdict`, but as "open" if it is a new violation and an assumption was broken.
+        """Turn a new violation into an "open" verdict if the run broke the node's assumptions.
 
-        `last` is the property's previous verdict. A violation that began while the assumptions
-        still held remains a violation, and so does an error in the workload's own code.
+        Any other `verdict` is returned unchanged. `last` is the property's previous verdict, which
+        shows whether the violation is new. An error in the workload's own code always remains a
+        violation.
         """
         is_new = verdict.standing == "violated" and not (last and last.standing == "violated")
         if not (is_new and self.breaches) or verdict.kind == "workload-error":

@@ -43,9 +43,10 @@ def recovery_ticks(scenario: Scenario) -> int:
 
 
 def find_calm_start(run: Disturbances) -> int:
-    """Return the tick by which past faults and peer changes were over, including their delays.
+    """Return the tick in which the run's latest fault-free period began.
 
-    Faults that are still active count only with the tick in which they took effect.
+    That is the last change of a fault or peer, or the arrival of the last message that an ended
+    fault delayed. The caller must check that no fault is still active.
     """
     ticks = [
         int(obstacle.cleared) for obstacle in run.obstacles if obstacle.incident.ended is not None
@@ -102,16 +103,16 @@ class CalmProperty(Property):
         return f"That is not due while {down}." if down else ""
 
     def calm_since(self) -> int:
-        """Return the tick by which past faults and peer changes were over, including delays."""
+        """Return the tick in which the latest fault-free period began (see `find_calm_start`)."""
         if self._calm_since is None:
             self._calm_since = find_calm_start(self.context)
         return self._calm_since
 
     def due_from(self, since: int = 0) -> float:
-        """Return the first tick in which the property must hold, or infinity if not fault-free now.
+        """Return the first tick in which the property must hold, after the time for recovery.
 
-        The recovery time starts in tick `since` or when the last fault was over, whichever is
-        later.
+        That time starts when the last fault is over, but not before tick `since`. The result is
+        infinite while a fault is active or too many peers are down.
         """
         return inf if self.why_not_due() else max(since, self.calm_since()) + self.patience
 
@@ -124,10 +125,11 @@ class CalmProperty(Property):
         return DueRecord(self._was_due, self._was_due_with_peer_down)
 
     def verdict_on(self, now: int, problem: Verdict, since: int) -> Verdict:
-        """Return `problem` as an open verdict, or as a violation if its deadline has passed.
+        """Return `problem` as an "open" verdict, or as "violated" if the time for recovery is over.
 
-        The recovery time starts in tick `since` at the earliest. There is no deadline while the run
-        is not fault-free. This also updates `open_until`.
+        That time starts when the last fault is over, but not before tick `since`. It does not run
+        while a fault is active. This also sets `open_until`, so that the property is checked again
+        in time.
         """
         if unrest := self.why_not_due():
             self.open_until = self.context.scenario.ticks

@@ -31,9 +31,8 @@ from ringscope.phrasing import join_words, peer_set, verb, were_checked
 class Convergence(QuietProperty):
     """When faults and writes have been over for long enough, all copies of a key are equal.
 
-    If the node uses the ring, the key's replica set has to hold the key. Otherwise it is unknown
-    where the key belongs. A copy then counts as missing only at a peer that once had the key, or
-    that answered a client about it within one tick, and so without help from other peers.
+    If the node uses the ring, the key's replica set must hold the key. Otherwise a peer must hold
+    the key only if it once had it, or if it answered a request for it without asking other peers.
 
     With `Recovery.is_strict`, the copies also have to stay equal. A node may write or delete a key
     without a client request, so a value that the key has never had before counts as a write.
@@ -125,7 +124,10 @@ class Convergence(QuietProperty):
         return len(self._equal) + len(self._differing)
 
     def _check_relapse(self, now: int, key: str) -> None:
-        """In strict mode, record a violation if equal copies began to differ after the deadline."""
+        """Record a violation if the copies of `key` differ again after the time for recovery.
+
+        This applies only if the node must stay recovered (`Recovery.is_strict`).
+        """
         since = max(self._changes.last_change(key), self.calm_since())
         if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):
             text = f"{self._describe(key)} {describe_relapse(now, since)}"

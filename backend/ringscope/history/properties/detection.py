@@ -32,8 +32,9 @@ class _Crash:
 class Detection(Property):
     """A crashed peer is gone from one list, and from all, within the stated times.
 
-    A missed bound remains a violation, even if the lists become correct later. A bound does not
-    apply to a peer that restarts before it.
+    The user's code states two time limits: one for the first removal from a member list, and one
+    for the last. A missed limit remains a violation, even if the lists become correct later. A
+    limit does not apply if the crashed peer restarts before it.
     """
 
     events = (MembersJoined, MembersRemoved, *DISTURBANCES)
@@ -91,7 +92,10 @@ class Detection(Property):
         return crash.tick + (self._all if crash.removals else self._first)
 
     def _observers_listing(self, crash: _Crash) -> list[int]:
-        """Return the observers that are still live members and still list the crashed peer."""
+        """Return the peers that were live members at `crash`, and still list the crashed peer.
+
+        Peers that have stopped or restarted since then are left out.
+        """
         lists = self.context.membership
         listing = (lists.listed[:, crash.peer - 1] & lists.live_members()).nonzero()[0] + 1
         return [peer for peer in listing.tolist() if peer in crash.observers]

@@ -14,17 +14,15 @@ def lacking_evidence(
 ) -> list[PropertySummary]:
     """Return the properties that the run must test in order to pass, but has left unchecked.
 
-    Not every property is needed. For example, a run without keys cannot test durability, and may
-    pass on its member lists alone. The rules are:
+    Not every property is required. For example, a run without keys cannot test durability. These
+    are required:
 
-    - If nothing holds except that the code raised no exception, all unchecked properties are
-      needed.
-    - The user's invariants and liveness conditions are needed.
-    - Consistency is needed if there are client operations, unless all are writes and `replicas`
-      holds.
+    - The user's invariants and liveness conditions.
+    - Consistency, if clients read. If they only write, it is enough that `replicas` holds.
+    - Every property, if none holds other than "the code raises no exception".
 
-    An invariant whose inputs never changed is not returned, although the run's headline names it.
-    It may state that something never happens, and then correct code cannot exercise it.
+    An invariant whose inputs never changed is not returned. It may state that something never
+    happens, and then correct code cannot exercise it.
     """
     holding = {
         summary.name for summary in properties if summary.standing == "holds" or summary.unchanged

@@ -28,7 +28,10 @@ _MAX_LISTED = 6
 def judge_faults(
     run: Disturbances, rejected: Sequence[ActionRejected], seed: int
 ) -> Verdict | None:
-    """Return a verdict that lists the faults and operations without effect, if there are any."""
+    """Return a verdict that lists the faults and operations that had no effect, or None.
+
+    `rejected` has the actions that the simulation refused. `seed` is the run's seed.
+    """
     by_reason: dict[str, list[Action]] = defaultdict(list)
     for fault, reason in _misses(run, rejected, seed):
         by_reason[reason].append(fault)

@@ -109,11 +109,11 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
 
 
 class KeyHistories(msgspec.Struct, frozen=True):
-    """The verdicts on the keys of a run, based on the events before `tick`.
+    """The consistency verdicts on the keys of a run, based on the events before `tick`.
 
     Attributes:
-        keys: First the requested key, then the keys with a contradiction (oldest first), then the
-            keys with the most operations.
+        keys: The requested key comes first. Then come the keys with a wrong answer or a stopped
+            check, oldest first, and then the keys with the most operations.
         more_keys: The number of keys that are not listed.
         disturbances: The last 200 faults and peer changes, in order of time.
     """
@@ -125,9 +125,10 @@ class KeyHistories(msgspec.Struct, frozen=True):
 
 
 class KeyHistoryBuilder:
-    """Collects the operations on each key of a run, and checks them on request.
+    """Collects the operations on each key of a run, and checks their consistency on request.
 
-    If `scenario` has a workload, that defines the right answers. Otherwise the store's model does.
+    The right answers are defined by the workload of `scenario`, or by a plain key-value store if
+    there is no workload.
     """
 
     def __init__(self, scenario: Scenario | None = None) -> None:
@@ -204,7 +205,10 @@ class KeyHistoryBuilder:
 
 
 def _rank(verdict: KeyVerdict) -> tuple[bool, int, int, str]:
-    """Return the sort key: contradictions first, oldest first, then most operations."""
+    """Return a sort key that puts keys with a problem first, oldest problem first.
+
+    The other keys follow, starting with the one that has the most operations.
+    """
     return verdict.since is None, verdict.since or 0, -verdict.operations, verdict.key
 
 

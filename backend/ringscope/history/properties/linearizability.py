@@ -23,12 +23,13 @@ from ringscope.workloads.workload import Operation
 
 
 class Contradiction(NamedTuple):
-    """A set of calls whose results no sequential order can explain.
+    """A set of client calls on one key whose results no sequential order can explain.
 
     Attributes:
         calls: The calls, with the wrong one last.
         text: A sentence that describes the contradiction.
-        reason: Why the last call is wrong, if the general checker has provided the explanation.
+        reason: Why the last call is wrong. It is "" if the key has had only plain creates, reads,
+            updates and deletes.
     """
 
     calls: tuple[Call, ...]
@@ -43,9 +44,10 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
         order: Transactions in a sequential order that explains all results, or as many as possible.
         misplaced: The transactions that contradict each other, or empty if none do.
         text: The verdict in a sentence.
-        since: The tick of the result that caused the contradiction, or that was too expensive to
-            check if `misplaced` is empty. None if the calls are linearizable.
-        reason: Why the last misplaced call is wrong, if the general checker has explained that.
+        since: The tick in which the check found a contradiction or gave up. None if the calls are
+            linearizable.
+        reason: Why the last misplaced call is wrong, or "" if there is no explanation beyond
+            `text`.
     """
 
     key: str
@@ -67,7 +69,8 @@ class LinearizabilityMonitor:
     """Checks the calls on one key for linearizability incrementally, as they start and end.
 
     Attributes:
-        tick: The tick of the result at which `contradiction` found a contradiction or gave up.
+        tick: The tick in which the calls stopped being linearizable, or became too hard to check.
+            It is valid once the method `contradiction` has reported either.
     """
 
     def __init__(self) -> None:
@@ -165,8 +168,9 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
 def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
     """Return the longest valid order found for `calls`, and the first call that does not fit it.
 
-    Unlike the monitor, this function knows in advance which writes will be refused, so a read of a
-    refused write's value is wrong at once. The call is None if all fit or the check gives up.
+    The order consists of transaction numbers. The call is None if all fit or the check gives up.
+    Writes that are refused later are ignored from the start, so reading their value is wrong at
+    once.
     """
     checker, operations = Linearizable(STORE_MODEL), {call: call.as_operation() for call in calls}
     moments = [(call.started, False, call.transaction, call) for call in calls if not call.observes]
@@ -195,7 +199,7 @@ def calls_as_of(calls: Iterable[Call], tick: int) -> list[Call]:
 
 
 class _KeyState(NamedTuple):
-    """The state of a key that a result implies. `value` is None if it is unknown or absent."""
+    """What a call's result implies about a key: whether it exists, and its value if known."""
 
     exists: bool
     value: str | None = None
@@ -237,7 +241,7 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
     It tries single calls first, then pairs, and then shrinks the whole history.
 
     Args:
-        failed: A call that no order explains. It need not be part of the result.
+        failed: The call at which the linearizability check failed. The search starts there.
         tick: The tick in which the history stopped being linearizable.
     """
     for last in (failed, *(call for call in calls if call.answered and call.ended == tick)):
@@ -255,7 +259,7 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
 
 
 def _find_lone_contradiction(calls: Sequence[Call], call: Call) -> Contradiction | None:
-    """Return a contradiction if no other call can have produced the state that `call` found."""
+    """Return a contradiction if `call` saw a key or value that no other call can have written."""
     required = _before(call)
     if not required.exists or any(
         required.made_by(other) and _may_precede(other, call)
@@ -297,10 +301,10 @@ def _may_precede(call: Call, other: Call) -> bool:
 
 
 def _cannot_follow(calls: Sequence[Call], first: Call, then: Call) -> bool:
-    """Return whether `then` cannot be ordered after `first`.
+    """Return whether the call `then` cannot come after the call `first` in a valid order.
 
-    That is so if `then` ended before `first` started, or if neither `first` nor a call between them
-    can have produced the state that `then` found.
+    One reason is that `then` ended before `first` started. The other is that `then` saw a state
+    which differs from the one after `first`, and no call between them can explain the change.
     """
     if not _may_precede(first, then):
         return True
@@ -315,7 +319,10 @@ def _cannot_follow(calls: Sequence[Call], first: Call, then: Call) -> bool:
 
 
 def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
-    """Shrink `calls` to a few that contradict each other, whether or not the others took effect."""
+    """Return a few of the `calls` whose results are enough for a contradiction.
+
+    The contradiction remains whether or not the omitted calls took effect.
+    """
     history = [call.as_operation() for call in sorted(calls, key=lambda call: call.started)]
     must = {call.transaction: call for call in calls if call.answered}
     size = len(must) // 2
@@ -334,7 +341,7 @@ def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
 
 
 def _describe(call: Call) -> str:
-    """Return a clause about the result of a call."""
+    """Return a clause about the result of a call, such as "peer 2 read 'a' at 40"."""
     rule, client, when = call.rule, f"peer {call.client}", f"at {call.ended}"
     if call.returns:
         return f"{client} read '{call.value}' {when}"

@@ -95,18 +95,18 @@ class MissingWriteTracker:
     """Finds acknowledged writes that no running peer has. Call `update` after each tick.
 
     Args:
-        faults: The record of faults, which must receive each event before `handlers` does.
+        faults: The record of the run's faults. It must receive each event before this tracker.
 
     Attributes:
-        on_disks: By key, the missing writes that a crashed peer has on its disk.
+        on_disks: By key, the missing writes that a crashed peer has, or may have, on its disk.
         in_doubt: By key, the missing writes that are on no disk, but may still come back.
         lost: By key, the missing writes that cannot come back.
         next_loss: The next tick in which a write in doubt becomes lost, if nothing else happens.
         may_hide: Whether the peers run a user's code, which can keep a write where no event shows
             it, such as in a log or on disk.
-        count: The number of acknowledged writes.
-        unstored: The first write that a user's code acknowledged before it was in any `store`. Such
-            writes are not tracked, because they may be either lost or safe in a log.
+        count: The number of acknowledged writes that are tracked.
+        unstored: The first write that a user's code acknowledged before it was in any node's
+            `store`. Such writes are not tracked, because they may be either lost or safe in a log.
     """
 
     def __init__(self, faults: Disturbances) -> None:
@@ -135,7 +135,7 @@ class MissingWriteTracker:
 
     @property
     def are_safe(self) -> bool:
-        """Whether no write is missing and no key has to be examined by `update`."""
+        """Whether no write is missing, and nothing has happened that `update` needs to check."""
         return not (self._changed or self.on_disks or self.in_doubt or self.lost)
 
     @property
@@ -144,7 +144,10 @@ class MissingWriteTracker:
         return self._has_disks and bool(self._faults.presence.crashed)
 
     def update(self, now: int) -> None:
-        """Update `on_disks`, `in_doubt` and `lost` at the end of tick `now`."""
+        """Find the writes that are missing at the end of tick `now`, and decide which are lost.
+
+        The results are in `on_disks`, `in_doubt` and `lost`.
+        """
         for key in self._changed:
             if key not in self.lost and (self.may_hide or key not in self.in_doubt):
                 self._locate(now, key)
@@ -184,9 +187,9 @@ class MissingWriteTracker:
             self.in_doubt[key], missing.gone, self.next_loss = missing, now, now
 
     def _is_on_running_peer(self, state: _Key, started: int) -> bool:
-        """Return whether a running peer covers the write that began in tick `started`.
+        """Return whether a running peer has the write that began in tick `started`, or a later one.
 
-        A deleted key needs no copy.
+        If the key was deleted and no running peer has a copy, the result is True too.
         """
         has_copy = False
         for peer, value in state.copies.items():
@@ -197,7 +200,10 @@ class MissingWriteTracker:
         return not has_copy and state.deleted >= started and state.covers(None, started)
 
     def _possible_holders(self, missing: MissingWrite) -> list[int]:
-        """Return the crashed peers that may have the write on disk, although not in `store`."""
+        """Return the crashed peers whose disks may hold the `missing` write in an unknown form.
+
+        A user's code can keep a write outside its `store` attribute, for example in a log.
+        """
         if not (self.may_hide and self._has_disks):
             return []
         presence = self._faults.presence
@@ -210,7 +216,11 @@ class MissingWriteTracker:
         ]
 
     def _last_chance(self, now: int, since: int, in_memory_until: int) -> float:
-        """Return the last tick in which a write that is on no disk can come back."""
+        """Return the last tick in which a missing write that is on no disk can still come back.
+
+        The write went missing in tick `since`. A coordinator may hold it until tick
+        `in_memory_until`. The result is infinite if there is no limit yet.
+        """
         faults = self._faults
         incidents = faults.faults_in_force(0, now)
         if not self.may_hide:
@@ -277,7 +287,7 @@ class MissingWriteTracker:
             self._changed[key] = None
 
     def _on_return(self, event: CopyStored, state: _Key) -> None:
-        """Stop tracking a missing write if `event` restores it, even if only within this tick."""
+        """Stop treating a write as missing if the copy that `event` stores brings it back."""
         # A user's code may restore a write from its log at any time, even after it counted as lost.
         for by_key in (self.on_disks, self.in_doubt, *([self.lost] if self.may_hide else ())):
             missing = by_key.get(event.key)

@@ -45,9 +45,10 @@ _STARVING_TIMEOUTS = 3
 
 
 class _Silence(NamedTuple):
-    """The operations of a group that have timed out without a reason since its last answer.
+    """The unexplained timeouts in a group of operations since that group's last answer.
 
-    `overdue` has all of them, and `alone` has those without a concurrent write to their key.
+    A group is, for example, all operations on one key. `overdue` has all these timeouts. `alone`
+    has those during which no other write to the same key was running.
     """
 
     overdue: list[OperationStarted]
@@ -55,10 +56,13 @@ class _Silence(NamedTuple):
 
 
 class _Refusals:
-    """Finds peers that refuse a write to an unused key, although an equal write once succeeded.
+    """Finds peers that wrongly refuse the first write to a key.
+
+    Such a refusal is wrong if the same kind of write once succeeded as the first write to a key.
 
     Attributes:
-        peers: The peers that have done so after the recovery time, since the last successful write.
+        peers: The peers that have refused wrongly after the time for recovery. Any successful write
+            clears this set.
     """
 
     def __init__(self) -> None:
@@ -268,11 +272,13 @@ class Progress(CalmProperty):
         return self._may_wait(op.kind) and self._waiters[op.key].has_to_wait(op.transaction)
 
     def _is_plainly_due(self, now: int, op: OperationStarted) -> bool:
-        """Return whether a timed-out request had no competitor and could be granted all the time.
+        """Return whether the timeout of `op`, a request that may wait, clearly counts as a failure.
 
-        If it had competitors, but could be granted for the second half of its time, it is added to
-        `_grantable` and gets the recovery time for a late answer. Other requests are exempt,
-        because the node may rightly drop a request whose client has given up.
+        It does if no other request competed with it, and it could have been granted all the time.
+
+        A request with competitors may still get a late answer. If it could have been granted in the
+        second half of its time, it is added to `_grantable`, to be checked later. Other requests
+        are exempt, because the node may rightly drop a request whose client has given up.
         """
         waiters, number = self._waiters[op.key], op.transaction
         if waiters.is_alone(number):
@@ -282,9 +288,10 @@ class Progress(CalmProperty):
         return False
 
     def _judge_grantable(self, now: int) -> Verdict | None:
-        """Check the `_grantable` requests whose deadline has passed, and stop tracking them.
+        """Check the timed-out requests that the node could have granted and may still answer late.
 
-        Returns an open verdict on the first request that still has time, or None.
+        A request whose deadline has passed may be recorded as a violation. Returns an "open"
+        verdict on the first request that still has time, or None.
         """
         verdict, timeout = None, self.context.scenario.operation_timeout
         for number, since in [*self._grantable.items()]:
@@ -331,7 +338,11 @@ class Progress(CalmProperty):
     # --- starved groups -------------------------------------------------------------------------
 
     def _evidence(self, group: _Group, silence: _Silence) -> Sequence[OperationStarted]:
-        """Return the timeouts that prove that `group` gets no answers, or () if too few exist."""
+        """Return the timeouts in `silence` that prove that a `group` of operations gets no answers.
+
+        A group is, for example, all operations on one key. The result is () if the proof is too
+        weak.
+        """
         overdue, alone = silence
         # A peer that answers no request at all may expect its clients to go to a leader.
         if group[0] == "kind":

@@ -122,9 +122,9 @@ class Invariant(_EachTick):
 
 
 def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
-    """Return a warning that the invariants in `claims` were not exercised by any state change.
+    """Return a warning that the invariants in `claims` are untested: their inputs never changed.
 
-    `where` is inserted into the first sentence, for example " in any schedule".
+    `where` is a phrase to insert into the warning, such as " in any schedule".
     """
     were, they_read, they_say = (
         verb(len(claims), *forms)
@@ -139,9 +139,12 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
 class Eventually(QuietProperty):
     """What the author of a node expects becomes true when faults and operations are over.
 
-    A condition has one of three forms. They differ in what happens if the condition becomes false
-    again after the recovery time (a *relapse*). A relapse violates `eventually_always`. It restarts
-    the recovery time for `always_eventually` and for plain `eventually`, which also gets a warning.
+    The author writes liveness conditions in one of three forms. They differ in what happens if a
+    condition becomes false again after the time for recovery:
+
+    - `eventually_always`: The property is violated.
+    - `always_eventually`: The time for recovery starts again.
+    - `eventually`: The time starts again, and the user may get a warning.
     """
 
     events = (EventuallyChanged, OperationStarted, OperationEnded, *DISTURBANCES)
@@ -187,7 +190,10 @@ class Eventually(QuietProperty):
         return verdict
 
     def _judge_false(self, now: int) -> Verdict:
-        """Return the verdict when some conditions are false, based on the earliest deadline."""
+        """Return the verdict for a tick in which some of the user's liveness conditions are false.
+
+        The condition with the earliest deadline decides.
+        """
         for relapse in self._false.values():
             is_plain = self.recovery.is_strict and self._forms[relapse.number] == "eventually"
             if is_plain and relapse.tick == now and self.is_due(now) and not self._warning:
@@ -211,15 +217,19 @@ class Eventually(QuietProperty):
         return verdict
 
     def _is_allowed_relapse(self, change: EventuallyChanged) -> bool:
-        """Return whether `change` is an allowed relapse of an `always_eventually` condition.
+        """Return whether `change` makes a condition false again that is allowed to come and go.
 
-        It must be allowed, because a run can end at any moment, and two conditions of this form may
-        never be true at the same time.
+        These are the `always_eventually` conditions. They may be false when the run ends, since two
+        of them may never be true at the same time.
         """
         return self._forms[change.number] == "always_eventually" and self._is_relapse(change)
 
     def _is_relapse(self, change: EventuallyChanged) -> bool:
-        """Return whether a condition became false after it had recovered, or after its deadline."""
+        """Return whether `change` makes a liveness condition false again, without a new cause.
+
+        That is so if the time for recovery was over, or if the condition had already become true
+        since the last fault and operation.
+        """
         quiet_since = max(self.calm_since(), self.last_operation)
         has_recovered = self._recovered.get(change.number, -1) >= quiet_since
         return self.is_due(change.tick) or (has_recovered and not self.why_not_due())

@@ -56,7 +56,7 @@ def _is_between(fault: NetworkFault, live: tuple[int, ...], peer: int, other: in
 
 
 def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None:
-    """Return the `Obstacle` for a fault, or None if the fault neither blocks nor delays messages.
+    """Return how a fault hinders messages, or None if it does not block, lose or delay them.
 
     `now` is the tick in which the fault first takes effect. It defaults to the fault's start.
     """

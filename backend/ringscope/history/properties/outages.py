@@ -21,11 +21,13 @@ from ringscope.simulation.hosts.store_host import FOUNDERS
 
 
 class Outages:
-    """Tracks crashes and lost disks since the store last answered with no hand-over pending.
+    """Decides whether the store may wait for crashed peers after the whole group was down.
+
+    It tracks the crashes and lost disks since the store last worked normally.
 
     Args:
-        had_time: `had_time(since, tick, peers)` returns whether a hand-over of keys among `peers`
-            that began in tick `since` had enough time to finish by `tick`.
+        had_time: `had_time(since, tick, peers)` returns whether `peers` had enough time, from tick
+            `since` to `tick`, to move keys to their new replicas.
 
     Attributes:
         has_happened: Whether all peers that knew the group may have been down at the same time.
@@ -59,7 +61,10 @@ class Outages:
 
     @property
     def has_doubts(self) -> bool:
-        """Whether `on_recovery` has an outage, a lost disk or a roster change to clear."""
+        """Whether an outage, a lost disk or a change of the group is still on record.
+
+        `on_recovery` clears these records once the store works normally again.
+        """
         return self.has_happened or self._is_thinned or bool(self._wiped or self._unadmitted)
 
     @property
@@ -77,18 +82,24 @@ class Outages:
         return min(self._quorum, len(self._peers.roster))
 
     def _has_witnesses(self, running: set[int]) -> bool:
-        """Return whether a quorum of the `running` peers are witnesses, if the rules need any."""
+        """Return whether a quorum of the `running` peers are members that kept their disks.
+
+        Only version 9 of the rules requires such witnesses. For other versions the result is True.
+        """
         witnesses = len(running) - len(self._unadmitted & running)
         return not self._needs_witnesses or witnesses >= self._smallest_group
 
     def on_founding(self, now: int) -> None:
-        """Record the tick of the run's first operation, if the group is still forming then."""
+        """Record `now`, the tick of the run's first operation, if the group is still forming."""
         scenario = self._context.scenario
         has_formed = self._had_time(scenario.start_tick(scenario.peers), now, self._peers.running)
         self._founded = None if has_formed else now
 
     def on_recovery(self) -> None:
-        """Clear the recorded outage, because a client got an answer with no hand-over pending."""
+        """Clear the recorded outage, because the store works normally again.
+
+        Call this when a client gets an answer while no keys are moving to new replicas.
+        """
         self.has_happened, self._founded = False, None
         self._wiped -= self._peers.running
         self._unadmitted -= self._peers.running

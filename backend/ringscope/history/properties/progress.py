@@ -42,10 +42,14 @@ _MAX_RELAY_GROUP_SIZE = 50
 class Progress(Property):
     """An operation whose quorum can be reached gets an answer in time.
 
-    An operation may time out while keys are handed over to new replicas, or if the timeout is too
-    short for its rounds. Writers of a key take turns, so it may also time out while another writer
-    is served or is held up by a fault. The property is open while the store waits for peers. The
-    store may wait only if too few peers are left for a quorum, or if `Outages` allows it.
+    An operation is allowed to time out in these cases:
+
+    - Keys are being moved to new replicas.
+    - The timeout is too short for the operation's rounds of messages.
+    - Another writer of the key is being served, or is held up by a fault.
+    - Too few peers are left for a quorum, or `Outages` allows the store to wait for crashed peers.
+
+    The verdict is "open" while the store waits for peers.
     """
 
     events = (
@@ -203,7 +207,7 @@ class Progress(Property):
         return self._outages.may_wait
 
     def _ticks_needed(self, operation: OperationStarted) -> int:
-        """Return how many ticks the rounds of `operation` may take without a competing writer."""
+        """Return how many ticks `operation` may need if no other write competes with it."""
         context = self.context
         ends = (obstacle.cleared for obstacle in context.obstacles)
         busy = max(self._written.get(operation.key, 0), self._changed or 0, *ends)
@@ -211,7 +215,10 @@ class Progress(Property):
         return QUIET_READ_TICKS if is_quiet else ROUNDS_TICKS
 
     def _recent_writers(self, key: str, now: int) -> deque[OperationStarted]:
-        """Return the writers whose turn may overlap with an operation that times out now."""
+        """Return the writes to `key` that may have held up an operation that times out at `now`.
+
+        Older writes are discarded.
+        """
         context, writers = self.context, self._writers[key]
         first = now - 2 * context.scenario.operation_timeout - LEASE_TICKS
         if writers and writers[0].tick < first:
@@ -239,7 +246,10 @@ class Progress(Property):
         ]
 
     def _is_settled(self, tick: int) -> bool:
-        """Return whether all member lists are right and the last hand-over could end by `tick`."""
+        """Return whether all member lists are right, and keys had time to move by `tick`.
+
+        Keys move to new replicas after each change of the membership.
+        """
         running = self.context.presence.running
         return self._are_lists_right() and self._had_time(self._changed, tick, running)
 
@@ -248,9 +258,10 @@ class Progress(Property):
         return not membership.leaving.any() and {*rings.numbers} == {rings.expected}
 
     def _is_served(self, tick: int) -> bool:
-        """Return whether the store has been able to answer since `tick`, and waits for no peer.
+        """Return whether the store has been able to answer clients since `tick`.
 
-        Unlike in `_is_settled`, a delay fault does not block a hand-over, but only makes it longer.
+        It must wait for no peer, have correct member lists, and have had time to move keys to new
+        replicas. Message delays extend that time.
         """
         if self._wait or self._outages.may_wait or not self._are_lists_right():
             return False
@@ -265,10 +276,10 @@ class Progress(Property):
         return last < tick and context.deadline(int(last), context.limits.handover) <= tick
 
     def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
-        """Return whether a hand-over that began in tick `since` had time to finish by `tick`.
+        """Return whether keys had time to move to their new replicas between `since` and `tick`.
 
-        Faults suspend a hand-over, unless one of the `running` peers can relay all its messages. If
-        `since` is None, there was no hand-over and the result is True.
+        Time under a fault does not count, unless one of the `running` peers could relay all
+        messages. If `since` is None, no keys had to move and the result is True.
         """
         if since is None:
             return True
@@ -284,7 +295,10 @@ class Progress(Property):
         )
 
     def _has_relay(self, since: int, running: Collection[int]) -> bool:
-        """Return whether some peer's links to all others have been fault-free from tick `since`."""
+        """Return whether some peer's links to all others have been fault-free from tick `since`.
+
+        The result is False for fewer than three peers, and for groups that are too large to search.
+        """
         obstacles = [obstacle for obstacle in self.context.obstacles if obstacle.cleared > since]
         peers = sorted(running)
         return 2 < len(peers) <= _MAX_RELAY_GROUP_SIZE and any(

@@ -72,7 +72,7 @@ class Verdict(NamedTuple):
     """The status of a property, with the reason.
 
     Attributes:
-        standing: The status: "holds", "open" or "violated".
+        standing: The status: "holds", "open" (undecided) or "violated".
         text: The reason, for people. Programs should read the other fields.
         key: A key that shows the problem, if any.
         peers: The peers that the verdict is about. Their roles depend on `kind`.
@@ -80,8 +80,7 @@ class Verdict(NamedTuple):
         claim: The text of the user's invariant or liveness condition that is false.
         place: The `file:line` of an exception.
         brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
-        advice: A sentence on how to end the store's wait for peers, or on `needed_timeout`. For
-            `eventually`, it is the warning about a plain condition that has become false again.
+        advice: What the user can do, such as restarting a peer or raising the timeout, or "".
         checked: How many cases, such as answers or lists, were checked. If it is None, the monitor
             fills it in from `Property.cases`.
         needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
@@ -117,12 +116,12 @@ class Verdict(NamedTuple):
 
 
 class DueRecord(NamedTuple):
-    """Whether a run has reached the deadline of a liveness property, so that it could have failed.
+    """Whether a run has really tested a liveness property, by reaching its recovery deadline.
 
     Attributes:
         was_due: The run has reached the deadline.
-        had_peer_down: It has done so while a peer was down.  None if the property is due however
-            many peers are down, so that `tolerates` does not matter.
+        had_peer_down: It has reached the deadline while a peer was down. This is None if the number
+            of peers that are down does not matter to the property.
         has_relapsed: A plain `eventually` condition became false again after the deadline.
     """
 
@@ -155,7 +154,7 @@ class RecoveryLimits(NamedTuple):
         members: From the last fault or change of peers until all member lists are correct.
         copies: From the last fault or change of peers until all copies are at their replicas.
         write: From a write until its copies are at their replicas.
-        handover: From the last change of a member list until the new replica sets answer.
+        handover: From the last change of a member list until the new replicas can answer.
         hops: The length of the longest chain of messages that a recovery needs (not in ticks).
     """
 
@@ -167,18 +166,17 @@ class RecoveryLimits(NamedTuple):
 
 
 def recovery_limits(scenario: Scenario) -> RecoveryLimits:
-    """Return how long the protocols may take to recover in the cluster of `scenario`.
+    """Return how many ticks the built-in protocols may take to recover in `scenario`.
 
     The limits are generous, so that a violation points to a bug and not to a few lost messages.
-    They allow for these steps:
+    Each field of the result allows for these steps:
 
     - `members`: A crashed peer's last heartbeat spreads, and `T_CLEANUP` passes. In addition, a
       join request is sent four times, or peers try twice to reconnect after a partition.
-    - `copies`: Once all peers have the same ring, an offer of copies is sent four times. The newest
-      copies follow a little later.
-    - `write`: Replicas compare digests one and three sweeps after a write, and offer a lost copy.
-    - `handover`: The peers wait up to `T_CLEANUP` for a silent peer, and then send the offers.
-    - `hops`: Gossip spreads. Joining, digests, offer and transfer then take one round trip each.
+    - `copies`: The member lists recover. Then peers offer copies to new replicas, up to four times.
+    - `write`: Replicas compare their keys in three periodic sweeps, and offer any lost copy.
+    - `handover`: The peers wait up to `T_CLEANUP` for a silent peer, and then offer their copies.
+    - `hops`: Gossip spreads. Joining, comparing, offering and copying take one round trip each.
     """
     spread = PROTOCOLS[scenario.membership].spread(scenario.peers)
     members = scenario.t_cleanup + spread + max(4 * JOIN_RETRY_TICKS, 2 * RECONNECT_TICKS)
@@ -192,10 +190,12 @@ class Disturbances:
     """Records the faults of a run so far, and which peers are up.
 
     Attributes:
-        obstacles: All faults that have blocked or delayed messages, in the order of their starts.
-        unstruck: The faults that have had no effect so far, because they have matched no message or
-            nobody has read their skewed clock.
-        last_disturbance: The tick of the last `DISTURBANCES` event, ignoring faults without effect.
+        obstacles: The faults that have blocked, lost or delayed messages, in the order in which
+            they took effect.
+        unstruck: The faults that have had no effect so far, for example because they have matched
+            no message.
+        last_disturbance: The last tick in which a peer or a fault started or stopped. Faults
+            without effect are ignored.
     """
 
     def __init__(self, scenario: Scenario) -> None:
@@ -231,7 +231,10 @@ class Disturbances:
         return [incident for incident in active if incident.action not in self.unstruck]
 
     def too_many_down(self) -> str:
-        """Return a clause like "peer 2 is down" if more peers are down than tolerated, else ""."""
+        """Return a clause like "peer 2 is down" if more peers are down than the node tolerates.
+
+        Otherwise return "".
+        """
         presence, recovery = self.presence, self.scenario.capabilities.recovery
         down = sorted(presence.down)
         if len(down) <= recovery.may_be_down(len(presence.lives)) or not down:
@@ -265,10 +268,10 @@ class PropertyContext(Disturbances):
 
     @property
     def answers_are_empty(self) -> bool:
-        """Whether some answer was wrong or missed a write, and no answer has shown written data.
+        """Whether the node may be answering nonsense, so that its quick answers prove nothing.
 
-        The node may then be answering nonsense, so its quick answers and lack of exceptions prove
-        nothing. One correct value makes this False, so that an inconsistent store can still show
+        This is true if some answer was wrong or missed a write, and no answer has ever shown
+        written data. One correct value makes it false, so that an inconsistent store can still show
         progress.
         """
         return self.has_missed_write and not self.has_shown_write
@@ -281,9 +284,9 @@ class PropertyContext(Disturbances):
     def deadline(self, start: int, ticks: int) -> int:
         """Return the last tick allowed for a recovery that begins in tick `start`.
 
-        `ticks` is the time allowed on a fault-free network. It starts once the delayed messages of
-        past faults have arrived. Active delays extend it for each hop, and active message loss
-        extends it by the expected number of attempts per round trip.
+        `ticks` is the time allowed on a fault-free network. It is extended if messages are
+        currently delayed or lost. It starts only when the delayed messages of past faults have
+        arrived.
         """
         active = [obstacle for obstacle in self.obstacles if obstacle.incident.ended is None]
         late = [
@@ -305,9 +308,11 @@ class Property:
     Attributes:
         events: The event types that `on_event` receives.
         unit: The noun for the cases that `cases` counts, such as "key".
-        needs_sense: Whether it counts as unchecked while `context.answers_are_empty` is true.
-        open_until: If the verdict is open (but not unchecked), or if `looks_again` is set, then
-            `judge` is called again once this tick has passed, even without an event.
+        needs_sense: Whether the property counts as untested while the node may be answering
+            nonsense (see `PropertyContext.answers_are_empty`).
+        open_until: The tick after which an "open" verdict is checked again, even without an event.
+            This does not apply to a verdict of the kind "unchecked".
+        looks_again: Whether `open_until` applies to any verdict.
         cures: Suggested fixes, if the last verdict says that the store is waiting for peers.
     """
 
@@ -336,7 +341,10 @@ class Property:
         return None
 
     def due_record(self, now: int) -> DueRecord | None:
-        """Return whether a recovery deadline was reached by tick `now`, or None if not tracked."""
+        """Return a record of whether the run has reached this property's recovery deadline.
+
+        `now` is the current tick. Properties that do not track such a deadline return None.
+        """
         return None
 
     def on_event(self, event: AnyEvent) -> None:
@@ -347,9 +355,10 @@ class Property:
         raise NotImplementedError
 
     def can_wait(self) -> bool:
-        """Return whether `judge` can be skipped now: it would find no violation and store nothing.
+        """Return whether the call of `judge` for this tick can safely be postponed.
 
-        The monitor uses this when only violations and the final verdict matter.
+        Return True only if `judge` would find no violation and change no state. The monitor uses
+        this to save time when only violations and the final verdict matter.
         """
         return False
 

@@ -33,7 +33,10 @@ from ringscope.history.properties.property import (
 
 
 def describe_relapse(now: int, since: int) -> str:
-    """Return a sentence on a problem that returned in tick `now`, with no cause after `since`."""
+    """Return a sentence that says a problem came back in tick `now` without a cause.
+
+    `since` is the tick of the last fault or other possible cause.
+    """
     return (
         f"This went wrong again at tick {now}, although there has been no fault or other cause "
         f"since tick {since}."
@@ -53,7 +56,10 @@ class KeyChanges:
         self._seen: set[tuple[str, str | None]] = set()  # (key, value), with None for no copy
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record the tick of `event` if it gives the copies of a key a reason to change."""
+        """Record the tick of `event` if it can explain a change in the copies of a key.
+
+        Examples are an operation on the key and a change of a member list.
+        """
         match event:
             case OperationStarted() | OperationEnded():
                 self._last_by_key[event.key] = event.tick
@@ -69,14 +75,15 @@ class KeyChanges:
                 pass
 
     def last_change(self, key: str) -> int:
-        """Return the last tick in which the copies of `key` had a valid reason to change."""
+        """Return the tick of the last event that can explain a change in the copies of `key`."""
         return max(self._last_by_key.get(key, 0), self._last_list_change)
 
 
 class _StaysTrue(LivenessProperty):
     """Adds the rules of this module to a property of the built-in store.
 
-    If the property fails again after the recovery time without a cause, it stays violated.
+    The main rule is that a property must stay true once it has recovered. If it fails again after
+    the recovery time without a cause, it stays violated.
     """
 
     def __init__(self, context: PropertyContext) -> None:
@@ -87,7 +94,10 @@ class _StaysTrue(LivenessProperty):
         self._relapse: Verdict | None = None
 
     def is_settled(self) -> bool:
-        """Return whether the nodes have fully recovered. Called only if there is no problem."""
+        """Return whether the nodes have fully recovered, so that a new problem would be a relapse.
+
+        This is called only in ticks in which `find_problem` finds nothing.
+        """
         return True
 
     def quiet_since(self, problem: Verdict) -> int:

@@ -26,8 +26,7 @@ class ShortTimeouts:
     """Calculates the `OPERATION_TIMEOUT` that the timed-out operations would have needed.
 
     The result is sufficient for an operation without concurrent writers. With concurrent writers no
-    timeout is known to suffice: a lease expires before a delayed write arrives, so a newer writer
-    may cause that write to be rejected permanently.
+    timeout is known to suffice, because a newer write can cause a delayed write to be rejected.
 
     Args:
         is_served: Returns whether the store has been able to answer since the given tick.
@@ -58,7 +57,10 @@ class ShortTimeouts:
         return self._watched[0][0] if self._watched else None
 
     def update(self, now: int) -> None:
-        """Examine the queued timeouts that can be decided by tick `now`, and update `needed`."""
+        """Check whether the timed-out operations only needed more time, and raise `needed` if so.
+
+        An operation that cannot be decided by tick `now` stays queued.
+        """
         while self._watched and self._watched[0][0] <= now:
             _, transaction, operation = heappop(self._watched)
             if later := self._decide(operation, now):
@@ -77,7 +79,7 @@ class ShortTimeouts:
         )
 
     def _decide(self, operation: OperationStarted, now: int) -> int | None:
-        """Update `needed` if `operation` only needed more time.
+        """Raise the recommended timeout `needed` if `operation` only lacked time.
 
         Returns the tick in which to try again if that cannot be decided yet, and None otherwise.
         """
@@ -108,9 +110,10 @@ class ShortTimeouts:
         return operation.tick < self._end(writer, _MOST_ROUNDS, awaits_all=True) < inf
 
     def _end(self, operation: OperationStarted, rounds: int, awaits_all: bool = False) -> float:
-        """Return the tick by which `rounds` rounds are over, or infinity if a quorum may not reply.
+        """Return the tick by which `operation` can finish `rounds` round trips to its replicas.
 
-        With `awaits_all`, a round lasts until all reachable replicas have replied.
+        A round ends when a quorum has replied. With `awaits_all`, it ends when all reachable
+        replicas have. The result is infinite if too few replicas are certain to reply.
         """
         obstacles = [
             obstacle for obstacle in self._obstacles() if obstacle.cleared > operation.tick
@@ -141,7 +144,7 @@ class ShortTimeouts:
         return tick
 
     def _obstacles(self) -> Iterator[Obstacle]:
-        """Yield the obstacles that can affect the store's messages.
+        """Yield the faults that can block, lose or delay the store's messages.
 
         This includes faults that have matched no message, since they might with a longer timeout.
         """
@@ -155,7 +158,10 @@ class ShortTimeouts:
 
     @property
     def _may_have_stale_versions(self) -> bool:
-        """Whether an incident other than a delay or a first join may have left stale versions."""
+        """Whether a fault or a change of peers may have left replicas with outdated versions.
+
+        Message delays and the peers' initial joins do not count.
+        """
         delays = {obstacle.incident for obstacle in self._obstacles() if obstacle.delay}
         return any(
             incident not in delays and not (incident.kind == "joined" and incident.action is None)
@@ -164,9 +170,9 @@ class ShortTimeouts:
 
 
 def _release_tick(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
-    """Return the tick by which `obstacles` release all messages sent in ticks `first` to `last`.
+    """Return the latest tick to which `obstacles` delay a message sent from `first` to `last`.
 
-    The result is infinite if an obstacle may block or lose a message.
+    Without a delay this is `last`. It is infinite if an obstacle may block or lose a message.
     """
     met, moments = [], [last]
     for obstacle in obstacles:

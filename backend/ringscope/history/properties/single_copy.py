@@ -28,7 +28,8 @@ class CallRule(msgspec.Struct, frozen=True, gc=False):
 
     Attributes:
         exists: True if the key must exist for the operation to succeed, False if it must be absent.
-        is_plain: Whether these fields describe the operation fully. If not, only `reads` is valid.
+        is_plain: Whether this is a plain create, read, update or delete. For other kinds of
+            operations, only the field `reads` is meaningful.
     """
 
     exists: bool
@@ -75,7 +76,7 @@ class Call(msgspec.Struct, frozen=True, gc=False):
         client: The peer that coordinates the operation.
         value: The value of a write, or the result of a successful read.
         ended: The tick in which it ended. This and `outcome` are None while it is running.
-        of_workload: The rule for its kind if it belongs to a user's workload, and otherwise None.
+        of_workload: If a user's workload defines the operation, its `CallRule`. Otherwise None.
     """
 
     transaction: int
@@ -145,10 +146,11 @@ REFUSED: Final = object()
 
 
 def apply_call(value: str | None, call: Call) -> State:
-    """Return the key's value after a create, read, update or delete on a single copy.
+    """Apply `call` to a single copy of a key that has `value`, and return the new value.
 
-    A value of None means that the key does not exist. The result is `REFUSED` if the call's outcome
-    is impossible for `value`. A write without an answer is treated as executed.
+    The call is a create, read, update or delete. A value of None means that the key does not exist.
+    The result is `REFUSED` if the call's outcome is impossible for `value`. A write without an
+    answer is treated as executed.
     """
     rule = CALL_RULES[call.kind]
     is_possible = rule.exists == (value is not None)

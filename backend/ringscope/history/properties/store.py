@@ -212,9 +212,10 @@ def describe_quorum_gap(scenario: Scenario) -> str:
 
 
 def consistent(checked: int, text: str) -> Verdict:
-    """Return the verdict for a history without wrong answers: "holds" with `text`, or unchecked.
+    """Return the consistency verdict for a run without wrong answers.
 
-    `checked` is the number of answers that followed a successful write. With 0, nothing was tested.
+    `checked` is the number of answers that followed a successful write. If it is 0, the property is
+    untested. Otherwise it holds, with `text` as the reason.
     """
     if not checked:
         return unchecked("No client has got an answer about a key that was written before.")
@@ -297,7 +298,10 @@ class Consistency(Property):
         return max(self._checked, 1)
 
     def _look_for_write(self, event: AnyEvent) -> None:
-        """Set `context.has_shown_write` if a read returns a client's value, even a stale one."""
+        """Set `context.has_shown_write` if `event` is a read that returns what a client wrote.
+
+        An outdated value counts too.
+        """
         if isinstance(event, OperationStarted) and OPERATIONS[event.kind].stores:
             self._sent.add((event.key, event.value))
         elif isinstance(event, OperationEnded) and not OPERATIONS[event.kind].writes:

@@ -30,10 +30,10 @@ _TRIAL_OPERATIONS = 60
 
 
 def waiting_kinds(scenario: Scenario) -> frozenset[str]:
-    """Return the kinds of operations that the node may queue instead of refusing them.
+    """Return the kinds of operations that the node may keep waiting, such as acquiring a lock.
 
-    These are the kinds that the model can refuse, except those that the node has refused and never
-    left unanswered in a trial run. The result of the trial is cached.
+    The candidates are the kinds that the workload's model can refuse. A kind is dropped if a trial
+    run shows that the node refuses it and never leaves it unanswered. The result is cached.
     """
     none = {"crud_test": None, "single_failure": None, "drop_messages": None}
     return _tried(scenario.with_(name=None, seed=1, timeline=(), ticks=MAX_TICKS, **none))
@@ -41,7 +41,10 @@ def waiting_kinds(scenario: Scenario) -> frozenset[str]:
 
 @lru_cache(maxsize=32)
 def _tried(bare: Scenario) -> frozenset[str]:
-    """Compute `waiting_kinds` from a fault-free trial run with sequential random operations."""
+    """Return the kinds of operations that the node may keep waiting, judging by a trial run.
+
+    `bare` is a scenario without actions. The trial adds random operations, one at a time.
+    """
     from ringscope.nodes.inspection.tracing import silence
     from ringscope.workloads.draws import Draws
 
@@ -60,10 +63,14 @@ def _tried(bare: Scenario) -> frozenset[str]:
 
 
 class Waiters:
-    """Tracks the operations on one object, to decide whether a request has a reason to wait.
+    """Decides whether a request on one object, such as a lock, has a valid reason to wait.
 
-    The model is run lazily, when a timeout has to be explained. If the object's state is unknown,
-    for example after a wrong answer, `has_to_wait` and `could_be_granted` return False.
+    It replays the object's operations on the workload's reference model, when a timeout has to be
+    explained. If the object's state is unknown, for example after a wrong answer, `has_to_wait` and
+    `could_be_granted` return False.
+
+    Args:
+        may_wait: Returns whether the node may queue the given kind of operation.
 
     Attributes:
         changed: The tick of the last successful write.
@@ -99,7 +106,11 @@ class Waiters:
             self.changed = event.tick
 
     def has_to_wait(self, transaction: int) -> bool:
-        """Return whether the model now refuses this request, or one that may be ahead of it."""
+        """Return whether the request `transaction` has a valid reason to wait now.
+
+        It has one if the workload's model would refuse it, or a request that may be queued ahead of
+        it.
+        """
         request = self._unanswered[transaction]
 
         def ask(checker: Linearizable) -> bool:
@@ -111,16 +122,18 @@ class Waiters:
         return self._ask(ask)
 
     def is_alone(self, transaction: int) -> bool:
-        """Return whether no other request may be waiting, and no write succeeded in its time."""
+        """Return whether the request `transaction` has had no competition.
+
+        That means that no other request may be waiting, and no write has succeeded since it began.
+        """
         request = self._unanswered[transaction]
         return self.changed < request.started and not any(self._others(request))
 
     def could_be_granted(self, transaction: int, since: int, now: int) -> bool:
-        """Return whether the model must grant the request throughout ticks `since` to `now`.
+        """Return whether the request `transaction` was grantable in all ticks `since` to `now`.
 
-        That has to be true in every valid order. An earlier unanswered request may have taken
-        effect without its client knowing. Later unanswered requests are ignored, because their
-        clients have not been served either.
+        The workload's model must accept it in every valid order of the operations. Earlier
+        unanswered requests may have taken effect. Later unanswered requests are ignored.
         """
         request = self._unanswered[transaction]
         in_vain = {other for other in self._unanswered.values() if other.number >= request.number}
@@ -132,7 +145,10 @@ class Waiters:
         )
 
     def _ask(self, question: Callable[[Linearizable], bool]) -> bool:
-        """Update the checker and call `question` with it. Return False if the state is unknown."""
+        """Return `question(checker)`, after passing the new operations to the checker.
+
+        The result is False if the object's state is unknown, for example after a wrong answer.
+        """
         try:
             if self._is_known:
                 checker = self._checker = self._checker or Linearizable(self._workload)

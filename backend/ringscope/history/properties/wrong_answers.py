@@ -76,7 +76,7 @@ class KeyAnswers(NamedTuple):
 def check_answers(calls: Iterable[Call]) -> KeyAnswers:
     """Find the wrong answers among the calls on one key, up to `MAX_WRONG_ANSWERS`.
 
-    Each wrong answer is treated as a timeout in the search for the next one.
+    Once an answer is found to be wrong, its call counts as timed out, so that the check can go on.
     """
     known = {call.transaction: call for call in calls}
     wrong: dict[int, WrongAnswer] = {}
