@@ -177,6 +177,18 @@ def test_while_the_disk_is_full_changes_fail_and_progress_is_stored_later(
     other.close()
 
 
+def test_unsaved_progress_is_stored_even_if_another_write_has_succeeded_since(
+    storage: Storage, tmp_path: Path
+) -> None:
+    storage.add_run(stored())
+    with full_disk():
+        storage.update_run(stored(tick=17))
+    storage.add_action("run", 0, "AT 3 FAIL 2")
+    other = again(storage, tmp_path)
+    assert other.run("run") == stored(tick=17, actions=("AT 3 FAIL 2",))
+    other.close()
+
+
 def test_changes_are_written_with_full_sync_but_progress_is_not(storage: Storage) -> None:
     seen: list[int] = []
     database = storage._database

@@ -69,8 +69,8 @@ class Storage:
         return self._database.write_error
 
     def retry_writes(self) -> None:
-        """If the last write failed, test the disk again and store the runs' unsaved progress."""
-        if self._database.write_error:
+        """After a failed write, test the disk again and store the runs' unsaved progress."""
+        if self._database.write_error or self._progress:
             with suppress(StorageFullError):
                 self._database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
                 self._store_progress()
