@@ -86,7 +86,11 @@ def plain(value: Any, depth: int = 8) -> Any:
 
 def _key(value: object, depth: int) -> object:
     found = plain(value, depth - 1)
-    return found if found.__hash__ else str(found)
+    try:
+        hash(found)  # A tuple can be hashed only if its contents can.
+    except TypeError:
+        return str(found)
+    return found
 
 
 def _words(value: Any, depth: int = 3) -> list[Any]:
