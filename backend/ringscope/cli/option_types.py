@@ -12,10 +12,10 @@ from ringscope.intake.values import UnreadableError, read_choice, read_number, r
 
 
 class ReadingCommand(click.Command):
-    """A command whose choices and numbers accept the same spellings as in a scenario file.
+    """A Click command that parses choices and numbers as leniently as a scenario file does.
 
-    Options are declared with Click's `Choice`, `IntRange` and `FloatRange`, and this class replaces
-    those types.
+    Declare options with Click's `Choice`, `IntRange` and `FloatRange` as usual. This class replaces
+    those types with lenient ones.
     """
 
     def __init__(self, *arguments: Any, **named: Any) -> None:

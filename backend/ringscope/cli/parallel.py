@@ -29,9 +29,9 @@ dask_option = click.option(
 def open_executor(processes: int, dask: str | None = None) -> "Iterator[Executor | None]":
     """Provide an executor for a `with` block, or None if the work should stay in this process.
 
-    If `dask` is an address, the executor uses that Dask cluster. Otherwise it is a pool of
-    `processes` processes, or None for just one. The pool's processes are ended when the block ends,
-    even if they are busy.
+    - If `dask` is an address, the executor uses that Dask cluster.
+    - If `processes` is above 1, it is a process pool. Even busy workers end with the block.
+    - Otherwise the result is None.
     """
     if dask is not None:
         with _cluster(dask) as executor:
@@ -102,10 +102,9 @@ def progress(
 
 @contextmanager
 def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
-    """Like `progress`, but show the bar only if the work lasts longer than a fraction of a second.
+    """Provide a function that advances a progress bar, which appears only after a short delay.
 
-    This keeps short commands fast, because importing Rich takes as long as one of the course's
-    runs.
+    Short commands then never import Rich, which takes as long as running a course scenario.
     """
     due, steps = monotonic() + _BAR_DELAY_SECONDS, 0
     advance_bar: Callable[[], object] | None = None

@@ -34,7 +34,11 @@ def _console(file: TextIO) -> Console:
 
 
 def print_summary(book: "GradeBook", file: TextIO) -> None:
-    """Print the class overview, similar submissions, which run counts, and the isolation used."""
+    """Print the closing part of `ringscope grade-program` to `file`.
+
+    It has a table of the class, the pairs of similar submissions, the rules for counting points,
+    and how the students' programs were sandboxed.
+    """
     console = _console(file)
     if len(book.grades) > 1:
         _show_class(console, book.lines)

@@ -50,7 +50,7 @@ _JOIN_TICKS = 3
 
 
 class JudgedRun(msgspec.Struct, frozen=True):
-    """The verdict on a run and the final status of each of its properties.
+    """The verdict on a run, and the final status of each checked property, such as accuracy.
 
     Attributes:
         name: The name of the scenario.
@@ -198,10 +198,10 @@ def run(
 
 
 def _may_need_warning(scenario: "Scenario", seed: int) -> bool:
-    """Return whether the run may need a warning that only the property monitor can produce.
+    """Return whether the run should be monitored for mistakes in its scenario, to warn the user.
 
-    That is the case if a line of the scenario may have no effect, or if the operation timeout may
-    be too short.
+    It should if a line of the scenario may have no effect, or the operation timeout may be too
+    short.
     """
     from ringscope.faults.fault import Fault
     from ringscope.scenario.course_driver import course_timeline
@@ -222,9 +222,10 @@ def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
 
 
 def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
-    """Print a note if the course's test makes the verdict differ from that of the properties.
+    """Print a note if the verdict on `runs` does not match the command's exit code.
 
-    The exit code depends only on the properties, which would otherwise be surprising.
+    The verdict includes the course's test, but the exit code depends only on the checked
+    properties.
     """
     overall = worst_outcome(run.verdict.outcome for run in runs)
     of_properties = _worst_property_outcome(runs)
@@ -281,7 +282,7 @@ def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
 
 
 def violated(run: JudgedRun) -> "list[PropertySummary]":
-    """Return the properties that are violated at the end, ordered by their first violation."""
+    """Return the properties that are violated at the end of `run`, earliest violation first."""
     found = [prop for prop in run.properties if not prop.kept]
     return sorted(found, key=lambda prop: prop.violated_at or 0)
 
@@ -412,8 +413,8 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
     """Execute the same run in two parallel processes, and return their two output folders.
 
     The folders are created in `scratch`. The processes have different hash seeds, so comparing
-    their output reveals any dependence on set order, `hash`, memory or the clock. Raises `BadInput`
-    if a process fails without writing its logs.
+    their output can reveal nondeterminism, such as a dependence on set order. Raises `BadInput` if
+    a process fails without writing its logs.
     """
     import subprocess
 
@@ -445,9 +446,9 @@ def run_twice(name: "RunName", scratch: Path) -> list[Path]:
 
 
 def first_difference(left: Path, right: Path) -> str | None:
-    """Describe the first line in which two output folders differ, or return None if they match.
+    """Describe the first line in which the output folders of two runs differ, or return None.
 
-    The files in `FILES` are compared in order, so the event recording comes before the logs.
+    The files events.jsonl, dbg.log and msgcount.log are compared, in this order.
     """
     for name in FILES:
         contents = [(folder / name).read_bytes() for folder in (left, right)]

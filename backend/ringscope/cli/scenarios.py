@@ -46,10 +46,10 @@ def takes_runs(
     default: "Callable[[], Iterable[Source]] | None" = None,
     has_seed: bool = True,
 ) -> Callable[[_Command], _Command]:
-    """Return a decorator that adds the CONF argument and --node, --membership and --seed.
+    """Return a decorator that gives a command the arguments for choosing what to run.
 
-    The command receives them combined into one `RunName`, as the argument `name`. If the command
-    has a `--rules` option, its value goes into the `RunName` too.
+    They are CONF (a scenario, or code for the peers), --node, --membership and --seed. The command
+    receives them, and its `--rules` option if it has one, as a single `RunName` called `name`.
 
     Args:
         several: Whether the command accepts several CONFs. It then receives a list, `names`.
@@ -92,9 +92,10 @@ def takes_runs(
 
 
 def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]:
-    """Resolve the CONF arguments, and expand a repository into its MP1 and MP2 folders.
+    """Resolve the command-line arguments `confs` to files and folders.
 
-    If a built-in `membership` protocol replaces the student's MP1, only the MP2 folder is used.
+    A student's repository becomes two entries, its MP1 and MP2 folders. If a built-in `membership`
+    protocol replaces the student's MP1, only the MP2 folder is used.
     """
     return [
         assignment for conf in confs for assignment in look_up(conf).each_assignment(not membership)
@@ -102,7 +103,7 @@ def each_assignment(confs: Sequence[str], membership: str | None) -> list[Named]
 
 
 def print_chosen_files(files: Iterable[Named]) -> None:
-    """Print a note for each ambiguous argument, which says what file or folder was chosen."""
+    """Print to stderr which file or folder was chosen for each ambiguous command-line argument."""
     for named in dict.fromkeys(files):
         if named.remark:
             click.echo(named.remark, err=True)
@@ -116,10 +117,10 @@ def load(
     """Load and validate all scenarios before any of them runs, and print notes about them.
 
     Args:
-        examined: Whether to review a student's C++ in the background, and print the warnings after
-            the command's output.
-        reviewed: Whether to start that review even if `examined` is false. Use this if the command
-            calls `print_code_warnings` itself.
+        examined: Whether to check a student's C++ for warnings in the background, and print them
+            when the command ends.
+        reviewed: Whether to start that check without printing. Use this with `examined=False` if
+            the command calls `print_code_warnings` itself.
 
     Raises:
         ScenarioError: If a scenario is invalid, or if its node is not deterministic.
@@ -165,8 +166,8 @@ def _print_code_warnings_unless_failed(scenario: "Scenario") -> None:
 def print_code_warnings(scenario: "Scenario", told: Collection[str] = ()) -> None:
     """Print compiler warnings and memory check results for a scenario's C++, if it has any.
 
-    `told` has locations, as "file:line", that were already reported. Warnings about these locations
-    are left out.
+    Compiler warnings about the locations in `told` ("file:line") are left out, because the caller
+    has already reported these locations.
     """
     from ringscope.scenario import ScenarioError
     from ringscope.simulation.determinism import find_memory_dependence
@@ -182,7 +183,9 @@ def print_code_warnings(scenario: "Scenario", told: Collection[str] = ()) -> Non
 
 
 def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = False) -> None:
-    """Print the memory that a large cluster needs, and a notice if the kernels are not compiled.
+    """Warn the user if running `scenarios` will need much memory, or will be slow.
+
+    A run is slow if the simulation's inner loops are not compiled to machine code.
 
     Args:
         at_once: The number of runs that execute in parallel.

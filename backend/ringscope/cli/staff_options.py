@@ -41,10 +41,11 @@ def staff_choices(
     roster: "Roster | None",
     *corrections: Path | None,
 ) -> "StaffChoices":
-    """Combine the staff's options into `StaffChoices`, and read the corrections files.
+    """Collect the command-line options for grading a class into one `StaffChoices`.
 
-    Paths in `corrections` that are None or do not exist are skipped. Raises `IntakeError` if a file
-    or a column is invalid.
+    `columns` name the grade columns on the learning platform. `corrections` are CSV files of points
+    that the staff set by hand, and missing files are skipped. Raises `IntakeError` if a file or a
+    column is invalid.
     """
     from ringscope.grader import StaffChoices, check_columns, read_corrections
 
@@ -63,10 +64,9 @@ def print_notes_and_errors(remarks: Iterable[str], problems: Iterable[str]) -> N
 def finish_grading(
     context: click.Context, sets: "Iterable[GradedLogSet]", problems: Sequence[str]
 ) -> None:
-    """Print the problems and exit the command.
+    """Print `problems` as errors, and exit the command.
 
-    The exit code is 2 if there are problems, 1 if any of the graded sets has failed, and 0
-    otherwise.
+    The exit code is 2 if there are problems, 1 if any grade in `sets` has failed, and 0 otherwise.
     """
     print_notes_and_errors([], problems)
     if problems:

@@ -193,10 +193,10 @@ def why(
 
 
 def _check_ignored_before(answers: Iterable[object], before: int) -> None:
-    """Handle `--before` for questions that do not support it.
+    """Warn that `ringscope why` ignores `--before` for these `answers`, or reject the option.
 
-    Raises `BadInput` if an answer involves tick `before` or a later one. Otherwise the option makes
-    no difference, and only a warning is printed.
+    Raises `BadInput` if an answer involves tick `before` or a later one, because the option would
+    then have made a difference.
     """
     from ringscope.why.explanation import Explanation
 

@@ -32,9 +32,9 @@ def grade_seed(
     """Run all `scenarios` with `seed`, and return one report with all their checks.
 
     Args:
-        each: A `map` function for the scenarios that have a course test. Pass a parallel one to run
-            them at the same time.
-        yield_now: Called between the ticks of runs that are graded only by a course test.
+        each: The `map` function that runs the scenarios with a course test. Pass a parallel `map`
+            to run them at the same time.
+        yield_now: Called regularly during a plain course test, so that other work can proceed.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now)
@@ -58,9 +58,10 @@ def grade_seed(
 
 
 def sections_by_scenario(scenarios: Sequence[Scenario], report: Report) -> list[Section]:
-    """Split the MP1 and MP2 checks of a report from `grade_seed` into one section per scenario.
+    """Split the graded checks of `report` by scenario, and return one section for each.
 
-    A scenario that has no course test gets an empty section.
+    `report` must be the result of `grade_seed` for `scenarios`. A scenario without a course test
+    gets an empty section.
     """
     tests = (course_test(scenario) or "" for scenario in scenarios)
     prefixes = [MEMBERSHIP_TESTS.get(test, test) for test in tests]
@@ -91,20 +92,21 @@ def with_sections(
 
 
 def runs_to_grade(name: RunName) -> list[RunName]:
-    """Return the runs that must be graded for `name`.
+    """Return the runs to grade for `name`, which refers to a scenario or to a user's code.
 
-    If `name` refers to a user's code instead of a scenario, and that code implements an assignment,
-    these are the course's tests for the code. Otherwise the result is just `name`.
+    Code that implements a course assignment gets one run per course test. Otherwise the result is
+    `[name]`.
     """
     is_replaced = name.is_node and _expand_to_course_tests(name.scenario) != [name.scenario]
     return name.course_tests() if is_replaced else [name]
 
 
 def scenarios_to_grade(given: Sequence[Scenario]) -> list[Scenario]:
-    """Return `given`, with each node's default scenario replaced by the course's test scenarios.
+    """Return the scenarios to grade for `given`, adding the course's tests where they apply.
 
-    A scenario is replaced only if its node implements an assignment. Settings that the user changed
-    in the default scenario are carried over to the test scenarios.
+    A user's node comes with a default scenario. If the node implements a course assignment, the
+    course's tests replace that scenario, and inherit any settings that the user changed. Other
+    scenarios are kept, including a default scenario whose `AT` lines were changed.
     """
     return [graded for scenario in given for graded in _expand_to_course_tests(scenario)]
 
@@ -133,10 +135,10 @@ def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
 
 
 def needs_confirmation(scenario: Scenario) -> bool:
-    """Return whether the points for `scenario` are provisional until an official run confirms them.
+    """Return whether the points for `scenario` must be confirmed with the course's own program.
 
-    This applies to peers in another process, such as a student's C++, which the course would run
-    with its own driver instead of Ringscope's.
+    This applies to course tests of peers in another process, such as a student's C++. Ringscope
+    runs such code with its own main loop, so the points are only provisional.
     """
     return scenario.capabilities.is_remote and has_test(scenario)
 

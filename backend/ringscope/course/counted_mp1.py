@@ -1,7 +1,8 @@
 """Grade the membership assignment (MP1) for groups whose log would not fit in memory.
 
-The log lines are counted instead of written. The points equal those of `official_mp1` with the
-newest edition, for any number of peers except ten. The checks have no log lines as evidence.
+The log lines are counted instead of written, so the checks cannot quote them. The points are the
+same as from `official_mp1` with the newest grading script. The exception is a group of exactly ten
+peers, for which only `official_mp1` reproduces the script's quirks.
 """
 
 from collections.abc import Callable, Sequence
@@ -18,7 +19,7 @@ from ringscope.phrasing import pluralize
 
 
 class CountedLog:
-    """An event observer that counts the log lines that the MP1 rules need, without storing them."""
+    """An event observer that grades membership (MP1) by counting log lines, not storing them."""
 
     def __init__(self, peers: int) -> None:
         self._peers = peers
@@ -108,7 +109,10 @@ class CountedLog:
 def _pairs(
     observers: Sequence[int], members: Sequence[int]
 ) -> tuple[NDArray[np.int64], NDArray[np.int64]]:
-    """Return both columns as arrays, without pairs of a peer and itself, which the log omits."""
+    """Return `observers` and `members` as arrays, without the positions where the two are equal.
+
+    The log has no line for a peer that adds or removes itself.
+    """
     first, second = np.asarray(observers, np.int64), np.asarray(members, np.int64)
     others = first != second
     return first[others], second[others]

@@ -13,14 +13,14 @@ EDITION_OF_LOGS: EditionName = "2015"
 class Edition(NamedTuple):
     """The rules that differ between editions of the course's grading scripts.
 
-    `punishes_crash` applies to the store assignment (MP2), and all other fields to membership
-    (MP1).
+    Only `punishes_crash` is about the store assignment (MP2). The rest are about membership (MP1).
 
     Attributes:
         punishes_crash: Whether a run that crashes or leaves no log gets no points.
         failure: The text that identifies the log line of a failed peer.
-        drop_points: The points for the join check, and for completeness, under message loss.
-        drop_accuracy: Whether accuracy is also checked under message loss.
+        drop_points: The points for each of the join and completeness checks in the message-loss
+            test.
+        drop_accuracy: Whether the message-loss test also checks that no live peer is removed.
         is_capped: Whether the script limits how many failed peers it counts when half of them fail.
         sorts: Whether all equal lines count once (`sort -u`), or only adjacent ones (`uniq`).
         needs_own_join: Whether each peer must log its own join.

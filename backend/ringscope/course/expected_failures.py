@@ -18,14 +18,15 @@ _WITHOUT_QUORUM = {"read.3.1": "read", "update.3.1": "update"}
 def with_expected_failures(
     section: Section, operations: Sequence[OperationStarted], crash_tick: int | None = None
 ) -> Section:
-    """Return `section` with each check's `expected_failures` filled in from `operations`.
+    """Return `section` with each check listing the `operations` that it expects to fail.
 
-    A check that has failed gets none.
+    These are operations on a nonexistent key, and the third read or update, which has no quorum.
+    Checks that did not pass and are already decided list nothing.
 
     Args:
-        crash_tick: The tick at which the test crashes two replicas. The third operation is expected
-            to fail only if it starts then, because a user may have injected an earlier one. Pass
-            None for a log file, whose checks are already decided.
+        crash_tick: The tick at which the test crashes two replicas. If given, the third read or
+            update is listed only if it starts in that tick. This excludes operations that a user
+            added. Pass None for a log file.
     """
 
     def expected(check: Check) -> Sequence[OperationStarted]:

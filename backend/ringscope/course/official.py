@@ -76,9 +76,9 @@ def grade_run(
 def sections_after(
     scenario: Scenario, results: Sequence[OfficialResult], tick: int | None
 ) -> tuple[Section, Section]:
-    """Turn the results of `evaluate_rules` into the sections (MP1, MP2) as of `tick`.
+    """Group the check `results` into the sections (MP1, MP2), as known after `tick` ticks.
 
-    Checks that are decided later are marked as pending. If `tick` is None, the run has ended.
+    Checks that depend on later ticks are marked as pending. If `tick` is None, the run has ended.
     """
     section = Section.of([_check_after(tick, result, scenario) for result in results])
     return (EMPTY, section) if scenario.single_failure is None else (section, EMPTY)
@@ -104,9 +104,10 @@ def evaluate_rules(
 def void_if_not_repeatable(
     scenario: Scenario, results: list[OfficialResult]
 ) -> list[OfficialResult]:
-    """Return `results`, or zero points for each if the user's node breaks the simulation's rules.
+    """Set all `results` to zero points if the scenario's node code is not valid for grading.
 
-    The node breaks them if, for example, its peers share state or behave nondeterministically.
+    The code is invalid if, for example, its peers share state or behave nondeterministically. For
+    valid code, `results` is returned unchanged.
     """
     if complaint := complaint_after(scenario):
         return [_without_points(result.check, complaint) for result in results]
@@ -131,7 +132,10 @@ def _merge(sections: Iterable[Section]) -> Section:
 
 
 def _check_after(tick: int | None, result: OfficialResult, scenario: Scenario) -> Check:
-    """Return the result's check, or a pending version if it is not decided after `tick` ticks."""
+    """Return the check of `result`, or a "pending" placeholder if `tick` is too early to decide it.
+
+    `tick` is the number of ticks that have run, or None if the run has ended.
+    """
     check = result.check
     last_tick = scenario.ticks - 1
     due = last_tick if result.decided_at is None else min(result.decided_at, last_tick)
@@ -145,10 +149,10 @@ def _check_after(tick: int | None, result: OfficialResult, scenario: Scenario) -
 
 
 def _scheduled_tick(check_id: str, scenario: Scenario) -> int | None:
-    """Return the tick by which the course's schedule decides a check, or None for the run's end.
+    """Predict the tick at which a check will be decided, from the timetable of the course's test.
 
-    The rules derive this tick from the operations in the log. This function is for the time before
-    those operations have been logged.
+    None means at the end of the run. The prediction is needed while the test's operations are not
+    yet in the log.
     """
     test, _, step = check_id.partition(".")
     delay = scenario.schedule_delay
@@ -166,8 +170,8 @@ _TICK = re.compile(r"\[(\d{1,9})\]")
 def read_log(text: str) -> list[LogLine]:
     """Split the text of a dbg.log into lines, each with its number (from 1) and its tick.
 
-    The tick is the number in brackets. A line without one continues the previous record and gets
-    its tick. As in grep, only a newline character ends a line.
+    The tick is the number in brackets. A line without brackets gets the previous line's tick. As in
+    grep, only a newline character ends a line.
 
     Decode files with `data.decode(errors="surrogateescape")`, which keeps bytes that are not UTF-8.
     """

@@ -1,8 +1,7 @@
 """The official rules of the membership assignment (MP1), including the quirks of its shell script.
 
-The script expects ten peers. For other group sizes we scale its rules: all other peers must remove
-the failed peer, or half of the peers fail. In that case we also match whole addresses only, because
-`1.0.0.0:0` is a substring of `11.0.0.0:0`.
+The script expects ten peers. For other group sizes, we scale the numbers in its rules. We then also
+match whole addresses only, because `1.0.0.0:0` is a substring of `11.0.0.0:0`.
 """
 
 import re
@@ -184,7 +183,11 @@ def _accuracy(
 def _multi_completeness(
     failed: str, removals: Sequence[LogLine], peers: int, is_capped: bool
 ) -> OfficialResult:
-    """Award points for each failed peer that all survivors removed (2 each with ten peers)."""
+    """Check that the failures were noticed, in the test in which half of the peers fail.
+
+    `failed` has their addresses. A failed peer earns points if the `removals` name it at least once
+    per survivor. `is_capped` limits the number of failed peers that are examined.
+    """
     expected, survivors = peers // 2, peers - peers // 2
     # The script has an off-by-one error: it examines six peers instead of five.
     victims = split_words(failed)[: expected + 1 if is_capped else None]
@@ -208,10 +211,11 @@ def _multi_completeness(
 def _multi_accuracy(
     failures: Sequence[LogLine], removals: Sequence[LogLine], peers: int, is_capped: bool
 ) -> OfficialResult:
-    """Check accuracy when half of the peers fail, in the indirect way of the course's script.
+    """Check that no live peer was removed, in the test in which half of the peers fail.
 
-    With ten peers, each failed peer earns 2 points if exactly 20 removal lines do not name it.
-    Those are the lines in which the five survivors remove the four other failed peers.
+    The course's script checks this indirectly. With ten peers, each failed peer earns 2 points if
+    exactly 20 removal lines do not name it. In those lines, the five survivors remove the four
+    other failed peers.
     """
     failed = _addresses(failures)
     expected, survivors = peers // 2, peers - peers // 2
@@ -243,9 +247,10 @@ def _share(good: int, expected: int) -> int:
 
 
 def _address_matcher(addresses: str, peers: int) -> Matcher:
-    """Return a predicate for log lines that contain the address.
+    """Return a predicate for log lines that contain the single address in `addresses`.
 
-    With ten peers it matches substrings, as the script does. Otherwise it matches whole addresses.
+    With ten `peers` it matches substrings, as the course's script does, and otherwise only whole
+    addresses. If there are several addresses or none, no line matches.
     """
     if peers == COURSE_PEERS or len(split_words(addresses)) != 1:
         return grep_unquoted(addresses)

@@ -89,7 +89,11 @@ def _success_per_key(
     expected: int,
     timeout: int,
 ) -> OfficialResult:
-    """Check that each key has four success lines, and that the total is four times `expected`."""
+    """Check that each operation's key has four success lines: three replicas and a coordinator.
+
+    The total must also be four times `expected`, the number of operations that should succeed.
+    `check` is the id of the check, such as "create.1".
+    """
     verb = check.split(".")[0]
     keys = [key for line in operations for key in split_words(cut(line.text, 7))]
     if verb == "delete":
@@ -132,7 +136,10 @@ def _miscounted_key(keys: Sequence[str], successes: Sequence[LogLine]) -> tuple[
 
 
 class _SixOperations:
-    """Grades the read or update test by counting the result lines between its six operations."""
+    """Grades the course's read or update test, which sends six operations one after another.
+
+    Each check counts the success or failure lines in the log after one of these operations.
+    """
 
     def __init__(self, test: OperationKind, lines: Sequence[LogLine], timeout: int) -> None:
         self.test, self.timeout = test, timeout
@@ -154,7 +161,10 @@ class _SixOperations:
         self.failures = _lines_containing(lines, f"{test} fail")
 
     def _lines_with_time(self, index: int) -> list[LogLine]:
-        """Return the operation lines that contain `times[index]` anywhere, as grep finds them."""
+        """Return the log lines of operations that mention the tick of operation number `index`.
+
+        As with the script's grep, the tick's digits may occur anywhere in the line.
+        """
         if index >= len(self.times):
             return []
         has_time = grep(self.times[index])
@@ -235,7 +245,12 @@ class _SixOperations:
         first: int,
         following: int | None,
     ) -> tuple[str, str]:
-        """Return the texts (expected, seen) for the check `part`."""
+        """Describe what a check expected and what it saw in the log, as a pair of texts.
+
+        `part` is the check's number, such as "3.1". It found the lines `seen`, and accepts the
+        counts in `allowed`. It looks between the operations with the indexes `first` and
+        `following`.
+        """
         start = self._time(first)
         end = None if following is None else self._time(following)
         if start is None or (following is not None and end is None):
@@ -257,7 +272,10 @@ class _SixOperations:
 
 
 def _result_tick(text: str) -> int | None:
-    """Return the tick of a trimmed result line, which the script takes from its second word."""
+    """Return the tick in a success or failure line without leading space, or None if unreadable.
+
+    As in the course's script, the tick is the line's second word, without its brackets.
+    """
     return number(without_brackets(cut(text, 2)))
 
 

@@ -46,14 +46,14 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
         reasons: The programming mistakes that could produce the finding. If there are several, the
             log fits each of them and the cause is uncertain. The list may be empty.
         line: The log line that shows the defect best.
-        place: The location in the code as `file:line`, if a live run has found it.
+        place: The location in the code as `file:line`, if running the code has revealed it.
         tick: The tick in which the defect shows, if known.
         peer: The peer at which the defect shows, if known.
-        id: A stable name for programs, since `title` may change. It is empty in older grades.
-        task: The purpose of the function that usually contains this defect, if any.
-        detector: The id of the detector that found the defect. It is empty if none was needed, as
+        id: A stable name for tools to use, since `title` may change. It is empty in older grades.
+        task: The job of the function that usually contains this defect, such as "join".
+        detector: The id of the analysis that found the defect. It is empty if none was needed, as
             for a crash.
-        link: The step of a heartbeat or an operation at which the defect shows, if any.
+        link: The step of a heartbeat or an operation that goes wrong, such as "sent" or "stored".
     """
 
     title: str
@@ -153,11 +153,11 @@ class Report(msgspec.Struct, frozen=True):
     """The grade for one seed, with a section for each assignment (MP1 and MP2).
 
     Attributes:
-        properties: Checks that give no points, such as the properties of runs that a course test
-            does not fully cover. Their `passed` is None if the run ended before they were decided.
-        unchecked: The ids of the properties that the run did not test and was not required to test.
-            They do not affect the verdict.
-        unchanged: The descriptions of the user's invariants that no run exercised.
+        properties: Checks that give no points but count for the verdict, such as linearizability.
+            Their `passed` is None if the run ended before they were decided.
+        unchecked: The ids of those checks that did not apply to the run. The verdict ignores them.
+        unchanged: The descriptions of the user's invariants that prove nothing, because the state
+            they read never changed.
     """
 
     seed: int

@@ -138,9 +138,10 @@ _RULES_OF_ALL_EDITIONS = {
 
 
 class OfficialResult(NamedTuple):
-    """The result of an official check, with texts that state what was expected and what was seen.
+    """The result of one check of the course's grading scripts.
 
-    `decided_at` is the tick whose log lines decide the check, or None if the end of the run does.
+    `expected` and `seen` describe what the check required and what it found. `decided_at` is the
+    tick from which the result is final, or None if that is only at the end of the run.
     """
 
     check: Check
@@ -175,14 +176,14 @@ def official_result(
     *,
     decided: int | None,
 ) -> OfficialResult:
-    """Build the result of the rule `check_id`. The check passes if it has full points.
+    """Build the result of the grading rule `check_id`. The check passes if it has full points.
 
     Args:
         points: The points earned, or True for full points and False for none.
         reason: A pair of texts (expected, seen), or one complete sentence.
-        evidence: Log lines. The check keeps the first `MAX_EVIDENCE`, and takes its tick from the
-            last one kept.
-        decided: The tick whose log lines decide the check, or None if the end of the run does.
+        evidence: The log lines that support the result. Only the first `MAX_EVIDENCE` are kept, and
+            the last of these gives the check its tick.
+        decided: The tick from which the result is final. None means only at the end of the run.
     """
     max_points, title, text, wants = _RULES_OF_ALL_EDITIONS[check_id]
     points = max_points * points if isinstance(points, bool) else points

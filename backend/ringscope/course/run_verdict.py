@@ -1,7 +1,7 @@
 """Decide whether a single run has passed, failed or is undecided.
 
-A run that consists only of a course test is decided by that test, and by errors in the user's code.
-Any other run must also satisfy its properties.
+A plain course test passes if it gets full points and the user's code raises no error. A run with
+further actions, or without a course test, must also satisfy properties such as linearizability.
 """
 
 from collections.abc import Sequence
@@ -39,8 +39,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
     Attributes:
         summary: The outcome in words.
         check: The first failed check, or else the first undecided one. Null if the run passed.
-        of_properties: The outcome if only the run's properties are considered. It can differ from
-            `outcome` only if a course test applies.
+        of_properties: The outcome from properties such as linearizability alone, ignoring the
+            points of any course test.
     """
 
     outcome: GradingVerdict
@@ -67,9 +67,9 @@ class RunVerdict(msgspec.Struct, frozen=True):
 
 
 def counts_properties(run: RunInputs) -> bool:
-    """Return whether the properties of `run`, and not only a course test, affect its verdict.
+    """Return whether properties such as linearizability count for the verdict on `run`.
 
-    They do if no course test applies, or if the run has actions or message loss beyond the test.
+    They count for every run except a plain course test, with no added actions or message loss.
     """
     scenario = run.scenario
     has_other_loss = scenario.single_failure is None and scenario.drop_messages
@@ -84,8 +84,8 @@ def run_report(
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
-    `points` is the pair of sections (MP1, MP2). `properties` is used only if `counts_properties` is
-    true for the run, and `errors` only if it is false.
+    The report has the `points` for (MP1, MP2). For a plain course test, `errors` in the user's code
+    add a failed check. For any other run, each of the `properties` adds a check.
     """
     scenario = run.scenario
     capabilities = run.scenario.capabilities
@@ -114,10 +114,10 @@ def _with_properties(
     properties: "Sequence[PropertySummary]",
     lacking: "Sequence[PropertySummary]",
 ) -> Report:
-    """Return `report` with a check added for each property.
+    """Return `report` with a check added for each of the `properties` of the run called `name`.
 
-    An untested property is listed in `unchecked`, which exempts it from the verdict, unless it is
-    in `lacking`.
+    A property that the run did not test is normally marked so that the verdict ignores it. The
+    properties in `lacking` should have been tested, so they still count.
     """
     checks, unchecked = [*report.properties], []
     for summary in properties:
@@ -136,9 +136,9 @@ class RunJudge:
     """Collects the log and the node errors of a run, and computes the verdict from them.
 
     Attributes:
-        observers: The observers that must receive the run's events. They do not check properties.
-        log: The run's dbg.log, which stays empty unless a course test applies. For a large group it
-            omits joins and removals, which would take gigabytes. An MP1 test counts them instead.
+        observers: Pass these to the run, so that they receive its events.
+        log: The run's dbg.log. It is filled only for a course test. For a large group, joins and
+            removals are left out, because they would take gigabytes.
     """
 
     def __init__(self, run: RunInputs) -> None:

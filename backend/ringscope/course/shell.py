@@ -50,8 +50,7 @@ def grep(pattern: str) -> Matcher:
 def count_matches(patterns: Iterable[str], lines: Sequence[str]) -> dict[str, int]:
     """Return, for each pattern, the number of `lines` that `grep` would match.
 
-    If there are many plain words and many lines, the substrings of each line are looked up in a set
-    of the words. The time then does not grow with the number of words.
+    Patterns without special characters are counted quickly even if there are thousands of them.
     """
     words = set(patterns)
     plain = {word for word in words if word and word[0] != "-" and _PLAIN.fullmatch(word)}
@@ -68,10 +67,10 @@ def count_matches(patterns: Iterable[str], lines: Sequence[str]) -> dict[str, in
 
 
 def grep_unquoted(words: str) -> Matcher:
-    """Return a predicate for the lines that an unquoted `grep $words` would match in a pipe.
+    """Return a predicate for the lines that the shell command `... | grep $words` would print.
 
-    grep treats all words after the first as file names. Those files do not exist, so nothing
-    matches unless there is exactly one word.
+    Without quotes, the shell splits `words`, and grep treats all but the first word as names of
+    missing files. So lines can match only if there is exactly one word.
     """
     split = split_words(words)
     return grep(split[0]) if len(split) == 1 else _matches_nothing
@@ -106,10 +105,11 @@ def containing(phrase: str) -> Matcher:
 
 
 def before_binary_data(lines: Sequence[LogLine]) -> Sequence[LogLine]:
-    """Return the lines that `grep` would print from a file that may contain a NUL byte.
+    """Return the part of a log that `grep` would search before it gives up because of a NUL byte.
 
-    grep reads in blocks, and stops printing at the first block that contains a NUL byte. The result
-    is not exact if a line of several thousand bytes crosses the end of a block.
+    grep reads in blocks, and stops printing at the first block with a NUL byte. Without such a
+    byte, all `lines` are returned. The result is not exact if a line of several thousand bytes
+    crosses the end of a block.
     """
     first = next((index for index, line in enumerate(lines) if "\0" in line.text), None)
     if first is None:
@@ -142,7 +142,7 @@ def cut_fields(line: str, fields: Sequence[int]) -> str:
 
 
 def without_brackets(text: str) -> str:
-    """Replace each run of square brackets and spaces by one space, as the script's `tr -s` does."""
+    """Replace each sequence of square brackets and spaces in `text` by one space, like `tr -s`."""
     return re.sub(r"[\[ ]+", " ", re.sub(r"[\] ]+", " ", text))
 
 
@@ -238,9 +238,10 @@ def basic_expression(pattern: str) -> re.Pattern[str]:
 
 
 def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tuple[int, str]:
-    """Return the length of the pattern element at `position`, and that element in Python's syntax.
+    """Translate the part of a grep `pattern` that starts at `position` into Python's regex syntax.
 
-    `before` contains the elements that are already translated.
+    A part is one character, escape or `[...]` set. Returns its length in `pattern`, and its
+    translation. `before` has the translations of the earlier parts.
     """
     character, rest = pattern[position], pattern[position + 1 :]
     opening = not before or before[-1] in ("(", "|")
@@ -274,7 +275,7 @@ def _translate_in_set(special: re.Match[str]) -> str:
 
 
 def _translate_escape(rest: str, repeatable: bool) -> tuple[int, str]:
-    """Return the length of a backslash escape, and the escape in Python's syntax.
+    """Translate a backslash escape of a grep pattern, and return (its length, Python's syntax).
 
     `rest` is the pattern after the backslash. `repeatable` is whether a quantifier may come here.
     """

@@ -1,7 +1,7 @@
 """Explain why a run was stopped for exceeding a limit on messages, log lines, time or memory.
 
-`nodes.runaway` enforces the limits. The explanation is attached to the run's check at once, because
-repeating the run would take just as long and might stop at another point.
+`nodes.runaway` enforces the limits. We build the explanation from the stop event alone, because
+repeating the run to analyse it would be slow and might stop at another point.
 """
 
 from ringscope.course.report import Cause, LostPoints

@@ -34,7 +34,10 @@ def verdict_of(reports: Sequence[Report]) -> GradingVerdict:
 
 
 def worst_outcome(outcomes: Iterable[GradingVerdict]) -> GradingVerdict:
-    """Return the worst outcome in the order failed, undecided, passed, or "undecided" if empty."""
+    """Return the worst of `outcomes`, or "undecided" if there are none.
+
+    "failed" is worse than "undecided", which is worse than "passed".
+    """
     return min(outcomes, key=[*_OUTCOMES.values()].index, default="undecided")
 
 
@@ -59,9 +62,10 @@ def worst_of(reports: Sequence[Report]) -> Report:
 
 
 def unexercised_invariants(reports: Sequence[Report]) -> list[str]:
-    """Return the descriptions of the user's invariants that were exercised in none of the reports.
+    """Return the user's invariants that prove nothing, because the state they read never changed.
 
-    Reports without property checks are ignored.
+    An invariant is listed, by its description, if this is so in every report that has property
+    checks.
     """
     per_report = [report.unchanged for report in reports if report.properties]
     first = per_report[0] if per_report else ()
@@ -69,15 +73,19 @@ def unexercised_invariants(reports: Sequence[Report]) -> list[str]:
 
 
 def summary_of(reports: Sequence[Report]) -> str:
-    """Return the verdict in words, with the worst seed's points and why it did not pass."""
+    """Return the verdict on `reports` (one per seed) as text for the user.
+
+    It has the points of the worst seed, and the reason if that seed did not pass.
+    """
     first = deciding_check(worst_of(reports))
     return headline_of(reports) + (f" {first.title}: {first.reason}" if first else "")
 
 
 def headline_of(reports: Sequence[Report]) -> str:
-    """Return the verdict in words with the worst seed's points, but without a failure's reason.
+    """Return a short verdict on `reports` (one per seed), such as "Passed (90 of 90 points).".
 
-    If the verdict is "passed", the text also names the properties that were not checked.
+    The points are those of the worst seed. A pass also names the properties that were not checked.
+    A failure does not include its reason.
     """
     verdict, alike, worst = verdict_of(reports), _with_worst_verdict(reports), worst_of(reports)
     head = verdict.capitalize()

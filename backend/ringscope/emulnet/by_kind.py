@@ -1,7 +1,7 @@
 """Apply the faults that affect only one kind of message, or only a single message.
 
-The kernels in `fates` look only at the source and target of a message. So these effects are
-evaluated in Python, and then change the outcomes that the kernels have computed. Their random draws
+The compiled code in `fates` decides what happens to a message from its source and target alone.
+This module then adjusts that outcome for faults that depend on the message's kind. Its random draws
 depend on the tick and the link, but not on messages of other kinds or on other links.
 """
 
@@ -21,7 +21,7 @@ _CERTAIN = 1 << 31
 
 
 class Hit(msgspec.Struct, frozen=True):
-    """Records that the `effect` of a `fault` applies to a message, with a delay of `ticks`."""
+    """Records that a `fault` affects one message with `effect`. `ticks` is the delay, or 0."""
 
     fault: Hashable
     effect: Effect
@@ -33,13 +33,13 @@ Hits: TypeAlias = Mapping[int, Sequence[Hit]]
 
 
 class KindEffects:
-    """The active effects that apply to only one kind of message.
+    """The active faults that affect only one kind of message, with what each of them does.
 
     Attributes:
-        by_kind: For each kind, its effects as (fault, key of the random stream, effect).
-        counted: For each fault that targets a single message, the number of matching messages that
-            have been sent so far.
-        spent: The single-message faults whose message has been sent.
+        by_kind: For each kind, a list of (fault, key for its random numbers, effect).
+        counted: For each fault that targets only the n-th matching message, the number of matching
+            messages so far.
+        spent: The faults in `counted` that have reached their n-th message.
     """
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ class KindEffects:
         self.spent: list[Hashable] = []
 
     def add(self, fault: Hashable, key: int, effect: Effect) -> None:
-        """Activate the `effect` of `fault`. `key` identifies its random stream."""
+        """Activate the `effect` of `fault`. `key` seeds the fault's random decisions."""
         self.by_kind.setdefault(effect.kind, []).append((fault, key, effect))
         if effect.only:
             self.counted.setdefault(fault, 0)
@@ -65,9 +65,10 @@ class KindEffects:
         self.spent = [fault for fault in self.spent if fault in self.counted]
 
     def hits_on(self, now: int, envelopes: Sequence[Envelope[Any]]) -> Hits:
-        """Return which effects apply to each of the `envelopes` sent in tick `now`.
+        """Return the effects that apply to the `envelopes` sent in tick `now`, by message index.
 
-        This is `hits` for envelopes. It returns early if no message is of an affected kind.
+        The call also counts the messages for faults that target the n-th message, so make it only
+        once for the same messages.
         """
         for envelope in envelopes if self.by_kind else ():
             if envelope[2].kind in self.by_kind:
@@ -77,10 +78,10 @@ class KindEffects:
         return {}
 
     def hits(self, now: int, messages: Iterable[tuple[int, int, str]]) -> Hits:
-        """Return which effects apply to each message of one layer that is sent in tick `now`.
+        """Return the effects that apply to the `messages` sent in tick `now`, by message index.
 
-        Each message is given as (source, target, kind). The call also advances the counters of the
-        single-message faults, so make it only once for each layer and tick.
+        Each message is (source, target, kind). The call also counts the messages for faults that
+        target the n-th message, so make it only once for the same messages.
         """
         found: dict[int, list[Hit]] = {}
         last_draw: dict[tuple[int, int, str], int] = {}
@@ -106,7 +107,7 @@ class KindEffects:
         return found
 
     def _count_and_match(self, fault: Hashable, only: int) -> bool:
-        """Count another matching message for `fault`, and return whether it is number `only`."""
+        """Count a message that matches `fault`, and return whether the count now equals `only`."""
         self.counted[fault] += 1
         if self.counted[fault] == only:
             self.spent.append(fault)
@@ -114,9 +115,10 @@ class KindEffects:
 
 
 def apply_hits(hits: Hits, fates: Fates, sent: Messages) -> tuple[Fates, Messages]:
-    """Return new outcomes and messages for a tick, with the losses, delays and copies of `hits`.
+    """Apply the losses, delays and duplications in `hits` to the messages `sent` in one tick.
 
-    Any new copies are appended at the end. The arguments are not modified.
+    `fates` has the delivery outcome of each message so far. Returns updated copies of `fates` and
+    `sent`, with any new duplicates at the end.
     """
     messages, outcomes = sent.T.tolist(), fates.tolist()
     for index in range(len(messages)):

@@ -20,12 +20,19 @@ KIND_SHIFT = 2 * PEER_BITS
 
 @kernel
 def encode(kind: int, first: int, second: int) -> int:
-    """Pack a kind and two peers into one integer."""
+    """Pack a membership message or member-list change into one integer.
+
+    The peers `first` and `second`, numbered from 0, are the source and the target of a message, or
+    the observer and the member of a change.
+    """
     return (kind << KIND_SHIFT) | (first << PEER_BITS) | second
 
 
 def decode(codes: Codes) -> tuple[Codes, Codes, Codes]:
-    """Unpack `codes` into three arrays: the kinds, the first peers and the second peers."""
+    """Unpack messages that are packed as integers into three arrays: kinds, sources and targets.
+
+    For member-list changes, the arrays are the kinds, the observers and the members.
+    """
     return codes >> KIND_SHIFT, (codes >> PEER_BITS) & PEER_MASK, codes & PEER_MASK
 
 
@@ -33,8 +40,7 @@ def decode(codes: Codes) -> tuple[Codes, Codes, Codes]:
 def copy_into(target: NDArray[np.integer], source: NDArray[np.integer]) -> None:
     """Copy `source` to the start of `target`.
 
-    Kernels use this instead of assigning an array to a slice or row, because numba takes seconds to
-    compile the error message for such an assignment.
+    Compiled code uses this instead of a slice assignment, which takes numba seconds to compile.
     """
     for index in range(len(source)):
         target[index] = source[index]

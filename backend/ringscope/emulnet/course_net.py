@@ -19,16 +19,18 @@ Envelopes = list[Envelope[Any]]
 
 
 class CourseNet(EmulNet):
-    """An `EmulNet` whose membership messages are envelopes, like those of the store.
+    """An `EmulNet` for students' C++, which delivers messages as the course's own program does.
 
-    In the course's program, one peer after another updates its ring and then fetches its store
-    messages. So a message sent before the store's turns arrives in the same tick if its target is
-    the sender or a later peer. This class does the same, unless a fault affects the message.
+    In that program, each peer in turn updates its ring and then fetches its store messages. So a
+    message sent before the fetching arrives in the same tick if its target is the sender or a later
+    peer. This class does the same, unless a fault affects the message.
+
+    Membership messages are (source, target, message) tuples here, like those of the store.
 
     Attributes:
         gossip_sent: All membership messages sent in the last tick.
         fetching: The peers that fetch messages in this tick, in ascending order. If this is empty,
-            `as_fetched` keeps messages in their order of arrival.
+            `as_fetched` does not reorder messages.
     """
 
     def __init__(self, size: int) -> None:
@@ -57,10 +59,11 @@ class CourseNet(EmulNet):
     def deliver_gossip(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, Envelopes]:
-        """Return the membership messages that arrive in tick `now`, as (delivery, envelopes).
+        """Return the membership messages that arrive in tick `now`, as the second item of a pair.
 
-        The delivery describes the held messages, and is None if there are none. `resting` marks the
-        peers that skip this tick, whose messages wait. It is None if no peer does.
+        The first item records which messages were delivered and which must wait. It is None if no
+        message was delayed or may have to wait. `resting` marks the peers that skip this tick, and
+        their messages wait.
         """
         queue, sent = self.membership, self.gossip_sent
         if not queue.needs_delivery(resting):
@@ -78,10 +81,11 @@ class CourseNet(EmulNet):
     def add_same_tick_messages(
         self, now: int, arriving: Envelopes, resting: PeerMask | None
     ) -> Envelopes:
-        """Return `arriving` plus the store messages that arrive in the tick of their sending.
+        """Extend `arriving` by the store messages that are both sent and received in tick `now`.
 
-        Messages that already arrived early in the last tick are removed from `arriving`. The result
-        is ordered by `as_fetched`. `resting` marks the peers that skip this tick.
+        Messages that were received early in this way in the last tick are removed, so that they do
+        not arrive twice. `resting` marks the peers that skip this tick, and get no early messages.
+        The result is in the order of `as_fetched`.
         """
         if self._delivered:
             arriving = [envelope for envelope in arriving if not self._pop_delivered(envelope)]
@@ -105,12 +109,12 @@ class CourseNet(EmulNet):
         return self.as_fetched([*arriving, *early])
 
     def as_fetched(self, arriving: Envelopes) -> Envelopes:
-        """Reorder `arriving` to match the order in which the course's EmulNet delivers messages.
+        """Reorder `arriving` to match the order in which the course's C++ network delivers it.
 
-        Each peer must read its messages from the end of the result to the start.
+        The result is reversed: its last message is to be received first.
 
-        The course keeps all messages in one array. A peer takes its messages from the back, and
-        fills each gap with the last element. This shuffles the messages of the peers after it.
+        The C++ network keeps all messages in one array. A peer takes its messages from the back,
+        and fills each gap with the last element. This shuffles the messages for later peers.
         """
         if len(arriving) < 3 or not self.fetching:
             return arriving
@@ -127,9 +131,9 @@ class CourseNet(EmulNet):
         return [arriving[number] for number in reversed(fetched + array)]
 
     def _pop_delivered(self, envelope: Envelope[Any]) -> bool:
-        """Return whether `envelope` has arrived early.
+        """Return whether `envelope` was already delivered in the tick in which it was sent.
 
-        The envelope is then forgotten, so that a duplicate of it is still delivered.
+        This is true only once per envelope, so that a duplicate of it is still delivered.
         """
         if is_delivered := envelope in self._delivered:
             self._delivered.remove(envelope)

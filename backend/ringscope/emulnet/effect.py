@@ -1,4 +1,4 @@
-"""The `Effect`, which describes what a fault does to messages, and the delivery outcomes."""
+"""Defines `Effect`, which describes what a fault does to messages, and outcomes such as `LOST`."""
 
 from typing import Any, Literal, NamedTuple, TypeAlias
 
@@ -33,20 +33,20 @@ class Effect(NamedTuple):
     """What a fault does to messages, and which messages it applies to.
 
     Attributes:
-        fate: The delivery outcome that it gives to a message, such as `LOST`.
-        copies: The number of duplicates that it adds.
+        fate: The delivery outcome of an affected message, such as `LOST`.
+        copies: The number of duplicates of an affected message.
         overtaken: Whether messages that were sent later may arrive first.
         clogged: Whether the message is held on its link until the fault ends.
         late: The minimum and maximum delay in ticks. Each duplicate draws its own delay.
-        probability: The chance that it applies to a matching message.
-        links: The links that it applies to, or None for all links.
-        places: If set, it ignores `links` and applies between peers that are more than `reach`
-            apart. This gives their positions on a line, or on a circle of length `circle`.
+        probability: The chance that a matching message is affected.
+        links: The affected links, or None for all links.
+        places: A position for each peer, on a line or on a circle of length `circle`. If set,
+            `links` is ignored, and messages between peers more than `reach` apart are affected.
         rhythm: A tuple (since, first, every). The effect is active in the first `first` ticks of
             each period of `every` ticks. The periods start at tick `since`.
-        kind: If set, it applies only to messages of this kind. If such an effect has both `late`
-            and `copies`, only the duplicate is delayed.
-        only: If n > 0, it applies only to the n-th matching message since the fault began.
+        kind: If set, only messages of this kind are affected. If such an effect has both `late` and
+            `copies`, only the duplicate is delayed.
+        only: If n > 0, only the n-th matching message since the fault began is affected.
     """
 
     fate: int = IN_FLIGHT
@@ -76,6 +76,6 @@ class Effect(NamedTuple):
         return "holds" if self.holds and not self.copies else "alters"
 
     def is_active(self, now: int) -> bool:
-        """Return whether tick `now` is in an active phase of this effect's `rhythm`."""
+        """Return whether this effect is on in tick `now`. Only a periodic effect is ever off."""
         since, first, every = self.rhythm
         return (now - since) % every < first

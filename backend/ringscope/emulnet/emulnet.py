@@ -43,20 +43,19 @@ MessageTest: TypeAlias = Callable[[int, int], bool]
 
 
 class EmulNet:
-    """The network between `size` peers.
+    """The emulated network between `size` peers, with a membership layer and a store layer.
 
-    `kinds` names the kinds of membership messages, by number. Where a method takes `resting`, that
-    marks the peers that skip this tick because they are paused or slowed. None means no peer.
+    `kinds` has the names of the kinds of membership messages. The argument `resting` of some
+    methods marks the peers that skip a tick because they are paused or slowed.
 
     Attributes:
-        rules: The compiled effects that apply to all kinds of messages, or None if there are none.
-        kind_effects: The effects that apply to only one kind of message.
+        rules: The effects of the faults that apply to all kinds of messages, or None.
+        kind_effects: The effects of the faults that apply to only one kind of message.
         hits: For each layer, how `kind_effects` affected the messages of the last tick.
-        tap: An optional callback. It receives the store messages of each tick in which a peer has
-            taken a store turn.
+        tap: An optional callback that receives each batch of store messages before it is sent.
         store_sent: All store messages of the last tick.
-        store_in_flight: The store messages that arrive in the next tick, provided none is held.
-        envelopes: The store messages of each earlier tick that still has a held message.
+        store_in_flight: The store messages that arrive in the next tick, if none is delayed.
+        envelopes: The store messages of earlier ticks, by tick, as long as one is still delayed.
         layers: The numbers of this network's layers. Membership is 0, and the store is 1.
     """
 
@@ -82,9 +81,10 @@ class EmulNet:
         self._size = size
 
     def set_effects(self, effects: Sequence[tuple[int, Effect]], peers: Column) -> None:
-        """Replace the active effects that apply to all kinds of messages.
+        """Replace the active fault effects, except those that are limited to one kind of message.
 
-        Each effect is paired with the key of its random stream. `peers` has all peer numbers.
+        Each item of `effects` is (key for its random numbers, effect). `peers` has all peer
+        numbers.
         """
         self.rules = compile_effects(effects, peers) if effects else None
 
@@ -128,28 +128,30 @@ class EmulNet:
     # --- arriving ---------------------------------------------------------------------------
 
     def deliver_membership(self, now: int, resting: PeerMask | None) -> Delivery:
-        """Return the membership messages that arrive in tick `now`, and those that start waiting.
+        """Return the membership messages that reach their targets in tick `now`.
 
-        A message waits if `resting` marks its target as skipping this tick.
+        `resting` marks the peers that skip this tick. Their messages are listed as waiting instead
+        of delivered.
         """
         return self.membership.deliver(now, resting, self.rules)
 
     def add_same_tick_messages(
         self, now: int, arriving: list[Envelope[Any]], resting: PeerMask | None
     ) -> list[Envelope[Any]]:
-        """Return `arriving` plus the store messages that arrive in the tick of their sending.
+        """Return `arriving` unchanged, because every message takes at least one tick here.
 
-        This network has no such messages, but `CourseNet` does.
+        `CourseNet` overrides this to add messages that are sent and received in the same tick.
         """
         return arriving
 
     def receive_store(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, list[Envelope[Any]]]:
-        """Return the store messages that arrive in tick `now`, as (delivery, envelopes).
+        """Return the store messages that arrive in tick `now`, as the second item of a pair.
 
-        This is `deliver_store` with a shortcut. If no message is held or has to wait, the delivery
-        is None, and the envelopes are the last tick's messages that were not lost.
+        The first item records which messages were delivered and which must wait. It is None if no
+        message was delayed or may have to wait. `resting` marks the peers that skip this tick, and
+        their messages wait.
         """
         if self.store.needs_delivery(resting):
             return self.deliver_store(now, resting)
@@ -158,10 +160,10 @@ class EmulNet:
     def deliver_store(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery, list[Envelope[Any]]]:
-        """Return the store messages that arrive in tick `now`, as (delivery, envelopes).
+        """Return the store messages that arrive in tick `now`, as the second item of a pair.
 
-        The delivery also lists the messages that start waiting, because `resting` marks their
-        target as skipping this tick.
+        The first item records which messages were delivered and which must wait. A message waits if
+        `resting` marks its target as skipping this tick.
         """
         by_tick = self.envelopes
         by_tick[now - 1] = self.store_sent
@@ -175,7 +177,7 @@ class EmulNet:
         return arrival, envelopes
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """Drop the messages that are waiting at a crashed `peer` (numbered from 1)."""
+        """Drop the unread messages of a `peer` that crashes at tick `now`. Peers count from 1."""
         for queue in (self.membership, self.store):
             queue.drop_waiting(now, peer - 1)
 
@@ -199,8 +201,8 @@ class EmulNet:
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
         """Return a function that checks whether `effect` applies to any message just sent.
 
-        `effect` must not be limited to a kind of message. `key` identifies its random stream, and
-        `peers` has all peer numbers.
+        The function takes the layer's number and the tick. `effect` must not be limited to one kind
+        of message. `key` seeds its random decisions, and `peers` has all peer numbers.
         """
         return partial(self._loses_any, compile_effects([(key, effect._replace(fate=LOST))], peers))
 
@@ -235,7 +237,10 @@ class EmulNet:
         return store_traffic(self.store_sent, *_columns(self.store))
 
     def sent_by_peer(self, queue: LayerQueue) -> list[int]:
-        """Return how many messages each peer sent in the last tick, not counting lost ones."""
+        """Return how many messages each peer sent through `queue` in the last tick.
+
+        Messages that a fault dropped are not counted.
+        """
         if not len(queue.in_flight):
             return [0] * self._size
         sources = (queue.in_flight >> PEER_BITS) & PEER_MASK

@@ -1,11 +1,11 @@
 """Compute the delivery outcome, or *fate*, of each message from the effects of all active faults.
 
-`compile_effects` turns the effects into two arrays, `rows` and `ends`, which the kernels below take
-as arguments. `rule` is the index of one effect in them. A message is identified by the tick `now`,
-its `layer`, and its `number` within both. Kernels number peers from 0.
+Most functions here are compiled to machine code, and number peers from 0. They take the effects as
+two arrays, `rows` and `ends`, which `compile_effects` builds. A message is identified by its tick,
+its layer (membership or store), and its index among that layer's messages of the tick.
 
-Each random decision depends only on the effect's own random stream, the tick and the message. So
-adding a fault does not change the random draws of another fault.
+Each random decision depends only on the effect's own random numbers, the tick and the message. So
+adding a fault does not change the random decisions of another fault.
 """
 
 from collections.abc import Sequence
@@ -48,12 +48,12 @@ BOTH, REACH, CIRCLE, SINCE, FIRST, EVERY = range(8, 14)
 
 
 class CompiledEffects(NamedTuple):
-    """Effects as integer arrays, which kernels can read.
+    """The effects of the active network faults as integer arrays, which compiled code can read.
 
     Attributes:
-        rows: One row for each effect, with the columns `KEY` to `EVERY`.
+        rows: One row of settings per effect. The constants `KEY` to `EVERY` name the columns.
         ends: Indexed by [effect, side, peer]. It is 1 if the peer is a source (side 0) or a target
-            (side 1) of the effect's links. For an effect by distance, it is the peer's position.
+            (side 1) of the affected links. If the effect has `places`, it is the peer's position.
         may_delay: Whether any effect delays, reorders or duplicates messages.
     """
 
@@ -63,9 +63,9 @@ class CompiledEffects(NamedTuple):
 
 
 def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> CompiledEffects:
-    """Convert `effects` into the integer arrays that kernels read.
+    """Convert the `effects` of network faults into integer arrays, which compiled code can read.
 
-    Each effect is paired with the key of its random stream. `peers` has all peer numbers.
+    Each item of `effects` is (key for its random numbers, effect). `peers` has all peer numbers.
     """
     rows, ends, may_delay = [], np.empty((len(effects), 2, len(peers)), np.int32), False
     for index, (key, effect) in enumerate(effects):
@@ -86,7 +86,7 @@ def compile_effects(effects: Sequence[tuple[int, Effect]], peers: Column) -> Com
 def link_masks(links: LinkSet | None, peers: Column) -> tuple[Places, Places]:
     """Return two boolean masks over `peers`: the sources of `links`, and their targets.
 
-    If `links` is None, every peer is both.
+    If `links` is None, which means all links, both masks are true everywhere.
     """
     if links is None:
         return np.ones(len(peers), bool), np.ones(len(peers), bool)
@@ -110,9 +110,10 @@ def _among(peers: Column, side: Sequence[int] | None) -> Places:
 def applies_to_link(
     rows: Column, ends: NDArray[np.int32], rule: int, source: int, target: int, now: int
 ) -> bool:
-    """Return whether effect number `rule` is active from `source` to `target` in tick `now`.
+    """Return whether a fault's effect covers the link from `source` to `target` in tick `now`.
 
-    `rows` and `ends` come from `CompiledEffects`. The effect's probability is ignored.
+    `rows` and `ends` are the arrays of `CompiledEffects`, and `rule` is the effect's index in them.
+    The effect's probability is ignored.
     """
     if source == target:
         return False
@@ -138,10 +139,10 @@ def applies_to_message(
     number: int,
     layer: int,
 ) -> bool:
-    """Return whether effect number `rule` applies to one message, drawing on its probability.
+    """Return whether a fault's effect hits one message, taking its probability into account.
 
-    `rows` and `ends` come from `CompiledEffects`. `number` is the index of the message among those
-    that `layer` sends in tick `now`.
+    `rows` and `ends` are the arrays of `CompiledEffects`, and `rule` is the effect's index in them.
+    `number` is the index of the message among those that `layer` sends in tick `now`.
     """
     if not applies_to_link(rows, ends, rule, source, target, now):
         return False
@@ -162,10 +163,10 @@ def worst_fate(
     number: int,
     layer: int,
 ) -> int:
-    """Return the worst delivery outcome that any effect gives to one message.
+    """Return the delivery outcome of one message: `CUT`, `LOST` or `IN_FLIGHT`.
 
-    `CUT` is worse than `LOST`, which is worse than `IN_FLIGHT`. `number` is the index of the
-    message among those that `layer` sends in tick `now`.
+    `rows` and `ends` are the arrays of `CompiledEffects`. If several effects apply, `CUT` wins over
+    `LOST`. `number` is the index of the message among those that `layer` sends in tick `now`.
     """
     fate = 0
     for rule in range(rows.shape[0]):
@@ -180,9 +181,10 @@ def worst_fate(
 def drop_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], fates: Fates
 ) -> Codes:
-    """Fill `fates` with the delivery outcome of each message, and return the surviving codes.
+    """Return the messages in `codes` (packed as integers) that no fault drops in tick `now`.
 
-    This is the fast path for effects that only drop messages. Use `delay_messages` for any others.
+    Each message's delivery outcome is written to `fates`. `rows` and `ends` are the arrays of
+    `CompiledEffects`. Delays and duplicates are ignored here, so use `delay_messages` for them.
     """
     rows, ends, codes, fates = borrowed(rows), borrowed(ends), borrowed(codes), borrowed(fates)
     in_flight = np.empty(len(codes), np.int64)
@@ -207,10 +209,10 @@ def extra_ticks(
     index: int,
     layer: int,
 ) -> int:
-    """Return the total delay in ticks that the effects give to a message or to its duplicate.
+    """Return the total delay in ticks that the active faults add to a message or its duplicate.
 
-    `number` is the index of the original message in its tick. `index` is the index of the
-    duplicate, or equals `number` for the original.
+    `rows` and `ends` are the arrays of `CompiledEffects`. `number` is the index of the original
+    message in its tick. `index` is that of the duplicate, or equals `number` for the original.
     """
     ticks = 0
     for rule in range(rows.shape[0]):
@@ -228,7 +230,10 @@ def extra_ticks(
 def delay_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], held: Messages
 ) -> tuple[Fates, Messages, Codes, Messages]:
-    """Apply effects that can drop, delay, reorder or duplicate the messages sent in tick `now`.
+    """Drop, delay, reorder or duplicate the messages sent in tick `now`, as the faults require.
+
+    `codes` has the messages, packed as integers, and `held` those already in transit. `rows` and
+    `ends` are the arrays of `CompiledEffects`.
 
     Returns:
         A tuple of four arrays. In the first two, duplicates come after all originals.
@@ -288,7 +293,10 @@ def delay_messages(
 def clogged_mask(
     codes: Codes, now: int, rows: Column, ends: NDArray[np.int32]
 ) -> NDArray[np.bool_]:
-    """Return for each message whether an effect blocks (clogs) its link in tick `now`."""
+    """Return for each message in `codes` whether a fault blocks its link in tick `now`.
+
+    `rows` and `ends` are the arrays of `CompiledEffects`.
+    """
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
     is_clogged = np.zeros(len(codes), np.bool_)
     for number in range(len(codes)):

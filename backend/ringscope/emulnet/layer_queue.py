@@ -57,9 +57,9 @@ class Delivery(msgspec.Struct, frozen=True, gc=False):
     waiting: Messages
 
     def released(self, now: int) -> Messages:
-        """Return the delivered messages whose arrival in tick `now` no event had announced.
+        """Return the messages delivered in tick `now` after being held for an unknown time.
 
-        These are the messages that were on a blocked link, or waited for a paused or slowed peer.
+        These were on a blocked link, or waited for a paused or slowed peer.
         """
         return self.delivered[:, self.delivered[ANNOUNCED] != now]
 
@@ -69,11 +69,12 @@ class LayerQueue:
 
     Attributes:
         codes: The messages sent in the last tick, as packed integers.
-        in_flight: The `codes` that were not lost or cut.
+        in_flight: The `codes` that no fault dropped.
         fates: The delivery outcome of each of the `codes`, and then of each duplicate.
-        held: The queued messages. While a fault can delay messages, all are queued here.
+        held: The messages queued for later delivery. While a fault can delay messages, every
+            message that is not dropped goes through this queue.
         sent: The length of `in_flight`.
-        lost: The number of `codes` that were lost or cut.
+        lost: The number of `codes` that faults dropped.
     """
 
     def __init__(self, number: int) -> None:
@@ -88,11 +89,11 @@ class LayerQueue:
     def send(
         self, now: int, codes: Codes, rules: CompiledEffects | None, hits: Hits | None = None
     ) -> None:
-        """Send the messages `codes` in tick `now`, and decide their delivery outcomes.
+        """Send the messages `codes` (packed as integers) in tick `now`, and apply faults to them.
 
         Args:
-            rules: The effects that apply to all kinds of messages, if there are any.
-            hits: The results of the effects that apply to only one kind.
+            rules: The effects of the faults that apply to all kinds of messages, if there are any.
+            hits: By message index, the effects of faults that are limited to one kind of message.
         """
         self._sent_in, self.codes = now, codes
         self._holds = rules is not None and rules.may_delay and len(codes) > 0
@@ -127,9 +128,10 @@ class LayerQueue:
         self.held = np.ascontiguousarray(np.concatenate((self.held, passing), 1))
 
     def needs_delivery(self, resting: PeerMask | None) -> bool:
-        """Return whether `deliver` must be called, because messages are held or may have to wait.
+        """Return whether some messages are delayed, or may have to wait for their target.
 
-        If not, exactly the messages `in_flight` arrive. `resting` marks peers that skip this tick.
+        If so, call `deliver` to find out which messages arrive. If not, all the surviving messages
+        of the last tick arrive. `resting` marks the peers that skip this tick, or is None.
         """
         may_be_held = len(self.codes) > 0 and (self._holds or resting is not None)
         return may_be_held or self.held.size > 0
@@ -157,13 +159,14 @@ class LayerQueue:
     ) -> Delivery:
         """Remove and return the messages that arrive in tick `now`.
 
-        They are ordered by due tick. Within a tick, overtaken messages come last. Otherwise the
-        sending order is kept, with each duplicate right after its original.
+        They are ordered by the tick in which they were due, and then by sending order. A duplicate
+        follows its original. Messages that a fault reorders come last among those due in their
+        tick.
 
         Args:
             resting: Marks the peers (numbered from 0) that skip this tick, or None if no peer does.
                 Their messages wait.
-            rules: The active effects, which decide whether a blocked link is free again.
+            rules: The effects of the active faults, which decide whether a link is still blocked.
         """
         if self.held.size and np.count_nonzero(self.held[CLOGGED]):
             self._free(now, rules)
@@ -195,12 +198,14 @@ class LayerQueue:
 def split_arrivals(
     held: Messages, codes: Codes, fates: Fates, now: int, resting: PeerMask
 ) -> tuple[Messages, Messages, Messages]:
-    """Split the messages into three tables: delivered, starting to wait, and still held.
+    """Sort the messages in transit by what happens to them in tick `now`, into three tables.
 
-    The first table is in delivery order. The third includes the second.
+    The tables are the delivered messages in delivery order, the messages that start to wait for
+    their target, and all messages that stay queued, including the waiting ones.
 
     Args:
-        codes: The messages of the last tick, unless they are already in `held`.
+        held: The messages that are already queued.
+        codes: Further messages, sent in the last tick and packed as integers.
         fates: The delivery outcome of each of the `codes`.
         resting: Marks the peers that skip this tick. It is empty if no peer does.
     """

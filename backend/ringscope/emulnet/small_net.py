@@ -1,9 +1,9 @@
-"""A faster network for the failure search in users' nodes, built on plain lists.
+"""A faster network, built on plain lists, for the failure search on nodes that users write.
 
-Such a run sends about two messages per tick. At that rate, the arrays and kernels of `EmulNet` cost
-three times as much as lists. This network behaves like `EmulNet`, but has no membership layer and
-keeps nothing for traces, hashes or explanations. Tests compare the two networks, and the search
-runs each finding again on `EmulNet`.
+Such a run sends about two messages per tick. At that rate, the numpy arrays of `EmulNet` cost three
+times as much as lists. This network behaves like `EmulNet`, but has no membership layer and keeps
+nothing for traces, hashes or explanations. Tests compare the two networks, and the search repeats
+each failing run on `EmulNet`.
 """
 
 from collections import defaultdict
@@ -31,7 +31,7 @@ _ENVELOPE = itemgetter(4)
 
 
 class _LinkRules(dict[tuple[int, int], Sequence[_Rule]]):
-    """Maps a link (source, target) to the effects that cover it. Entries are computed on demand."""
+    """Maps a link (source, target) to the fault effects on it. Entries are computed on demand."""
 
     def __init__(self, rules: Sequence[_Rule]) -> None:
         self.rules = rules
@@ -51,9 +51,10 @@ def _touches(effect: Effect, source: int, target: int) -> bool:
 
 
 def _applies(key: int, effect: Effect, now: int, number: int) -> bool:
-    """Return whether `effect` is active in tick `now` and randomly selects message `number`.
+    """Return whether `effect` hits the message with index `number` in tick `now`.
 
-    The caller must have checked that the effect covers the message's link.
+    `key` seeds the random decision. The caller must have checked that the effect covers the
+    message's link.
     """
     if effect.rhythm[2] != 1 and not effect.is_active(now):
         return False
@@ -80,7 +81,7 @@ class SmallNet(EmulNet):
         self._due: dict[tuple[int, int], int] = {}
 
     def set_effects(self, effects: Sequence[_Rule], peers: Column) -> None:
-        """Replace the active effects that apply to all kinds of messages."""
+        """Replace the active fault effects, except those limited to one kind of message."""
         self._links, self._may_free = _LinkRules(effects), True
 
     @property
@@ -120,9 +121,11 @@ class SmallNet(EmulNet):
         hits: Sequence[Hit],
         first_copy: int,
     ) -> int:
-        """Drop or queue one message, and return how many duplicates `rules` make of it.
+        """Drop or queue `envelope`, the message with index `number` in tick `now`.
 
-        The duplicates are numbered from `first_copy`, so that each draws its own delay.
+        `rules` are the fault effects on its link, and `hits` are those for its kind. Returns how
+        many duplicates `rules` make. They get indexes from `first_copy`, so that their random
+        delays differ.
         """
         copies, overtaken, clogged, delays = 0, False, False, []
         for key, effect in rules:
@@ -156,7 +159,10 @@ class SmallNet(EmulNet):
         return copies
 
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
-        """Return a function that checks whether `effect` applies to any message just sent."""
+        """Return a function that checks whether `effect` applies to any message just sent.
+
+        The function takes the layer's number and the tick. `key` seeds the random decisions.
+        """
         return partial(self._meets_any, key, effect, _LinkRules([(key, effect)]))
 
     def _meets_any(self, key: int, effect: Effect, links: _LinkRules, _: int, now: int) -> bool:
@@ -167,10 +173,10 @@ class SmallNet(EmulNet):
         return False
 
     def receive_store(self, now: int, resting: PeerMask | None) -> tuple[None, list[Envelope[Any]]]:
-        """Return None and the store messages that arrive in tick `now`.
+        """Return `(None, messages)`, with the store messages that arrive in tick `now`.
 
-        Messages wait if `resting` marks their target as skipping this tick. The None replaces the
-        `Delivery` of `EmulNet`, which only traces need.
+        Messages wait if `resting` marks their target as skipping this tick. In place of None,
+        `EmulNet` returns delivery details for traces, which this network does not record.
         """
         if self._clogged and self._may_free:
             self._free(now)
@@ -185,7 +191,7 @@ class SmallNet(EmulNet):
         return None, [*map(_ENVELOPE, due)]
 
     def take_arrived(self) -> list[Held]:
-        """Return the messages of the last `receive_store`, and forget them."""
+        """Return the messages that `receive_store` delivered last, and clear that list."""
         arrived, self._arrived = self._arrived, []
         return arrived
 
@@ -212,5 +218,5 @@ class SmallNet(EmulNet):
                 self._by_arrival[due].append((due, *held[1:]))
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """Drop the messages that are waiting at a crashed `peer` (numbered from 1)."""
+        """Drop the unread messages of a `peer` that crashes at tick `now`. Peers count from 1."""
         self._waiting = [held for held in self._waiting if held[0] >= now or held[4][1] != peer]

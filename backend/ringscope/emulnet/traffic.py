@@ -13,7 +13,11 @@ Keys: TypeAlias = tuple[str, ...]
 
 
 class MessageColumns(NamedTuple):
-    """The messages of one tick as parallel lists. `events.MessagesSent` describes the fields."""
+    """The messages of one tick as parallel lists, with the same fields as `events.MessagesSent`.
+
+    `fates` are the delivery outcomes, and `arrivals` the ticks of arrival. Duplicates come last,
+    and `copies` has the index of each one's original.
+    """
 
     kinds: list[str]
     sources: list[int]
@@ -28,10 +32,10 @@ class MessageColumns(NamedTuple):
 def membership_traffic(
     names: Sequence[str], codes: Codes, fates: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
-    """Unpack the membership messages `codes` into parallel lists.
+    """Unpack the membership messages `codes` (packed as integers) into parallel lists.
 
-    `names` has the name of each kind of message, by number. `codes` must already end with the
-    duplicates that faults made.
+    `names` has the name of each kind of message. `codes` must already end with the duplicates that
+    faults made. The other arguments become the result's fields of the same name.
     """
     kinds, sources, targets = decode(codes)
     return MessageColumns(
@@ -49,10 +53,10 @@ def membership_traffic(
 def store_traffic(
     sent: Sequence[Envelope[Any]], fates: list[int], arrivals: list[int], copies: list[int]
 ) -> MessageColumns:
-    """Convert the envelopes `sent` into parallel lists, and append the duplicates.
+    """Convert the store messages `sent` into parallel lists, and append their duplicates.
 
-    `copies` has the index in `sent` of each duplicate's original. `fates` and `arrivals` must
-    already include the duplicates.
+    `copies` has the index in `sent` of each duplicate's original. The delivery outcomes `fates` and
+    the arrival ticks `arrivals` must already cover the duplicates.
     """
     if not sent:
         return MessageColumns([], [], [], [], [], [], [], [])
@@ -67,7 +71,11 @@ def store_traffic(
 def hold_events(
     now: int, layer: Layer, arrival: Delivery
 ) -> Iterator[MessagesHeld | MessagesReleased]:
-    """Yield the events for messages that start waiting in this tick, or that stop being held."""
+    """Yield the events about held messages in `arrival`, the delivery of tick `now`.
+
+    `MessagesHeld` lists messages that start to wait for a paused or slowed peer. `MessagesReleased`
+    lists messages that arrive after being held for an unknown time.
+    """
     if arrival.waiting.size:
         yield MessagesHeld(now, layer, *_identify(arrival.waiting))
     released = arrival.released(now)

@@ -5,12 +5,12 @@ record consists of a newline, a space, a peer's address, the tick in brackets, a
 line 2 is empty, and the last line has no newline. The first record has no address, because the
 course's program begins that way and its graders rely on it.
 
-A student's C++ writes the lines about members and results itself. Deriving them from events would
-hide its logging mistakes. Its log ends at its first crash, as it would in the course's program. Any
-log ends when the run is stopped for exceeding a limit.
+A student's C++ writes its own lines about members and results, so that its logging mistakes stay
+visible. Its log ends at its first crash, as it would in the course's program. Any log ends when the
+run is stopped for exceeding a limit.
 
-There is one difference: we print the bytes of an address as unsigned numbers. The original prints C
-`char` values, so peer 128 becomes `-128.0.0.0:0` on most machines.
+Unlike the course's program, we print the bytes of an address as unsigned numbers. That program
+prints peer 128 as `-128.0.0.0:0` on most machines.
 """
 
 from bisect import bisect_left
@@ -70,7 +70,7 @@ class DebugLog:
     """An event observer that produces the course's dbg.log.
 
     Args:
-        store: Whether the scenario has a CRUD test, in which case each peer also logs "APP MP2".
+        store: Whether the scenario tests the key-value store. Each peer then also logs "APP MP2".
         file: If given, the log is written to this file after each tick and not kept in memory.
         members: If false, joins and removals are left out, because their number grows with the
             square of the peers. The other lines keep their line numbers.
@@ -104,7 +104,7 @@ class DebugLog:
 
     @property
     def lines(self) -> list[LogLine]:
-        """The records that are in memory. The first record is line 3 of the file."""
+        """The log lines that are in memory, without the file's two header lines."""
         unfinished = (_tick(line) for line in self._lines[len(self._ticks) :])
         numbers: Iterator[int] = count(3)
         if self._left_out:
@@ -122,7 +122,7 @@ class DebugLog:
         return bisect_left(self._ticks, tick)
 
     def text(self) -> str:
-        """Return the content of dbg.log."""
+        """Return the content of dbg.log, provided that the log is kept in memory."""
         return "\n".join([MAGIC, "", *self._lines]) if self._lines else ""
 
     def on_event(self, event: AnyEvent) -> None:
@@ -232,9 +232,10 @@ class DebugLog:
             self._lines.clear()
 
     def _log_time(self, tick: int) -> None:
-        """Log peer 1's `@@time` line, at most once per tick.
+        """Write the line `@@time=<tick>` for peer 1, if that peer is up and has not yet written it.
 
-        The course's program writes it between the membership turns and the store turns.
+        The course's program writes this line after a tick's membership lines and before its store
+        lines.
         """
         if 0 < tick != self._time_line_due:
             self._time_line_due = tick

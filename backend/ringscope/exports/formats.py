@@ -26,7 +26,10 @@ class ExportFormat(NamedTuple):
 
 
 def export_events(rerun: Rerun, span: range) -> Iterator[bytes]:
-    """Yield all events of the ticks in `span` as lines of JSON; see `docs/reference/exports.md`."""
+    """Yield the events of the ticks in `span` as lines of JSON, as in the recording events.jsonl.
+
+    See `docs/reference/exports.md` for the format.
+    """
     file = BytesIO()
     recorder = EventRecorder(file)
     for tick in rerun.ticks(span.stop, traced=span):

@@ -22,11 +22,10 @@ Counts = NDArray[np.int64]
 
 
 class MessageCounts:
-    """An event observer that counts the messages of one layer for the course's msgcount.log.
+    """An event observer that counts messages per peer and tick, for the course's msgcount.log.
 
-    It counts the store's messages if `store` is true, and otherwise the membership protocol's. In
-    the course's program, both layers write the same file. With a CRUD test the store writes last,
-    so only its counts remain.
+    It counts the store's messages if `store` is true, and otherwise the membership messages. The
+    course's program also reports only one of the two, because the store overwrites the file.
     """
 
     def __init__(self, store: bool) -> None:

@@ -2,10 +2,10 @@
 
 The run maps to the format as follows:
 
-- A peer is a process with one thread per message layer, and a tick lasts one millisecond.
-- A turn is a slice. A client operation is a longer slice at its coordinator.
+- A peer is a process with a membership thread and a store thread. A tick lasts one millisecond.
+- A peer's turn in a tick is a bar (slice). A client operation is a longer bar at its coordinator.
 - A message is an arrow (flow event) from the turn that sent it to the turn that received it.
-- A peer's events are instants of its process. Actions and faults are global instants.
+- Other events are markers (instants) at their peer. Actions and faults are global markers.
 """
 
 import json
@@ -101,7 +101,7 @@ def _threads() -> Iterator[tuple[str, int, str]]:
 
 
 class _Trace:
-    """Converts ticks to trace events."""
+    """Converts the ticks of a run, one after another, into events of a Perfetto trace."""
 
     def __init__(self, size: int) -> None:
         self._size = size
@@ -110,7 +110,11 @@ class _Trace:
         self._arrows = count(1)
 
     def events(self, tick: ComputedTick, shown: bool) -> Iterator[TraceEvent]:
-        """Process `tick`, and yield its trace events if `shown` is true."""
+        """Yield the trace events of `tick`.
+
+        If `shown` is false, nothing is yielded, but the tick's messages and operations are still
+        tracked for later ticks.
+        """
         messages = self._messages.on_tick(tick)
         operations = list(chain.from_iterable(map(self._operation, tick.events)))
         if not shown:
@@ -131,9 +135,9 @@ class _Trace:
         yield from map(_beginning, self._started.values())
 
     def _operation(self, event: AnyEvent) -> Iterator[TraceEvent]:
-        """Yield the begin and end events of an operation when it ends.
+        """Yield both the begin and the end trace event of a client operation, if `event` ends it.
 
-        The begin event is held back, because the operation may have begun before the traced ticks.
+        A start is only remembered, because it may lie before the ticks that are exported.
         """
         if isinstance(event, OperationStarted):
             self._started[event.transaction] = event
@@ -149,9 +153,9 @@ def _beginning(started: OperationStarted) -> TraceEvent:
 
 
 def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:
-    """Return the begin (`phase` "b") or end ("e") event of an operation.
+    """Return the trace event that begins (`phase` "b") or ends ("e") the operation `started`.
 
-    These are async events, because operations can overlap.
+    We use the format's async events, because operations can overlap.
     """
     name, at = started.asked, tick * TICK + EVENT
     event = _event(phase, name, at, started.coordinator, THREADS["store"], "operation")
@@ -159,7 +163,10 @@ def _slice(phase: str, tick: int, started: OperationStarted) -> TraceEvent:
 
 
 def _turns(tick: int, messages: TickMessages) -> Iterator[TraceEvent]:
-    """Yield a slice for each peer and layer with messages in this tick."""
+    """Yield trace events that draw a bar for each peer that sends or receives in `tick`.
+
+    Membership and store messages get separate bars.
+    """
     counts: dict[tuple[int, Layer], list[int]] = {}
     for message in messages.received:
         counts.setdefault((message.target, message.layer), [0, 0])[0] += 1
@@ -192,7 +199,7 @@ def _loss(message: TracedMessage) -> TraceEvent:
 
 
 def _instants(event: AnyEvent) -> Iterator[TraceEvent]:
-    """Yield the instant trace events for `event`, either for single peers or for the whole run."""
+    """Yield the trace events that draw `event` as a marker, at its peers or for the whole run."""
     at = event.tick * TICK + EVENT
     match event:
         case ActionApplied(action=action):

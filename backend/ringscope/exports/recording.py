@@ -30,7 +30,7 @@ class EventRecorder:
         self._encoder = msgspec.json.Encoder(enc_hook=to_json_value)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Write `event` as a line of JSON, unless its type is only for internal observers."""
+        """Write `event` as a line of JSON. A few internal kinds of events are skipped."""
         if type(event) not in _OMITTED:
             self._file.write(self._encoder.encode(event) + b"\n")
 

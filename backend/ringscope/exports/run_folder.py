@@ -29,11 +29,11 @@ def write_run(
     The files of an earlier run are replaced. stats.log is empty, as in the course's program.
 
     Args:
-        recorded: Whether to write events.jsonl.
+        recorded: Whether to write events.jsonl. If false, an old events.jsonl is deleted.
         until: The tick before which the run stops, or None to run to the end.
 
     Raises:
-        OSError: If a file cannot be written, or if it exists and was not written by a run.
+        OSError: If a file cannot be written, or if it exists and Ringscope did not write it.
     """
     folder.mkdir(parents=True, exist_ok=True)
     _check_folder(folder, scenario, seed)
@@ -59,10 +59,11 @@ def write_run(
 
 
 def _check_folder(folder: Path, scenario: Scenario, seed: int) -> None:
-    """Raise `FileExistsError` if the run would overwrite a file that Ringscope did not write.
+    """Raise `FileExistsError` if a run would overwrite files in `folder` that are not Ringscope's.
 
-    Releases before 0.8 stored no digests of their logs. To recognise those logs, we repeat the
-    folder's recorded run, or else the given run, and compare the output.
+    Logs are normally recognised by their checksums, but releases before 0.8 stored none. So we also
+    accept a log if a rerun reproduces it. We rerun the folder's recording, or `scenario` with
+    `seed` if there is no usable recording.
     """
     check_output(recording := folder / "events.jsonl", "jsonl")
     unknown: dict[str, FileExistsError] = {}

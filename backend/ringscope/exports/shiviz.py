@@ -4,9 +4,9 @@ Each line has the form `host clock event`: the peer, its vector clock as JSON, a
 The file begins with the regular expression that parses these lines. An empty line follows, because
 the file has only one execution.
 
-A peer's own entry in its clock counts its lines from 1. One line happened before another exactly if
-no entry of its clock is greater. Within a tick, a peer first receives, then changes its state, and
-then sends.
+A peer increments its own clock entry for each of its lines. Line A happened before line B if no
+entry of A's clock is greater than in B's. Within a tick, a peer first receives, then changes its
+state, and then sends.
 """
 
 from collections import defaultdict

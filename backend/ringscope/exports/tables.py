@@ -19,7 +19,7 @@ TableRow: TypeAlias = tuple[object, ...]
 
 
 class RunTable(NamedTuple):
-    """The definition of a table about a run.
+    """A table that can be exported for any run: its column names, and a function for its rows.
 
     `rows` takes a run and a range of ticks, and yields the table's rows in batches.
     """
@@ -64,7 +64,10 @@ def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
 
 
 def _operations(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield batches of rows for the operations that end in `span`, then for those still running."""
+    """Yield batches of table rows, with one row for each client operation that ends in `span`.
+
+    The operations that are still running at the end of `span` come last.
+    """
     tracker = OperationTracker()
     for tick in rerun.ticks(span.stop):
         ended = []
@@ -91,7 +94,7 @@ def _operation(operation: OperationView) -> TableRow:
 
 
 def _series(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield a row of counts for each tick in `span`. `Series` describes the columns."""
+    """Yield a table row for each tick in `span`, with counts of messages, live peers and more."""
     builder = HistoryBuilder(rerun.scenario.placement)
     for tick in rerun.ticks(span.stop):
         for event in tick.events:

@@ -38,7 +38,8 @@ _FACTS: dict[type, str] = {
 def peer_facts(event: AnyEvent) -> Iterator[tuple[int, str]]:
     """Yield a (peer, description) pair for each peer at which `event` happened.
 
-    An example is `(3, "suspects peer 5")`. Events about messages yield nothing.
+    An example is `(3, "suspects peer 5")`. Some events, such as those about messages, yield
+    nothing.
     """
     match event:
         case PeerStarted(peer=peer):

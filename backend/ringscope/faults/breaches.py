@@ -39,9 +39,9 @@ def lateness(fault: Fault) -> float:
 
 
 def total_lateness(fault: Fault, others: Iterable[Fault]) -> float:
-    """Return the maximum delay in ticks of a message that `fault` delays.
+    """Return the worst total delay, in ticks, of a message that `fault` delays.
 
-    The delays of those faults in `others` that affect the same message are added.
+    The total includes the delays that the faults in `others` add to the same message.
     """
     faults = [other for other in (fault, *others) if lateness(other)]
     if len(faults) < 2 or not lateness(fault):
@@ -97,7 +97,7 @@ def breached_by(fault: Fault, assumed: Assumptions, others: Sequence[Fault] = ()
 def still_delaying(faults: Iterable[tuple[Fault, int | None]], now: int) -> list[Fault]:
     """Return the faults that are active at tick `now`, or whose delayed messages may be in flight.
 
-    Each fault is given with its end tick, or with None if it has not ended. The tick in which its
-    last message arrives still counts, because a new fault can then delay that message again.
+    Each item of `faults` is (fault, end tick), with None for a fault that has not ended. A message
+    still counts in its tick of arrival, because a new fault can then delay it again.
     """
     return [fault for fault, end in faults if end is None or now <= end + effect_of(fault).late[1]]

@@ -53,7 +53,7 @@ class FaultContext(Protocol):
 
     @property
     def has_steps(self) -> bool:
-        """Whether the peers can be crashed in the middle of a handler."""
+        """Whether a fault can crash these peers in the middle of handling a message or request."""
 
     def live_members(self) -> list[int]:
         """Return the peers that are up and in the group."""
@@ -85,7 +85,7 @@ class FaultContext(Protocol):
         """Make a member leave: it says goodbye, hands over its keys, and stops."""
 
     def forget(self, peer: int) -> str | None:
-        """Make the store stop waiting for a crashed peer.
+        """Declare the crashed `peer` gone for good, so that the store stops waiting for its data.
 
         Returns None on success, or a sentence that explains why this is not possible.
         """
@@ -106,14 +106,14 @@ def _keywords(line: str) -> set[str]:
 
 
 class FaultVariant(NamedTuple):
-    """An additional entry in the dashboard's fault palette for the same fault class.
+    """An extra entry for a fault class in the dashboard's list of faults, with other arguments.
 
     For example, "Jitter" (`DELAY 1-4`) is a variant of "Delay".
 
     Attributes:
         line: An example of the scenario line, without its tick.
         demo: The name of the shipped scenario that demonstrates the variant.
-        paragraph: The description for the palette and the manual.
+        paragraph: The description for the dashboard and the manual.
     """
 
     title: str
@@ -128,13 +128,13 @@ class Fault(Action):
     The texts `ended_by`, `deed` and `offer` may contain field names in braces, such as `{peer}`.
 
     Attributes:
-        title: The name in the dashboard's fault palette.
+        title: The name in the dashboard's list of faults.
         demo: The name of the shipped scenario that demonstrates the fault.
         ended_by: The scenario line that ends the fault early, such as "RESTART {peer}".
-        deed: The words that follow "You" in an explanation, such as "crashed". If the fault has a
-            `peer` that the text does not name, the peer is appended. If the text is empty, the
-            fault's line is quoted instead.
-        undone: The form of `deed` after "Had you not", if it differs, such as "given up".
+        deed: The verb phrase for explanations, such as "crashed" in "You crashed peer 3". The
+            fault's `peer` is appended if the phrase does not name it. If empty, explanations quote
+            the fault's scenario line.
+        undone: The past participle of `deed`, if it differs, as in "Had you not given up".
         offer: The label of a button that injects the fault. If empty, the fault's line is used.
         on: Whether the fault affects peers or the network.
         does: The kind of effect, such as "crashes" or "slows".
@@ -162,7 +162,10 @@ class Fault(Action):
 
     @property
     def name(self) -> str:
-        """The display name: the title of the variant with the same keywords, or else `title`."""
+        """The name to show for this fault, such as "Loss".
+
+        Some forms of a fault have their own name, such as "Loss one way" for `DROP ... FROM`.
+        """
         words = _keywords(self.text)
         variants = ((variant.line, variant.title) for variant in self.variants)
         titles = (self.usage()[0], self.title), *variants
@@ -188,8 +191,8 @@ class LastingFault(Fault):
     Attributes:
         says: The template of a clause that describes the active fault to users.
         ended: The template of the sentence that is shown when the fault ends.
-        may_miss: Whether the fault may never take effect, for example because no message matches.
-            Such a fault has no effect until a `FaultStruck` event is emitted.
+        may_miss: Whether the fault may never take effect, for example because no message matches. A
+            `FaultStruck` event reports when such a fault first takes effect.
     """
 
     ended_by = "HEAL"
@@ -211,7 +214,10 @@ class LastingFault(Fault):
 
     @property
     def random_stream(self) -> str | None:
-        """The name of the random stream that the fault uses, or None for a private stream."""
+        """A name that selects the fault's random numbers. Faults with the same name share them.
+
+        None gives the fault random numbers of its own.
+        """
         return None
 
     def apply(self, cluster: FaultContext) -> str | None:
@@ -229,7 +235,10 @@ class LastingFault(Fault):
 
     @property
     def exclusion_key(self) -> Hashable:
-        """A key shared by faults that cannot be active together, or None if there is no limit."""
+        """A key that makes faults mutually exclusive: only one fault per key can be active.
+
+        None means that this fault excludes no other.
+        """
         return None
 
     def replaces(self, other: Action) -> bool:
@@ -239,7 +248,7 @@ class LastingFault(Fault):
         )
 
     def on_tick(self, cluster: FaultContext, key: int) -> None:
-        """Do the fault's work for the current tick. `key` identifies the fault's random stream."""
+        """Called in each tick while the fault is active. `key` seeds the fault's random choices."""
 
 
 class SpeedFault(LastingFault):

@@ -58,7 +58,10 @@ class MessageFault(NetworkFault):
         super().validate(timeline)
 
     def _restrict(self, effect: Effect) -> Effect:
-        """Return `effect` restricted to this fault's message kind, links, chance and number."""
+        """Return `effect` limited to the messages that this fault selects.
+
+        A fault selects them by kind and links, and perhaps by chance or by taking only the n-th.
+        """
         fields = vars(self)
         return effect._replace(
             kind=self.message,

@@ -1,4 +1,4 @@
-"""Build the fault palette: a description of every fault for the dashboard, editors and manual."""
+"""Build the fault palette: the list of all faults, as the dashboard, editors and manual show it."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -20,7 +20,7 @@ _RELEASED_NAMES = {"Restart": "restart-memory-kept", "Restart without disk": "re
 
 
 class FaultForm(msgspec.Struct, frozen=True):
-    """The input form for one kind of fault.
+    """The dashboard's input form for one kind of fault.
 
     The scenario line consists of `words`, then the values of `fields`, then `last_words`.
 
@@ -31,7 +31,8 @@ class FaultForm(msgspec.Struct, frozen=True):
         does: The kind of effect, which determines how the fault is drawn.
         ends: The line that ends the fault early, or an empty string. `{peer}` in it stands for the
             value of the field `peer`.
-        summary: `paragraph` without what to watch for, which applies only to the built-in store.
+        summary: `paragraph` without the part on what to watch for. That part is true only of the
+            built-in store.
     """
 
     name: str
@@ -62,7 +63,7 @@ class FaultForm(msgspec.Struct, frozen=True):
 
 
 def palette() -> list[FaultForm]:
-    """Return a form for each kind of fault and each of its variants."""
+    """Return the dashboard's input forms for all faults. Some kinds of fault have several forms."""
     return [form for fault in all_faults() for form in _forms(fault)]
 
 

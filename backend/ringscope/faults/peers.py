@@ -30,7 +30,10 @@ from ringscope.randomness import draw_below
 
 
 class Crash(Fault):
-    """Base class of crashes that name no peer. Subclasses choose the peers in `victims`."""
+    """Base class of crashes that choose their peers at run time, such as `FAIL RANDOM`.
+
+    Subclasses implement the choice in `victims`.
+    """
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         """Return the peers to crash, chosen from the `live` members."""
@@ -81,8 +84,8 @@ class Kill(Fail):
 def cuts_power(action: Action) -> bool:
     """Return whether `action` crashes a peer's whole machine, and not only its process.
 
-    A `StepCrash` does not count. It applies only to nodes that are Python classes, and for those
-    the two kinds of crash look the same.
+    The result is false for `KILL`, and for a crash in the middle of a handler (`StepCrash`). The
+    latter applies only to Python `Node` classes, for which the difference does not matter.
     """
     is_crash = isinstance(action, Fault) and action.on == "peers" and action.does == "crashes"
     return is_crash and not isinstance(action, Kill | StepCrash)

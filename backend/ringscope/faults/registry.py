@@ -54,7 +54,7 @@ ANY_PEER = 1 << 20
 
 
 def register(action: type[Action]) -> None:
-    """Add an action class to `VERBS`. A fault then also appears in the palette and the manual."""
+    """Make an action class known to the parser. Faults also appear in the dashboard and manual."""
     VERBS[action.verb()] = action
 
 
@@ -103,14 +103,15 @@ for _operation in OPERATIONS.values():
 
 
 def all_faults() -> list[type[Fault]]:
-    """Return every kind of fault, in the order of the palette."""
+    """Return every kind of fault, in the order in which the dashboard lists them."""
     return [action for action in VERBS.values() if issubclass(action, Fault)]
 
 
 def validate(timeline: TimelineValidator, action: Action, line: int) -> None:
-    """Check that `action` does not contradict the earlier actions, and add it to `timeline`.
+    """Check that `action` does not contradict the earlier actions in `timeline`.
 
-    `line` is the action's line number in the scenario. Raises `ScenarioError` on a contradiction.
+    For example, a peer must be running to coordinate an operation. A fault is also recorded for
+    later checks. `line` is the action's line number. Raises `ScenarioError` on a contradiction.
     """
     if isinstance(action, Fault):
         timeline.accept(action, line, action.validate)
@@ -138,10 +139,11 @@ def parse_line(
     ticks: int | None = None,
     workload: "DeclaredWorkload | None" = None,
 ) -> Action:
-    """Parse a full line such as `AT 120 FAIL 3` into an action.
+    """Parse a full scenario line such as `AT 120 FAIL 3` into an action.
 
-    Unlike `parse_action`, this accepts only the canonical spelling. The other arguments are the
-    same.
+    Unlike `parse_action`, this rejects loose spellings such as `fail peer 3`. `peers` and `ticks`
+    limit the valid peer numbers and ticks. The operations of `workload` replace those of the
+    built-in store.
     """
     tick, words = split_tick(line)
     return parse_tokens(words, tick, peers, ticks, workload)
@@ -178,7 +180,7 @@ def parse_action(
 def usage(verb: str) -> str:
     """Return example lines for `verb` as one text, for use in error messages.
 
-    The text includes the shortest example of each longer verb, such as `FAIL HALF` for `FAIL`.
+    Verbs that begin with `verb` get an example too, such as `FAIL HALF` for `FAIL`.
     """
     examples = VERBS[verb].usage() if verb in VERBS else ()
     longer = [action.usage()[0] for other, action in VERBS.items() if other.startswith(f"{verb} ")]
@@ -193,9 +195,10 @@ def parse_tokens(
     ticks: int | None,
     workload: "DeclaredWorkload | None" = None,
 ) -> Action:
-    """Parse the tokens that follow `AT <tick>` into an action.
+    """Parse the `words` that follow `AT <tick>` on a scenario line into an action.
 
-    The other arguments are described in `parse_action`.
+    `peers` and `ticks` limit the valid peer numbers and ticks. The operations of `workload` replace
+    those of the built-in store. Raises `ScenarioError` if the words are invalid.
     """
     if ticks is not None and not 0 <= tick < ticks:
         raise ScenarioError(
@@ -232,8 +235,8 @@ def _fault_words() -> list[str]:
 def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
     """Raise `ScenarioError` if an operation of `workload` has the same name as a fault.
 
-    An operation may be called `kill`, unless `needs_kill` is true. That flag means that the peers
-    assume that they crash only by `KILL`, so this fault must stay available.
+    The name `kill` is an exception, and is allowed. Set `needs_kill` to forbid it too, for peers
+    that need the fault `KILL` because they assume that they crash in no other way.
     """
     faults = {*_fault_words()} - (frozenset() if needs_kill else SHARED_VERBS)
     if taken := [kind for kind in workload.operations if kind.upper() in faults]:

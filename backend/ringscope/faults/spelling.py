@@ -1,7 +1,7 @@
-"""Convert loosely typed actions to the canonical spelling that the parser accepts.
+"""Convert loosely typed actions to the exact spelling that the parser accepts.
 
-For example, `fail peer 3;` becomes `fail 3`. A line that is already canonical stays unchanged. So
-does a line that cannot be understood, because the parser then reports what is wrong with it.
+For example, `fail peer 3;` becomes `fail 3`. A correctly spelled line stays unchanged. Most
+mistakes are also left as they are, so that the parser can report them.
 """
 
 import re
@@ -41,9 +41,9 @@ _ONE_PEER = lazy_pattern(r"(?i)\s*(?:(?:peer|node)\s+)?\d+\s*(?:[,;.]\s*)?(?:(?:
 
 
 class FileStyle(NamedTuple):
-    """The punctuation habits of a scenario file.
+    """How the author of a scenario file uses punctuation.
 
-    They decide whether a trailing character, as in `coffee,`, is part of a key or value.
+    We use this to decide whether a trailing character, as in `coffee,`, is part of a key or value.
 
     Attributes:
         created: The keys as they are spelled in the lines that create them.
@@ -77,7 +77,10 @@ class FileStyle(NamedTuple):
         return cls(frozenset(created), frozenset(asked), line_end)
 
     def key(self, word: str) -> str:
-        """Strip trailing punctuation from `word`, unless the file treats it as part of the key."""
+        """Return the key that `word` means, for example `coffee` for `coffee,`.
+
+        Trailing punctuation is kept if the file's other lines show that it is part of the key.
+        """
         bare = word.rstrip(_PUNCTUATION)
         if word in self.created:
             return word if word in self.asked or bare in self.created else bare or word
@@ -125,7 +128,10 @@ def respell_action(
 
 
 def _respell_numbers(text: str, action: type[Action]) -> str:
-    """Remove punctuation and filler words such as "peer" from text that has no key or value."""
+    """Remove punctuation and filler words such as "peer" from `text`, the arguments of `action`.
+
+    `text` must not contain a store key or value, because those would be altered too.
+    """
     code, *comment = re.split(r"#|//|/\*", text, maxsplit=1)
     keywords = {word for parameter in action.parameters() for word in parameter.leading_words}
     typed = " ".join(code.split())
@@ -144,9 +150,10 @@ def _respell_numbers(text: str, action: type[Action]) -> str:
 def _respell_texts(
     text: str, texts: Mapping[int, bool], action: type[Action], style: FileStyle
 ) -> str:
-    """Respell the arguments of an action that takes a key and perhaps a value.
+    """Normalise quotes and punctuation in `text`, the arguments of an action with a key or value.
 
-    `texts` maps the word index of the key, and of the value, to whether that word is optional.
+    `texts` has an entry for each key or value parameter: its word index, and whether it is
+    optional.
     """
     words = list(_WORD.finditer(text))
     key, plain, end = min(texts), "", 0
@@ -169,7 +176,10 @@ def _respell_texts(
 
 
 def _respell_arguments(text: str, style: FileStyle) -> str:
-    """Respell the arguments of a workload's operation. Words before `VIA` are treated as keys."""
+    """Normalise quotes and punctuation in `text`, the arguments of a user-defined operation.
+
+    Each word before the keyword `VIA` is cleaned up in the same way as a store key.
+    """
     plain, end = "", 0
     for word in _WORD.finditer(text):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
