@@ -101,12 +101,12 @@ export interface Undo {
   run: string;
 }
 
-/** Subscribe to the frames of `run`. The response is the first frame, which is complete. */
+/** Subscribe to the state updates (frames) of `run`. The response has its complete state. */
 export interface Watch {
   run: string;
 }
 
-/** Unsubscribe from the frames of `run`. */
+/** Unsubscribe from the state updates of `run`. */
 export interface Unwatch {
   run: string;
 }
@@ -132,7 +132,8 @@ export interface FollowFiles {
  *     number: The sequence number of the frame in its run. A client that misses a frame must send
  *         `watch` again.
  *     complete: Whether the frame stands alone. If not, `history` has only the changes since the
- *         previous frame, and `snapshot.keys` is null if the keys are unchanged.
+ *         previous frame, and `snapshot.keys` is null if the keys are unchanged. In a large group,
+ *         `snapshot.ages` may then be null too.
  *     history: Null in the response to `seek`.
  */
 export interface Frame {
@@ -218,10 +219,11 @@ export interface RunInfo {
  *
  * Attributes:
  *     final: Whether the run has ended.
- *     mp1: The checks of the membership assignment. It has none if it does not apply.
- *     mp2: The checks of the store assignment. It has none if it does not apply.
+ *     mp1: The checks of the membership assignment, if that applies to the run.
+ *     mp2: The checks of the store assignment, if that applies to the run.
  *     lacking_evidence: The properties that the run must test to pass, but has not tested.
- *     verdict: Null until the run ends, and for the replay of a log, which has only points.
+ *     verdict: The overall result. It is null until the run ends, and always null for a replayed
+ *         log.
  */
 export interface RunGrade {
   run: string;
@@ -328,7 +330,7 @@ export interface ConfWord {
 }
 
 /**
- * The input form for one kind of fault.
+ * The dashboard's input form for one kind of fault.
  *
  * The scenario line consists of `words`, then the values of `fields`, then `last_words`.
  *
@@ -339,7 +341,8 @@ export interface ConfWord {
  *     does: The kind of effect, which determines how the fault is drawn.
  *     ends: The line that ends the fault early, or an empty string. `{peer}` in it stands for the
  *         value of the field `peer`.
- *     summary: `paragraph` without what to watch for, which applies only to the built-in store.
+ *     summary: `paragraph` without the part on what to watch for. That part is true only of the
+ *         built-in store.
  */
 export interface FaultForm {
   name: string;
@@ -364,7 +367,11 @@ export interface LessonInfo {
   steps: number;
 }
 
-/** A lesson that is ready to be shown. `conf` is the text of its scenario, with the seed. */
+/**
+ * A lesson that is ready to be shown.
+ *
+ * `conf` is the text of its scenario. It is empty for a lesson that was generated from a log.
+ */
 export interface Lesson {
   name: string;
   title: string;
@@ -411,7 +418,8 @@ export interface Lecture {
  *     version: A number that increases whenever the presenter changes the lecture.
  *     poll: The current question, or null if none is shown.
  *     choice: This phone's vote on the current question, or null if it has not voted.
- *     because: The explanation of the answer. It is empty until the answer is revealed.
+ *     because: The explanation of this phone's choice, or of the correct one if it has not voted.
+ *         It is empty until the answer is revealed.
  *     score: How many of the revealed questions this phone answered correctly.
  *     revealed: The number of questions whose answers have been revealed.
  *     over: Whether the presenter has reached the end of the lecture.
@@ -434,7 +442,10 @@ export interface SharedLesson {
 }
 
 /**
- * The differences between runs `a` and `b` in their first `until` ticks.
+ * The differences between the runs with the ids `a` and `b`.
+ *
+ * Results are compared for the first `until` ticks. Action lines are compared for the whole
+ * timelines, including later ticks.
  *
  * Attributes:
  *     differ_at: The number of ticks after which their states first differ, or None if they never
@@ -539,15 +550,13 @@ export interface Grading {
 /**
  * The grades of an upload. They are stored until the space is needed for newer uploads.
  *
- * The fields after `rules` are used when a whole class is graded.
- *
  * Attributes:
  *     rules: If programs were uploaded, a description of which run counts for the grade.
- *     remarks: Notes on what was assumed, and on which students are missing.
+ *     remarks: For a class, notes on what was assumed and on which students are missing.
  *     problems: Issues that staff must resolve, such as files that belong to no student.
- *     tables: The file names of the additional reports that can be downloaded.
- *     exports: For each learning platform, what importing its table would do.
- *     sheet: The points of each person, the roster, and the choices of the staff.
+ *     tables: For a class, the file names of the additional reports that can be downloaded.
+ *     exports: For each learning platform, such as Canvas, what importing the grades would do.
+ *     sheet: For a class, the points of each person, the roster, and the choices of the staff.
  */
 export interface LogGrading {
   id: string;
@@ -670,8 +679,8 @@ export interface StateHash {
 /**
  * What has happened in a run: its operations, timeline marks, counts and property results.
  *
- * In a complete frame, the history covers the whole run so far. In other frames it has only what
- * is new or changed, and an operation replaces the earlier one with the same transaction number.
+ * A history either covers the whole run so far, or is an update with only what is new or changed.
+ * An operation in an update replaces the earlier one with the same transaction number.
  *
  * Attributes:
  *     attributes: The changes of the attributes of users' nodes.
@@ -689,11 +698,11 @@ export interface History {
 }
 
 /**
- * The verdicts on the keys of a run, based on the events before `tick`.
+ * The consistency verdicts on the keys of a run, based on the events before `tick`.
  *
  * Attributes:
- *     keys: First the requested key, then the keys with a contradiction (oldest first), then the
- *         keys with the most operations.
+ *     keys: The requested key comes first. Then come the keys with a wrong answer or a stopped
+ *         check, oldest first, and then the keys with the most operations.
  *     more_keys: The number of keys that are not listed.
  *     disturbances: The last 200 faults and peer changes, in order of time.
  */
@@ -884,8 +893,8 @@ export interface ProgramGrading {
  * Attributes:
  *     scenario: The text of the `.conf` file.
  *     engine: The version of the simulation's rules.
- *     peers_log: Whether the peers write their own lines of dbg.log about members and results. See
- *         `PeerLogged`.
+ *     peers_log: Whether the peers' own code writes the dbg.log lines about members and results.
+ *         These lines arrive as `PeerLogged` events.
  */
 export interface RunStarted {
   event: "RunStarted";
@@ -900,10 +909,10 @@ export interface RunStarted {
 }
 
 /**
- * An action took effect. In JSON it is its scenario `line`, such as `AT 120 FAIL 3`.
+ * An action, such as a client operation or a crash, took effect.
  *
  * `injected` is true if a user added the action during the run, and false if it is in the
- * scenario.
+ * scenario. In JSON, the field `line` has the action as text, such as `AT 120 FAIL 3`.
  */
 export interface ActionApplied {
   event: "ActionApplied";
@@ -924,9 +933,9 @@ export interface ActionRejected {
  * A peer started.
  *
  * Attributes:
- *     starts_group: Whether it is the first member, and so sends no join request.
- *     keeps_store: Whether it restarted with the copies on its disk. `CopyStored` events list
- *         them.
+ *     starts_group: Whether the peer is the first member, and so sends no join request.
+ *     keeps_store: Whether the peer restarted with the keys on its disk. `CopyStored` events list
+ *         these keys.
  */
 export interface PeerStarted {
   event: "PeerStarted";
@@ -940,9 +949,9 @@ export interface PeerStarted {
  * A peer crashed and lost its memory.
  *
  * Attributes:
- *     group_failure: Whether this is part of the course's crash of half the group, whose log line
- *         is spelt differently.
- *     within: Where the crash interrupted the peer's turn, or None if it came between two turns.
+ *     group_failure: Whether the crash belongs to the course's test in which half of the peers
+ *         crash at once. dbg.log spells such crashes differently.
+ *     within: Where the crash interrupted the peer's code, or None if no code was running.
  */
 export interface PeerFailed {
   event: "PeerFailed";
@@ -974,7 +983,11 @@ export interface MembersJoined {
   members: readonly number[];
 }
 
-/** `observers[i]` began to suspect `members[i]`, after over T_FAIL ticks without a heartbeat. */
+/**
+ * Peers began to suspect that members have failed: `observers[i]` suspects `members[i]`.
+ *
+ * With the built-in protocols, this happens after more than T_FAIL ticks without a heartbeat.
+ */
 export interface MembersSuspected {
   event: "MembersSuspected";
   tick: number;
@@ -990,7 +1003,11 @@ export interface MembersTrusted {
   members: readonly number[];
 }
 
-/** `observers[i]` removed `members[i]`, which left or was silent for over T_CLEANUP ticks. */
+/**
+ * Peers removed members from their member lists: `observers[i]` removed `members[i]`.
+ *
+ * With the built-in protocols, the member has left or was silent for more than T_CLEANUP ticks.
+ */
 export interface MembersRemoved {
   event: "MembersRemoved";
   tick: number;
@@ -999,9 +1016,10 @@ export interface MembersRemoved {
 }
 
 /**
- * A fault is active from this tick on. In JSON it is its scenario `line`.
+ * A fault is active from this tick on.
  *
- * `live` lists the live members at that moment. Random partitions choose their sides from them.
+ * `live` lists the members that are running at that moment. A random partition splits these peers.
+ * In JSON, the field `line` has the fault as a line of a scenario.
  */
 export interface FaultBegan {
   event: "FaultBegan";
@@ -1029,18 +1047,20 @@ export interface FaultStruck {
 }
 
 /**
- * All messages that one layer sent in this tick, as parallel lists in sending order.
+ * The messages that one layer (membership or store) sent in this tick, in sending order.
+ *
+ * Item i of each list, except `copies`, describes message i.
  *
  * Attributes:
- *     fates: The delivery outcome of each message. It arrives in the next tick (0), is lost by
- *         chance (1), is cut off (2), or is held back (3).
- *     arrivals: The tick in which each message arrives, or 0 for never. It is -1 if the tick is
- *         not known yet, and `MessagesReleased` then reports the arrival.
- *     keys: The keys that each store message is about. Empty in the membership layer.
- *     transactions: The client operation of each store message, or 0 if it has none. Empty in the
+ *     fates: The delivery outcome: 0 arrives in the next tick, 1 is lost by chance, 2 is cut off,
+ *         and 3 is held back.
+ *     arrivals: The tick of arrival, or 0 for never. If it is -1, the tick is not known yet, and a
+ *         later `MessagesReleased` reports the arrival.
+ *     keys: The keys that the message is about. Empty in the membership layer.
+ *     transactions: The number of the message's client operation, or 0 for none. Empty in the
  *         membership layer.
- *     copies: The last `len(copies)` messages are duplicates made by faults. This list has the
- *         index of each one's original.
+ *     copies: For each duplicate that a fault made, the index of the original message. The
+ *         duplicates are the last messages in the other lists.
  */
 export interface MessagesSent {
   event: "MessagesSent";
@@ -1056,7 +1076,7 @@ export interface MessagesSent {
   copies: readonly number[];
 }
 
-/** Programs sent `count` bytes of packet data in this tick, including lost packets. */
+/** Peers that run a `Program` sent `count` bytes in this tick, including lost packets. */
 export interface BytesSent {
   event: "BytesSent";
   tick: number;
@@ -1064,10 +1084,10 @@ export interface BytesSent {
 }
 
 /**
- * Messages reached peers that skip their turn, and wait there.
+ * Messages reached peers that do not run in this tick, such as paused peers, and wait there.
  *
  * Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
- * `MessagesSent`. If its target crashes meanwhile, it is dropped without an event.
+ * `MessagesSent`. If the receiver crashes meanwhile, the message is dropped without an event.
  */
 export interface MessagesHeld {
   event: "MessagesHeld";
@@ -1078,7 +1098,7 @@ export interface MessagesHeld {
 }
 
 /**
- * Held messages arrived whose arrival tick was not known in advance.
+ * Messages that were held back for an unknown time have arrived.
  *
  * Message i was sent in tick `ticks[i]`, and has the index `numbers[i]` in that tick's
  * `MessagesSent`.
@@ -1092,9 +1112,9 @@ export interface MessagesReleased {
 }
 
 /**
- * How many messages of one layer each peer sent and received in this tick.
+ * How many messages each peer sent and received in this tick, in one layer.
  *
- * Index i belongs to peer i + 1.
+ * The `layer` is membership or store. `sent[i]` and `received[i]` belong to peer i + 1.
  */
 export interface MessagesCounted {
   event: "MessagesCounted";
@@ -1105,9 +1125,10 @@ export interface MessagesCounted {
 }
 
 /**
- * A tick ended. This is its last event, with message counts over all peers and both layers.
+ * A tick ended. This is the tick's last event, and has its total message counts.
  *
- * As in the course's program, `sent` does not include the `lost` messages.
+ * The counts cover both membership and store messages. As in the course's C++ program, `sent` does
+ * not include the `lost` messages.
  */
 export interface TickEnded {
   event: "TickEnded";
@@ -1118,16 +1139,16 @@ export interface TickEnded {
 }
 
 /**
- * A client sent an operation to `coordinator`.
+ * A client sent an operation to the peer `coordinator`.
  *
  * Attributes:
  *     transaction: The number of the operation, counted from 1 over the whole run.
- *     value: The value to write. For a read or delete by the course's driver, the expected value.
+ *     value: The value to write. For a read or delete of a course test, the expected value. It is
+ *         None for an operation that a user's `Workload` defines.
  *     operands: Any further arguments on the operation's scenario line.
- *     request: For a node with a workload, the operation's line in lower case, such as
- *         `write x 3`. Such an operation has no `value` here. Its `OperationEnded` has the answer
- *         as JSON.
- *     reads: Whether this is an operation of a workload that changes nothing.
+ *     request: For an operation of a `Workload`, its text, such as `write x 3`. The answer will be
+ *         in `OperationEnded`, as JSON.
+ *     reads: Whether this is a read-only operation of a `Workload`.
  */
 export interface OperationStarted {
   event: "OperationStarted";
@@ -1147,8 +1168,8 @@ export interface OperationStarted {
 /**
  * A replica carried out its part of a client operation (`ok` is true), or refused it.
  *
- * A replica may report both for one write, if its own copy did not allow the write but the newest
- * copy did.
+ * A replica may first refuse a write and later carry it out. This happens if its own copy of the
+ * key forbids the write, but a newer copy on another replica allows it.
  */
 export interface ReplicaAnswered {
   event: "ReplicaAnswered";
@@ -1162,20 +1183,22 @@ export interface ReplicaAnswered {
 }
 
 /**
- * A client operation ended. An operation that is still pending when the run ends has no end.
+ * A client operation ended. Operations that are still pending at the end of a run get no event.
  *
- * The `outcome` is one of these:
+ * For the built-in store, the `outcome` means:
  *
  * - success: A quorum holds the copy that was written or read.
- * - failure: The newest copy does not allow the operation, and the client's value was not written.
+ * - failure: The key's state forbids the operation, as in a create of an existing key. The
+ *   client's value was not written.
  * - timeout: Too few replicas answered in time, so a write may or may not take effect.
  * - lost: The coordinator went down, so the client gets no answer.
  *
  * Attributes:
  *     accepted: The number of replicas that confirmed the write, or allowed the operation.
- *     answered: The number of replicas that replied in the last round.
- *     logged: For a timeout of a student's C++, what the code logged instead of an answer. It is
- *         `fail` if a success was due, and `unclear` if the logged result may be right.
+ *     answered: The number of replicas that replied in the last round of messages.
+ *     logged: Set only for a timeout in a student's C++. `fail` means that the code logged a
+ *         failure where a success was expected. `unclear` means that its logged result may be
+ *         right.
  */
 export interface OperationEnded {
   event: "OperationEnded";
@@ -1194,7 +1217,8 @@ export interface OperationEnded {
 /**
  * `peer` stored a version of `key`. A `value` of None marks the key as deleted (a tombstone).
  *
- * The `cause` is a client's `write`, a `repair`, `stabilisation`, or a restart with a `disk`.
+ * `cause` says why the version was stored. For example, "write" is a client's write, and "disk"
+ * means that the peer restarted with this version on its disk.
  */
 export interface CopyStored {
   event: "CopyStored";
@@ -1215,15 +1239,16 @@ export interface CopyDropped {
 }
 
 /**
- * The set of peers that `peer` must hear from before it serves some of its keys has changed.
+ * `peer` began or stopped waiting for other peers, or waits for different peers than before.
  *
- * Waits that end by themselves within T_CLEANUP ticks are not reported.
+ * While it waits, the peer cannot serve some of its keys. Waits that end by themselves within
+ * T_CLEANUP ticks are not reported.
  *
  * Attributes:
  *     awaited: The peers that it waits for. If this is empty, the wait is over.
- *     reason: `outage` if the whole group was down and they may have newer copies, or `hand-over`
- *         if their copies have not arrived.
- *     wiped: The members that are back without their disks, and so cannot replace the awaited.
+ *     reason: `outage` if the whole group was down, so the awaited peers may have newer data.
+ *         `hand-over` if the awaited peers have yet to send their copies of the keys.
+ *     wiped: The members that restarted with empty disks, and so cannot supply the missing data.
  */
 export interface WaitChanged {
   event: "WaitChanged";
@@ -1249,10 +1274,10 @@ export interface NodeChanged {
 /**
  * A user's node called `say` to describe what it is doing.
  *
- * The virtual operating system of a `Program` also reports its observations with this event.
+ * For a `Program`, Ringscope also uses this event to report notable things that it has observed.
  *
  * Attributes:
- *     observed: The kind of such an observation, for example `cut`. It is empty for `say`.
+ *     observed: The kind of observation, such as `cut` for a truncated datagram. Empty for `say`.
  *     place: The `file:line` of the observation, if any.
  */
 export interface NodeSaid {
@@ -1288,8 +1313,8 @@ export interface PeerLogged {
  *     handled: The message or client operation that the handler was called for, if any.
  *     callers: For a student's C++, the calls that led to `line`, innermost first.
  *     is_endless: Whether the C++ was stopped in an endless loop.
- *     peer_goes_on: Whether the error ended only the thread `handler` of a program, so that the
- *         peer need not crash.
+ *     peer_goes_on: Whether the error ended only one thread of a `Program`. In that case,
+ *         `handler` names the thread.
  *     limit: The resource limit that the code exceeded, if any. The run is then stopped, and each
  *         running peer gets this event.
  */
@@ -1330,9 +1355,9 @@ export interface EventuallyChanged {
 }
 
 /**
- * Lists the invariants that have not been exercised so far, because nothing they read changed.
+ * Lists the invariants that prove nothing so far, because the state they read never changed.
  *
- * `numbers` are their indexes, from 0. Recordings omit this event.
+ * `numbers` are the indexes of these invariants, from 0. Recordings omit this event.
  */
 export interface InvariantsUnchanged {
   event: "InvariantsUnchanged";
@@ -1341,9 +1366,10 @@ export interface InvariantsUnchanged {
 }
 
 /**
- * A node answered a blocking request after its timeout, so the client did not get the answer.
+ * A node answered an operation after its client had timed out, so the answer was not delivered.
  *
- * Recordings omit this event.
+ * This is reported for blocking operations, which may wait, such as acquiring a lock. Recordings
+ * omit this event.
  */
 export interface OperationAnsweredLate {
   event: "OperationAnsweredLate";
@@ -1354,9 +1380,9 @@ export interface OperationAnsweredLate {
 }
 
 /**
- * A node with a `RingLayout` sent a message on behalf of a pending client operation.
+ * Peer `source` sent a message to `target` while working on a pending client operation.
  *
- * Recordings omit this event.
+ * Only users' nodes with a `RingLayout` report this. Recordings omit this event.
  */
 export interface OperationForwarded {
   event: "OperationForwarded";
@@ -1367,9 +1393,10 @@ export interface OperationForwarded {
 }
 
 /**
- * Messages were sent for client operations. Only hosts with `reports_replies` emit this.
+ * Peers sent messages that belong to client operations.
  *
- * Each of the `messages` is (transaction, kind, source, target). The target 0 is the client.
+ * Each of the `messages` is (transaction, kind, source, target). The target 0 is the client. The
+ * event is emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
  */
 export interface _OperationMessagesSent {
   event: "_OperationMessagesSent";
@@ -1458,8 +1485,8 @@ export interface Section {
  * Attributes:
  *     summary: The outcome in words.
  *     check: The first failed check, or else the first undecided one. Null if the run passed.
- *     of_properties: The outcome if only the run's properties are considered. It can differ from
- *         `outcome` only if a course test applies.
+ *     of_properties: The outcome from properties such as linearizability alone, ignoring the
+ *         points of any course test.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1593,7 +1620,11 @@ export interface LessonSource {
   form: "story" | "workbench";
 }
 
-/** The votes for each choice of a question, and the lesson scene that asks the question. */
+/**
+ * The number of votes for each choice of a question.
+ *
+ * `scene` is the index of the scene in the lesson that asks the question.
+ */
 export interface PollResult {
   scene: number;
   poll: Poll;
@@ -1714,11 +1745,11 @@ export interface MeasuredRun {
  * The grade for one seed, with a section for each assignment (MP1 and MP2).
  *
  * Attributes:
- *     properties: Checks that give no points, such as the properties of runs that a course test
- *         does not fully cover. Their `passed` is None if the run ended before they were decided.
- *     unchecked: The ids of the properties that the run did not test and was not required to test.
- *         They do not affect the verdict.
- *     unchanged: The descriptions of the user's invariants that no run exercised.
+ *     properties: Checks that give no points but count for the verdict, such as linearizability.
+ *         Their `passed` is None if the run ended before they were decided.
+ *     unchecked: The ids of those checks that did not apply to the run. The verdict ignores them.
+ *     unchanged: The descriptions of the user's invariants that prove nothing, because the state
+ *         they read never changed.
  */
 export interface Report {
   seed: number;
@@ -1816,9 +1847,9 @@ export interface MarkSheet {
  *     actions: The lines of the timeline.
  *     needs: The names of the assumptions that would forbid this run, or that the search dropped.
  *         An assumption is left out if a short search found the same violation under it.
- *     advice: Notes on what the peers may not be designed for, with lines that declare it, or the
- *         reason why the run is not fully shrunk.
- *     summary: A shorter form of `conf`. It starts with the cause and omits the steps.
+ *     advice: Notes on what the peers may not be designed for, and how to declare that. If the run
+ *         is not fully shrunk, the reason is given instead.
+ *     summary: A shorter form of `conf`. It names the cause without the steps that led to it.
  *     is_repeatable: False if the violation did not occur again when the run was repeated.
  */
 export interface Finding {
@@ -1836,9 +1867,9 @@ export interface Finding {
 }
 
 /**
- * An assumption that a node declares about its environment.
+ * An assumption that a node declares about its environment, such as that no message is lost.
  *
- * `text` describes the assumption. `is_dropped` is true if this search may violate it.
+ * `text` describes the assumption. `is_dropped` is true if the failure search may violate it.
  */
 export interface Assumption {
   name: string;
@@ -2007,13 +2038,13 @@ export interface Repair {
  *
  * Attributes:
  *     value: The value written or read. If there is a `request`, it is the answer as JSON.
- *     answers: What each replica did with its copy, whether or not it informed another peer.
+ *     answers: What each replica did with its copy, even if it sent no reply.
  *     request: The request line of a workload's operation, such as `write x 3`, else empty.
  *     reads: Whether this is a workload's operation that changes nothing.
  *     logged: For a timeout, what a student's C++ logged instead of a valid answer.
  *     path: For a node with a `RingLayout`, the first 200 messages before the operation ended.
  *     replies: The first reply message of each replica. Target 0 is the client. The field is left
- *         out if the messages are unknown, as in the replay of a log.
+ *         out if replies were not tracked, as in the replay of a log or in a very large batch.
  */
 export interface OperationView {
   transaction: number;
@@ -2060,10 +2091,10 @@ export interface Series {
 }
 
 /**
- * A new verdict on a property, which is valid from the snapshot `tick` on.
+ * A new verdict on a property, which is valid once `tick` ticks have been run.
  *
  * Attributes:
- *     standing: The status of the property: "holds", "open" or "violated".
+ *     standing: The status of the property: "holds", "open" (undecided) or "violated".
  *     text: A sentence that gives the reason.
  *     key: A key that shows the problem, if it is about keys.
  *     cures: Suggested fixes, if the store is waiting for peers.
@@ -2074,8 +2105,8 @@ export interface Series {
  *     place: The `file:line` of an exception.
  *     brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
  *     advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
- *     checked: How many cases were checked. It is 0 if `kind` is "unchecked", and null if there is
- *         no count, as for the verdict "assumptions".
+ *     checked: How many cases, such as keys or answers, were checked. Null if they are not
+ *         counted.
  *     needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
  *     unchanged: The user's invariants that were not exercised, because their inputs never
  *         changed.
@@ -2178,8 +2209,8 @@ export interface MembershipChange {
  *
  * Attributes:
  *     peers: The peers that the step is about. May be empty.
- *     part: The role of the step. `root` is a root cause, and `effect` is the thing explained. In
- *         between, `cause` happened, and `missing` should have happened but did not.
+ *     part: The role of the step: `root` (a root cause), `cause` (an intermediate event),
+ *         `missing` (something that should have happened) or `effect` (the thing explained).
  *     messages: The messages that the step is about, at most the first 50.
  *     fact: The content of `text` as structured data.
  *     suspect: The handler and line where a user's code did something unusual, or else empty. It
@@ -2251,10 +2282,10 @@ export interface PeersChanged {
 }
 
 /**
- * The run contains the action `line`, which began no fault and started or stopped no peer.
+ * The run contains the action `line`, which is neither a lasting fault nor a start or stop.
  *
- * `is_operation` says whether it is a client operation. `deed` says what a user does by adding
- * this line, in words that follow "you".
+ * `is_operation` says whether it is a client operation. `deed` describes the action in words that
+ * follow "you", such as `sent READ x`.
  */
 export interface LineApplied {
   kind: "line-applied";
@@ -2273,14 +2304,14 @@ export interface NoFaultYet {
 }
 
 /**
- * The origin of the changes to peers or to the network in this tick.
+ * Says where the crashes, starts or network faults of this tick came from.
  *
  * Attributes:
- *     injected: The lines responsible that the user added during the run.
- *     written: The lines responsible that are written in the scenario.
- *     of_test: The lines responsible that the course's test generates.
- *     by: `lines` if there are such lines, `code` for an exception in the peers' code, or
- *         `settings` if the scenario's settings schedule the change.
+ *     injected: The actions that the user added during the run.
+ *     written: The actions that are written in the scenario.
+ *     of_test: The actions that the course's test generates.
+ *     by: `lines` if one of these actions is responsible, `code` for an exception in the peers'
+ *         code, or `settings` if the scenario's settings schedule the change.
  */
 export interface IncidentOrigin {
   kind: "incident-origin";
@@ -2342,7 +2373,7 @@ export interface PropertyOtherwise {
   deeds: Readonly<Record<string, string>>;
 }
 
-/** The property `name` does not hold even without `lines`, which are all faults so far. */
+/** The property `name` also fails in a run without faults. `lines` are the faults left out. */
 export interface ViolatedAnyway {
   kind: "violated-anyway";
   tick: number;
@@ -2373,11 +2404,13 @@ export interface CheckOtherwise {
 }
 
 /**
- * Leaving out any one of `lines` gives a better result, but perhaps only by coincidence.
+ * Leaving out any one of the scenario `lines` helps, but perhaps only by coincidence.
  *
- * The result is that of the operation `transaction`, or of the property `name`. If neither is set,
- * it is a suspicion or removal, and `peers` holds the observer and the member. `has_roots` says
- * whether there are also proven root causes.
+ * Attributes:
+ *     has_roots: Whether there are also proven root causes.
+ *     transaction: The operation that is being explained, or 0.
+ *     name: The property that is being explained, or empty.
+ *     peers: If a suspicion or removal is being explained, the observer and the member.
  */
 export interface MaybeLuck {
   kind: "maybe-luck";
@@ -2439,7 +2472,11 @@ export interface CauseUnknown {
   most: number;
 }
 
-/** The grading check fails even without `lines`, which are all written and injected actions. */
+/**
+ * The grading check also fails without the scenario's `AT` lines and the injected actions.
+ *
+ * `lines` lists all these actions.
+ */
 export interface FailsAnyway {
   kind: "fails-anyway";
   tick: number;
@@ -2494,12 +2531,11 @@ export interface ClientGot {
  * Attributes:
  *     asked: The request, as displayed.
  *     got: The result, as displayed.
- *     refusal: What a refusal of this operation implies about the key, as words to follow "the
- *         key".
+ *     refusal: The words that complete "answered that the key ..." if the operation was refused.
  *     others: The transaction numbers of the contradicted operations.
  *     reason: The checker's description of the contradiction.
- *     after: The kind of the last write in `others` that was confirmed before this operation
- *         began.
+ *     after: The kind, such as "update", of the last contradicted write that had been confirmed
+ *         when this operation began. Empty if there is none.
  */
 export interface WrongResult {
   kind: "wrong-result";
@@ -2663,7 +2699,8 @@ export interface ReplicasSilent {
 /**
  * Replicas replied, but their replies did not count towards the quorum.
  *
- * If they kept a newer copy, `writer` is the operation that wrote it. Otherwise it is 0.
+ * If the reason is that they had a newer copy, `writer` is the operation that wrote that copy. It
+ * is 0 if it does not apply or is not known.
  */
 export interface RepliesUseless {
   kind: "replies-useless";
@@ -2781,10 +2818,10 @@ export interface StoreWaits {
 }
 
 /**
- * Peers stored the value that an operation wrote.
+ * Peers stored the value that the operation `transaction` wrote.
  *
- * `quorums` holds the quorum sizes of that write and of the later operation, but only if they are
- * too small to be sure to overlap.
+ * `quorums` is normally empty. It holds the quorum sizes of this write and of the operation being
+ * explained if these quorums are so small that they need not share a replica.
  */
 export interface WriteStored {
   kind: "write-stored";
@@ -2866,9 +2903,11 @@ export interface CopyObtained {
 /**
  * A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
  *
+ * A repair can override a *promise*, by which the replicas had reserved the key for a write.
+ *
  * Attributes:
  *     repairer: The operation that needed the repair, or None if a replica began it by itself.
- *     promised_to: The write whose promise the new version overrides, or None if it is not known.
+ *     promised_to: The write that held the overridden promise, or None if it is not known.
  *     promised_outcome: How that write had ended by then, or None if it had not ended.
  */
 export interface CopyRepaired {
@@ -2908,13 +2947,13 @@ export interface LastHeartbeat {
  *
  * `why` is one of:
  *
- * - `hindered`: messages to the observer were late or lost (see `fates`).
+ * - `hindered`: messages to the observer were late or lost, as counted in `fates`.
  * - `stopped`: the member did not increase its heartbeat.
  * - `unlisted`: the member did not list the observer.
- * - `far`: messages to peers that could have relayed it were late or lost (see `fates`).
- * - `all-shun`, `most-shun`: all or most peers that had one suspected or did not list the
- *   observer.
- * - `chance`: the peers `knowing` had one, but happened not to gossip to the observer.
+ * - `far`: messages to peers that could have relayed the heartbeat were late or lost.
+ * - `all-shun`: all peers with a newer heartbeat suspected the observer or did not list it.
+ * - `most-shun`: the same, but for at least half of the chances to gossip.
+ * - `chance`: the peers `knowing` had a newer heartbeat, but randomly chose other targets.
  */
 export interface NoHeartbeat {
   kind: "no-heartbeat";
@@ -2991,10 +3030,12 @@ export interface DetectionJudged {
 }
 
 /**
- * The last update about `member` that an observer running a user's code received.
+ * The last sign of life of `member` that a peer received. Used if peers run a user's code.
  *
- * The observer either set its list entry for the member to `entry`, or handled a `message` from
- * the member. `sender` is the sender of the message that it was handling, or 0 if there was none.
+ * Attributes:
+ *     sender: The sender of the message that the peer was handling, or 0 if there was none.
+ *     entry: The new value of `members[member]`, if the peer updated that entry.
+ *     message: Otherwise, the message that it received from the member, as displayed.
  */
 export interface LastNews {
   kind: "last-news";
@@ -3033,13 +3074,14 @@ export interface ListChanged {
 }
 
 /**
- * Whether the observer lists `member` after this tick, and how that came about.
+ * Whether a peer has `member` in its member list after this tick, and how that came about.
  *
  * Attributes:
  *     is_up: Whether the member is running.
  *     since: The tick in which the entry was last added or removed. None if it was never added.
- *     undid: If that last change reverted a correct change, the tick of the correct one.
- *     started: The tick in which the observer last started.
+ *     undid: Set if the list was correct until the change at `since`. It is the tick in which the
+ *         list had become correct, for example by removing a crashed member.
+ *     started: The tick in which the peer that keeps the list last started.
  */
 export interface ListState {
   kind: "list-state";
@@ -3078,8 +3120,8 @@ export interface MembersNoticed {
  * Attributes:
  *     message: The id of the message.
  *     name: The kind of the message.
- *     content: A description from the membership protocol or a user's node. Empty for a message of
- *         the built-in store, which the fields from `purpose` on describe.
+ *     content: The content in words. It is empty for a message of the built-in store, which is
+ *         described by `purpose`, `keys`, `has_copy` and `value` instead.
  *     trigger: For a user's code, a clause on what the sender was handling.
  *     purpose: What a message of the store is for, if `name` does not say it.
  */
@@ -3139,7 +3181,8 @@ export interface TargetDown {
 /**
  * How a peer with a built-in protocol reacted to a message.
  *
- * `other` is the third peer or the term that the reaction mentions, or else 0.
+ * `other` is a number that some reactions need: a peer for `passed-on` and `unwrapped`, and the
+ * store's term for `in-term`. Otherwise it is 0.
  */
 export interface TargetReacted {
   kind: "target-reacted";
@@ -3159,7 +3202,7 @@ export interface ListUpdated {
   members: readonly number[];
 }
 
-/** A reply ended an operation. */
+/** The arrival of a replica's reply ended the operation `transaction` with this `outcome`. */
 export interface ReplyDecided {
   kind: "reply-decided";
   tick: number;
@@ -3202,8 +3245,8 @@ export interface MessagesMissed {
  *         the crash.
  *     timers: The handlers for which the call set a timer.
  *     cancelled: The handlers whose timers the call cancelled.
- *     kept: (name, value before the call) for variables that the call tested, or that differ from
- *         the message field of the same name.
+ *     kept: Variables that help to understand the call, such as those that it tested. Each is a
+ *         pair (name, value before the call).
  *     error: The location and text of the exception that the call raised, if any.
  *     is_complete: Whether all variables were compared, so that `changes` is complete.
  *     goes_on: Whether the exception ended only one thread of a program, and not the peer.
@@ -3235,7 +3278,11 @@ export interface StepsOmitted {
   until: number;
 }
 
-/** The last handler call that was traced in a failed attempt to add `member` to a list. */
+/**
+ * Peer `member` failed to get into a member list, and the attempt ended in this handler call.
+ *
+ * `trigger` is the reason for the call. Only the first few calls of an attempt are traced.
+ */
 export interface TrailEnded {
   kind: "trail-ended";
   tick: number;
@@ -3304,10 +3351,11 @@ export interface ReplicasLogged {
  * A peer is stuck after this tick, waiting for a message or a timer.
  *
  * Attributes:
- *     timers: The handlers for which it has a timer set, including `tick` if it has that handler.
- *     awaited: The peers from which it has handled nothing since it last sent them a message.
+ *     timers: The names of the handlers that will run without a message: those with a timer set,
+ *         and the handler `tick` if the peer has one.
+ *     awaited: The peers that have not responded since this peer last sent them a message.
  *     name: The kind of that last message.
- *     since: The tick in which it sent that message.
+ *     since: The tick in which the peer sent that message.
  */
 export interface PeerWaits {
   kind: "peer-waits";
@@ -3347,7 +3395,7 @@ export interface PeerPrinted {
 }
 
 /**
- * The virtual system that runs a peer's program observed something worth reporting.
+ * The simulated operating system noticed something about a program, such as a cut datagram.
  *
  * `sentence` describes the observation, and `tick` is when it was first made.
  */
@@ -3385,8 +3433,9 @@ export interface PropertyViolated {
  *
  * Attributes:
  *     lost: The points that were lost.
- *     needed: The kind of operation, such as "read", if its wrong outcome explains the verdict.
- *     has_to_fail: Whether that operation succeeded but had to fail, instead of the reverse.
+ *     needed: If the check failed because of an operation's outcome, that operation's kind, such
+ *         as "read". Otherwise empty.
+ *     has_to_fail: True if the test needs that operation to fail, and False if to succeed.
  */
 export interface CheckJudged {
   kind: "check-judged";
@@ -3476,14 +3525,14 @@ export interface ScenarioPoints {
  *     reasons: The programming mistakes that could produce the finding. If there are several, the
  *         log fits each of them and the cause is uncertain. The list may be empty.
  *     line: The log line that shows the defect best.
- *     place: The location in the code as `file:line`, if a live run has found it.
+ *     place: The location in the code as `file:line`, if running the code has revealed it.
  *     tick: The tick in which the defect shows, if known.
  *     peer: The peer at which the defect shows, if known.
- *     id: A stable name for programs, since `title` may change. It is empty in older grades.
- *     task: The purpose of the function that usually contains this defect, if any.
- *     detector: The id of the detector that found the defect. It is empty if none was needed, as
+ *     id: A stable name for tools to use, since `title` may change. It is empty in older grades.
+ *     task: The job of the function that usually contains this defect, such as "join".
+ *     detector: The id of the analysis that found the defect. It is empty if none was needed, as
  *         for a crash.
- *     link: The step of a heartbeat or an operation at which the defect shows, if any.
+ *     link: The step of a heartbeat or an operation that goes wrong, such as "sent" or "stored".
  */
 export interface Cause {
   title: string;
@@ -3569,8 +3618,8 @@ export interface GradeBook {
  *     place: The location of that send or reply in the code.
  *     kind: The kind of that message, or "" for a reply to a client.
  *     told: The peers to which the handler had already sent this kind of message.
- *     unsent: The first kind of message that the handler would have sent next.
- *     untold: The peers that would have received `unsent`.
+ *     unsent: The kind of the first message that the crash prevented.
+ *     untold: The peers that would have received the prevented message.
  *     unwritten: The disk entries that the handler would have changed.
  */
 export interface Interruption {
@@ -3632,7 +3681,11 @@ export interface Check {
   expected_failures: readonly number[];
 }
 
-/** Something that a step points out on the page. For peer 3, `kind` is "peer", `what` "3". */
+/**
+ * Something that a lesson step points out on the page, such as a peer or a key.
+ *
+ * `what` names it. For example, peer 3 has the `kind` "peer" and the `what` "3".
+ */
 export interface Highlight {
   kind: "key" | "observer" | "operation" | "panel" | "peer" | "property" | "view";
   what: string;
@@ -3653,11 +3706,15 @@ export interface QuizQuestion {
 }
 
 /**
- * The round that decided an operation, and the messages of all its rounds.
+ * The messages and replies of one client operation, for the dashboard to draw.
+ *
+ * An operation has one or more rounds of requests and replies. `messages` covers all rounds, and
+ * the other fields describe the round that decided the outcome. Times are snapshot numbers:
+ * snapshot n shows the state after tick n - 1.
  *
  * Attributes:
- *     answers: The replies that arrived in time. Their `tick` is the first snapshot after the
- *         arrival, and `ok` is false if the replica's copy did not allow the operation.
+ *     answers: The replies that arrived in time. `ok` is false if the replica's copy did not allow
+ *         the operation.
  *     since: The first snapshot of the deciding round.
  *     writes: Whether the deciding round was a write round.
  */
@@ -3736,11 +3793,11 @@ export interface LogOf {
  * One defect that a student has to fix, merged over all checks that it affects.
  *
  * Attributes:
- *     cause: The cause from the first affected check, with the reasons from all of them.
- *     scenario: The scenario whose log the finding cites. Empty if it is not a course scenario.
+ *     cause: The diagnosis from the first affected check, with the reasons from all of them.
+ *     scenario: The course scenario of that check, or "" if it has none.
  *     checks: The ids of the affected checks.
  *     points: The total points that these checks lost.
- *     shared: How many of these points also have another cause, so that both must be fixed.
+ *     shared: How many of these points are regained only if another defect is fixed too.
  */
 export interface ToMend {
   cause: Cause;
@@ -3759,14 +3816,13 @@ export interface GradeChange {
 }
 
 /**
- * One person's points for each assignment, before any correction.
+ * One person's points for each assignment, before any correction by staff.
  *
  * Attributes:
  *     is_certain: Whether all of the person's submissions could be graded.
- *     has_other: Whether the person submitted work that belongs to no assignment and earns
- *         nothing.
- *     paths: The paths of the person's graded log sets.
- *     folders: The names under which these log sets were submitted.
+ *     has_other: Whether the person also submitted work that fits no assignment. It earns nothing.
+ *     paths: The paths of the person's submissions.
+ *     folders: The student or group names under which they were submitted.
  *     counted: The best submission for each assignment. The key "" means an unknown assignment.
  *         Release 0.11 did not store this field.
  */
@@ -3813,7 +3869,7 @@ export interface StaffChoices {
 }
 
 /**
- * What was found while reading the submissions of a class, apart from the submissions.
+ * Notes for staff from reading a class's submissions, such as stray files or missing work.
  *
  * Attributes:
  *     platforms: The learning platforms, such as Canvas, whose downloads were recognised. If this
@@ -3821,8 +3877,8 @@ export interface StaffChoices {
  *     unassigned: The files that belong to no student. A folder stands for all files in it.
  *     missing: The students on the roster who submitted nothing.
  *     unknown: The students who submitted work but could not be matched with the roster.
- *     left: The students who submitted work and whose platform id proves that they are not on the
- *         roster. They are not listed in `unknown`.
+ *     left: The students who submitted work but have left the course, as their platform id is not
+ *         on the roster. They are not listed in `unknown`.
  */
 export interface Inventory {
   platforms: readonly string[];
@@ -3917,7 +3973,7 @@ export interface Hop {
 }
 
 /**
- * A suggested fix that ends a wait of the store.
+ * A suggested fix for a store that cannot answer because it is waiting for some peers.
  *
  * Attributes:
  *     line: The first of `lines`.
@@ -3953,8 +4009,9 @@ export interface Fates {
  * Why a replica did not reply to a request that it had received.
  *
  * Attributes:
+ *     why: A code for the reason. It determines the meaning of the other fields.
  *     named: For `not-replica`, the key's replicas according to this replica's own member list.
- *         For `hand-over` and `outage`, the peers that it was waiting for.
+ *         For `hand-over` and `outage`, the peers that this replica was waiting for.
  *     writer: For `lease`, the operation that held the lease on the key.
  *     asked: For `not-replica`, the key's replicas according to the request.
  */
@@ -4035,8 +4092,9 @@ export interface Answering {
  * The reasons why a handler call is marked as suspicious.
  *
  * Attributes:
- *     field: The message field whose value is lower than the peer's own variable of that name.
- *     place: The dict entry whose version the call lowered.
+ *     field: For the reason `stale`, the message field, such as `term`, whose value is lower than
+ *         the peer's variable of the same name.
+ *     place: For the reason `lowers`, the dict entry that got an older version.
  *     since: Always 0. It is kept for clients of release 0.10.
  */
 export interface Unusual {
@@ -4084,18 +4142,21 @@ export interface StepTest {
  *     reason: Why the program was not built, or "".
  *     error: The first error of a failed build.
  *     compiler: The output of a failed build, starting at that error.
- *     passed: Whether all checks passed in all runs.
- *     verdict: "pass", "fail" or "lucky". Unlike `passed`, it also counts errors of a Python node.
+ *     passed: Whether the program was run, and passed all checks in all runs.
+ *     verdict: "pass", "fail", or "lucky" if a check passes in only some runs. For a Python node,
+ *         a run with an error counts as failed.
  *     totals: The total points of each round of runs. A round runs every scenario once.
- *     counted: The rule that selects the round whose points count.
+ *     counted: Which round determines the points: the "median", "worst" or "best" one.
  *     counted_run: The number of that round, from 1. `points` and `checks` are its results.
  *     platform: The learning platform that `student_id` belongs to.
  *     members: The people who receive the grade, if a group or a roster defines them.
  *     doubt: Why `points` cannot be used as a grade, such as an unreadable file, or "".
- *     live: For C++ that lost points, a command to run in its folder that shows such a scenario.
+ *     live: A `ringscope serve` command that shows a scenario in which C++ code lost points, or
+ *         "".
  *     built_with: The C++ compiler, such as `g++ 12.2.0`, or "" if none was used.
- *     lacks_mp1: Whether this is a store whose MP1 is missing or is the blank template.
- *     staff_mp1: Whether this is a store that earned these points on the staff's MP1.
+ *     lacks_mp1: Whether this is a key-value store whose membership code (MP1) is missing or
+ *         blank.
+ *     staff_mp1: Whether the store was graded with the staff's MP1 instead of the student's.
  *     is_superseded: Whether another submission of the same student counts instead.
  *     unread: A description of other submitted files that could not be graded, or "".
  *     is_excused: Whether the student is excused or has dropped out, so `points` do not count.
@@ -4210,8 +4271,8 @@ export interface OperationMessage {
  * Attributes:
  *     ask: The text of the question.
  *     choices: The possible answers to an ordinary question.
- *     rules: Replaces `choices` in a step with a `hunt`. These are names of protocol rules, and
- *         the learner must pick the rule that the buggy store lacks.
+ *     rules: Names of protocol rules, used instead of `choices` if the step shows a buggy store.
+ *         The learner must pick the rule that this store lacks.
  */
 export interface QuestionSource {
   ask: string;
@@ -4220,11 +4281,11 @@ export interface QuestionSource {
 }
 
 /**
- * The submission that counts for one person and assignment, which is the best one.
+ * A person's best submission for one assignment, which determines the grade.
  *
  * Attributes:
  *     max: The full marks of the tests that it was graded with, or 0 if unknown.
- *     doubt: The reason why one of the submissions could not be graded, or "".
+ *     doubt: The reason why one of the person's submissions could not be graded, or "".
  *     submissions: The number of the person's submissions for this assignment.
  */
 export interface CountedWork {
@@ -4255,9 +4316,10 @@ export interface Enrolled {
 }
 
 /**
- * The column headings and the id prefix of a Moodle grading worksheet.
+ * The column headings of a Moodle grading worksheet, and the word before each student's id.
  *
- * Moodle imports a worksheet only if these are in the user's language, so exports reuse them.
+ * They depend on the language of the Moodle user. Exported grades must use the same words, or
+ * Moodle does not import them.
  */
 export interface MoodleWords {
   identifier: string;
@@ -4417,7 +4479,8 @@ export interface OpenLectureBody {
 /**
  * Show a question on the students' phones.
  *
- * Without a question, the current one is hidden, unless its answer has been revealed.
+ * Leave out `question` to hide the current one. A question whose answer has been revealed stays
+ * visible.
  */
 export interface ShowQuestionBody {
   scene?: number;
@@ -4519,9 +4582,10 @@ export interface RunExperimentBody {
 }
 
 /**
- * Replace the staff's choices for a graded class, and return the updated grades.
+ * Change how the grades of a class are exported or corrected, and return the updated grades.
  *
- * The choices are the assignments to export, their columns in Canvas, and manual corrections.
+ * Give the assignments to export, their columns in Canvas, and the manual corrections. They
+ * replace all earlier choices.
  */
 export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];

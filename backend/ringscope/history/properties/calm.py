@@ -61,10 +61,9 @@ def find_calm_start(run: Disturbances) -> int:
 
 
 class CalmProperty(Property):
-    """A property that is due in calm periods; a subclass has to receive `DISTURBANCES`.
+    """A property that must hold only after the run has been fault-free for the recovery time.
 
-    In other words, it must hold only after the run has been fault-free for the recovery time. A
-    subclass must include the events about faults and peers (`DISTURBANCES`) in its `events`.
+    A subclass must include the events about faults and peers (`DISTURBANCES`) in its `events`.
 
     Attributes:
         patience: The recovery time in ticks.
@@ -139,10 +138,9 @@ class CalmProperty(Property):
 
 
 class QuietProperty(CalmProperty):
-    """A `CalmProperty` whose time to recover also starts again when clients are active.
+    """A property that must hold only after a period without faults and client operations.
 
-    So it must hold only after a period without faults and without client operations. A subclass
-    calls `restart_time` for each operation that should restart the recovery time.
+    A subclass calls `restart_time` for each operation that should restart the recovery time.
     """
 
     def __init__(self, context: PropertyContext) -> None:

@@ -34,10 +34,7 @@ FORMS_ADVICE = (
 
 
 class _EachTick(Property):
-    """A property that is checked after every tick; the verdict has their number in the end.
-
-    That is, the final verdict states how many ticks were checked.
-    """
+    """A property that is checked after every tick. Its final verdict counts those ticks."""
 
     unit = "tick"
 

@@ -80,10 +80,9 @@ class KeyChanges:
 
 
 class _StaysTrue(LivenessProperty):
-    """Adds the rules of this module to a property of the built-in store.
+    """A property of the built-in store that must stay true once it has recovered.
 
-    The main rule is that a property must stay true once it has recovered. If it fails again after
-    the recovery time without a cause, it stays violated.
+    If it fails again after the recovery time without a cause, it stays violated.
     """
 
     def __init__(self, context: PropertyContext) -> None:
