@@ -1,8 +1,8 @@
-"""The events of a run: typed, immutable records of everything that can be observed.
+"""The events of a run: typed, immutable records of what happened in it.
 
-An event states what happened at a tick, and is named in the past tense. All output (dbg.log,
-recordings, grades, the dashboard and plots) is computed from these events, so no two views can
-disagree. Events do not depend on their consumers, and refer to nothing that can still change.
+An event belongs to a tick, and is named in the past tense. Logs, recordings, grades and the history
+in the dashboard are computed from the same events, so they agree with each other. Events do not
+depend on their consumers, and refer to nothing that can still change.
 
 Peers are numbered from 1 to N, as in their address `id.0.0.0:0`. Membership changes and messages
 are batched into events with parallel lists, because N joining peers cause N² changes.
@@ -85,15 +85,15 @@ class PeerStarted(Event, frozen=True, gc=False, tag=True):
 
 
 class Interruption(msgspec.Struct, frozen=True, gc=False):
-    """Describes a crash in the middle of a node's handler, while it sent a message or a reply.
+    """Describes a crash in the middle of a node's handler: what it had sent, and what it had not.
 
     Attributes:
         handler: The name of the interrupted handler.
-        place: The location of that send or reply in the code.
-        kind: The kind of that message, or "" for a reply to a client.
-        told: The peers to which the handler had already sent this kind of message.
-        unsent: The kind of the first message that the crash prevented.
-        untold: The peers that would have received the prevented message.
+        place: The `file:line` of the send or reply at which the peer crashed.
+        kind: The kind of message that was being sent, or "" for a reply to a client.
+        told: The peers to which the handler had already sent a message of `kind`.
+        unsent: The kind of the first message that was not sent, or "". It may equal `kind`.
+        untold: The peers to which the handler would have sent a message of the kind `unsent`.
         unwritten: The disk entries that the handler would have changed.
     """
 
@@ -220,8 +220,8 @@ class MessagesSent(Event, frozen=True, gc=False, tag=True):
     Item i of each list, except `copies`, describes message i.
 
     Attributes:
-        fates: The delivery outcome: 0 arrives in the next tick, 1 is lost by chance, 2 is cut off,
-            and 3 is held back.
+        fates: The delivery outcome: 0 arrives without extra delay, 1 is lost by chance, 2 is cut
+            off, and 3 is held back.
         arrivals: The tick of arrival, or 0 for never. If it is -1, the tick is not known yet, and a
             later `MessagesReleased` reports the arrival.
         keys: The keys that the message is about. Empty in the membership layer.
@@ -362,9 +362,9 @@ class OperationEnded(Event, frozen=True, gc=False, tag=True, omit_defaults=True)
     Attributes:
         accepted: The number of replicas that confirmed the write, or allowed the operation.
         answered: The number of replicas that replied in the last round of messages.
-        logged: Set only for a timeout in a student's C++. `fail` means that the code logged a
-            failure where a success was expected. `unclear` means that its logged result may be
-            right.
+        logged: For a student's C++, why a logged result counts as a timeout. `fail` means that the
+            code logged "fail" although the key's state allowed the operation. `unclear` means that
+            we cannot tell whether the logged result is right.
     """
 
     transaction: int
@@ -393,7 +393,7 @@ class CopyStored(Event, frozen=True, gc=False, tag=True):
 
 
 class CopyDropped(Event, frozen=True, gc=False, tag=True):
-    """`peer` dropped its copy of `key`, which has moved to other replicas that all have it."""
+    """`peer` dropped its copy of `key`, for example because the key has moved to other replicas."""
 
     peer: int
     key: str
@@ -450,7 +450,7 @@ class NodeSaid(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
 
 
 class NodePrinted(Event, frozen=True, gc=False, tag=True):
-    """A user's code printed a line. For Python nodes, only runs in the dashboard report this."""
+    """A user's code printed a line. Runs in the dashboard report this, but other runs may not."""
 
     peer: int
     text: str

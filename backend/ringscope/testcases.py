@@ -79,16 +79,16 @@ def _below(folder: Path, name: str) -> Iterator[Path]:
 
 
 def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[str]]:
-    """Find the folders with C++ solutions of the assignments MP1 and MP2, given all file `paths`.
+    """Given the `paths` of all files, find the folders with C++ solutions of MP1 and of MP2.
 
-    A solution folder has `MP1Node.cpp`, and is not inside another folder with that file. It is an
-    MP2 folder if it also has `MP2Node.cpp`.
+    An MP1 folder has `MP1Node.cpp`. An MP2 folder also has `MP2Node.cpp`. If there are several
+    folders of a kind, the least deeply nested ones are returned.
 
-    Folders with only `MP2Node.cpp` are a fallback. They count if no folder has `MP1Node.cpp`. With
-    `needs_mp1=False`, they count whenever no solution folder has both files.
+    If there is no such MP2 folder, a folder with just `MP2Node.cpp` is accepted in its place. With
+    `needs_mp1`, this happens only if there is no MP1 folder either.
 
     Returns:
-        Two sorted lists: the MP1 folders and the MP2 folders. Each has only the shallowest matches.
+        Two sorted lists: the MP1 folders and the MP2 folders.
     """
     files = {*map(PurePosixPath, paths)}
     homes = {file.parent for file in files if file.name == CPP_MAIN}
@@ -107,8 +107,8 @@ def solutions_among(paths: Iterable[str], needs_mp1: bool = True) -> list[list[s
 def assignments_in(path: Path, needs_mp1: bool = True) -> list[Path]:
     """Split a student's repository into its two assignments: return `[MP1 folder, MP2 folder]`.
 
-    Returns `[path]` if `path` does not contain exactly one folder of each. If `needs_mp1` is true,
-    an MP2 folder counts only if it has its own `MP1Node.cpp`.
+    Returns `[path]` if either folder is missing or ambiguous. If `needs_mp1` is true, an MP2 folder
+    counts only if it has its own `MP1Node.cpp`.
     """
     with suppress(OSError, ValueError):
         files = (file for name in CPP_FILES for file in _below(path, name))
@@ -169,10 +169,7 @@ def look_up(given: PathLike[str] | str) -> Named:
 
 
 def shipped_scenario(name: str) -> Named:
-    """Return the scenario `name` that comes with Ringscope, ignoring the user's own files.
-
-    If `name` would mean a user's file on a command line, the result's `word` is the full path.
-    """
+    """Return the shipped scenario `name`, even if the user has a file with the same name."""
     path = shipped()[name]
     return Named(path, name if look_up(name).path == path else str(path))
 

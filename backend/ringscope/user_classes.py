@@ -33,10 +33,9 @@ def own_copies(members: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _is_state(value: object) -> bool:
-    """Return whether `value` is mutable data, such as a list, or is a tuple that contains any.
+    """Return whether `value` is unhashable data, such as a list, or is a tuple that contains any.
 
-    We treat unhashable values as mutable. Objects that are compared by identity are hashable and
-    must not count, because a copy would not equal the original.
+    Objects that compare by identity do not count, because copying them would break `==`.
     """
     if isinstance(value, tuple):
         return any(map(_is_state, value))

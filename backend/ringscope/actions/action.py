@@ -207,7 +207,7 @@ class Action(FrozenValue):
 def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
     """Build the `Parameter` for the field `name` of `cls`, from the field's type `hint`.
 
-    The hint must be annotated with a `ParamType`. A string annotation explains the keyword.
+    The hint looks like `Annotated[int, PeerType(), "help text"]`. The help text is optional.
     """
     extras = list(_extras(hint))
     kind = next((extra for extra in extras if isinstance(extra, ParamType)), None)

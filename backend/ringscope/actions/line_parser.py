@@ -174,7 +174,7 @@ class LineParser:
     def take_text(self, what: str) -> str:
         """Consume and return the next word as a key or value. `what` describes it in errors.
 
-        Raises `ScenarioError` if the word is missing, is too long, or has control characters.
+        Raises `ScenarioError` if the word is missing, too long or `VIA`, or has control characters.
         """
         word = self.take_token(what)
         if word.is_keyword("VIA"):

@@ -1,8 +1,8 @@
 """The store's client operations: create, read, update and delete.
 
-Each class defines how an operation is written in a scenario, and what the operation does. The rest
-of Ringscope looks these classes up in `OPERATIONS`. Only the linearizability checker has its own
-definition of the operations, so that it can catch a mistake made here.
+Each class defines how an operation is written in a scenario, and what the operation does. Other
+modules look these classes up in `OPERATIONS`. The linearizability checker has its own definition of
+the operations, so that it can catch a mistake made here.
 """
 
 from collections.abc import Sequence

@@ -37,11 +37,11 @@ FieldKind = Literal[
 
 
 class FaultField(msgspec.Struct, frozen=True):
-    """One input field of the form for a fault. The fields are in the order of the timeline line.
+    """One input field of the dashboard's form for a fault.
 
-    To build the line, write `before` and the value, separated by a space. Omit both if the field is
-    `optional` and empty. The two sides of a set of links (`FROM` and `TO`, or `BETWEEN` and `AND`)
-    must be given or omitted together.
+    The form builds a scenario line from its fields, in order. Each field adds its keyword `before`
+    and its value, as in `UNTIL 200`. An empty `optional` field adds nothing. The fields `FROM` and
+    `TO` must be filled in together or not at all, and so must `BETWEEN` and `AND`.
 
     `kind` decides what may be entered:
 
@@ -102,7 +102,7 @@ class ParamType:
         return ""
 
     def peers_in(self, value: Any) -> Iterable[int]:
-        """Return the peer numbers in `value`. The number of a peer that is to join is left out."""
+        """Return the peers that the parsed `value` names, except for a new peer that is joining."""
         return ()
 
     def rename_peers(self, value: Any, names: Mapping[int, int]) -> Any:
@@ -110,7 +110,7 @@ class ParamType:
         return value
 
     def keyword_for(self, name: str) -> str:
-        """Return the keyword before the value of the parameter `name`, or an empty string."""
+        """Return the keyword of the parameter `name` in a scenario, such as `UNTIL`, or ""."""
         return (self.word or name.upper()) if self.keyword else ""
 
     def form_fields(self, name: str, value: Any, optional: bool) -> Iterator[FaultField]:

@@ -28,7 +28,7 @@ class Request(ClientOperation, of_store=False):
 
     @classmethod
     def parameters(cls) -> tuple[Parameter, ...]:  # type: ignore[override]
-        """Return only the parameter `via` (the coordinator). The `Workload` defines the rest."""
+        """Return the one parameter that requests of all workloads share: `VIA <coordinator>`."""
         return ClientOperation.parameters()[-1:]
 
     @classmethod
@@ -59,7 +59,7 @@ class Request(ClientOperation, of_store=False):
 
     @property
     def operands(self) -> tuple[str, ...]:
-        """The arguments of the operation, which are the same as `words`."""
+        """The operation's arguments, such as `("3",)` for `WRITE x 3` if `x` is the key."""
         return self.words
 
     @property

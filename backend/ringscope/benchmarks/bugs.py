@@ -63,7 +63,7 @@ def fresh_mutants(seed: int) -> Iterator[tuple[str, Mutant, Scenario]]:
     """Yield (node name, mutant, scenario) for mutants of the correct nodes, shuffled by `seed`.
 
     A mutant is a copy of a node's code with one small mistake, and the scenario runs it. Mutants
-    that already fail in this scenario are skipped, because they need no search.
+    that fail in the very first run of their scenario are skipped, as too easy to detect.
     """
     candidates = [(name, mutant) for name in SOUND for mutant in mutants_of(planted_source(name))]
     for name, mutant in Random(seed).sample(candidates, len(candidates)):

@@ -1,9 +1,10 @@
-"""Insert benchmark results into a Markdown document, so that it shows one real measurement.
+"""Update the tables and plots in a Markdown document with the results of a benchmark run.
 
-`ringscope bench --document FILE` replaces the text between `<!-- figures -->`, `<!-- machine -->`
-or `<!-- versus -->` and the next `<!-- end -->`. It also writes the plots to the document's folder.
-To use the saved output of `--json` instead, run `python -m ringscope.benchmarks.document
-RESULTS.json FILE`.
+`ringscope bench --document FILE` replaces the text between a marker and the next `<!-- end -->`.
+The markers are `<!-- figures -->`, `<!-- machine -->` and `<!-- versus -->`. The plots go to the
+document's folder. To use results that were saved with `--json`, run:
+
+    python -m ringscope.benchmarks.document RESULTS.json FILE
 """
 
 import re
@@ -31,13 +32,13 @@ NEEDED = (
 
 
 class Headline(NamedTuple):
-    """A row of the results table. Each field is the name of a measurement, or "" for no value.
+    """The names of the measurements to show in one row of the results table. "" is an empty cell.
 
     Attributes:
-        warm: Ringscope in a process that is already running.
-        command: Ringscope as a whole command, including start-up.
-        reference: The course's C++ program.
-        ratio: How many times as fast as the C++ program Ringscope is.
+        warm: The measurement of Ringscope without its start-up, such as "scenario.10".
+        command: The measurement of the whole `ringscope` command, including start-up.
+        reference: The measurement of the course's C++ program.
+        ratio: The measurement of Ringscope's speed relative to the C++ program.
     """
 
     warm: str = ""

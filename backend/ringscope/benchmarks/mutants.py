@@ -21,7 +21,7 @@ class Mutant(NamedTuple):
     """A copy of a node's code with one small deliberate mistake.
 
     `source` is the changed code, `kind` is the kind of mistake, such as "off by one", and `line` is
-    its line number. All lines have the same numbers as in the original.
+    its line number. The unchanged lines keep their numbers.
     """
 
     kind: str

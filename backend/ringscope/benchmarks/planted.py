@@ -214,7 +214,7 @@ BUGS = {
 
 
 def planted_source(name: str) -> str:
-    """Return the source code of a correct node such as "raft", or with a bug: "raft-old-vote".
+    """Return the source code of the node `name`, such as "raft" or its buggy "raft-old-vote".
 
     Raises `ValueError` if the code that the bug replaces does not occur exactly once.
     """
@@ -227,5 +227,5 @@ def planted_source(name: str) -> str:
 
 
 def planted_scenario(name: str) -> Scenario:
-    """Return a scenario that runs a correct node such as "raft", or with a bug: "raft-old-vote"."""
+    """Return a scenario that runs the node `name`, such as "raft" or its buggy "raft-old-vote"."""
     return scenario_of(from_source(name, planted_source(name)))

@@ -1,8 +1,7 @@
 """Measure the speed of the failure search, and of nodes that are written in Python.
 
-The search generates and runs random scenarios, called schedules. Most have ten peers, 200 ticks, 50
-operations by competing clients, and some random faults. Every gossip and store message is
-simulated, and all properties are checked.
+The search generates, runs and checks random scenarios, called schedules. Most have ten peers, 200
+ticks, 50 operations by competing clients, and some random faults.
 """
 
 import os

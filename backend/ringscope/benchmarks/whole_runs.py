@@ -226,7 +226,7 @@ KINDS: tuple[type[ClientOperation], ...] = (Create, Read, Update)
 
 
 class Successes:
-    """An observer that counts successful operations, and records the time when operations begin."""
+    """Counts successful operations. `began` is the `clock` time just before the first operation."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self.count, self.began = 0, 0.0

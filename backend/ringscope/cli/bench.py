@@ -142,10 +142,10 @@ def bench(
 def references(
     program: Path | None, with_9000: Path | None
 ) -> tuple[Reference | None, Reference | None]:
-    """Check two builds of the course's C++ program with trial runs, and return a `Reference` each.
+    """Try out the two builds of the course's C++ program that benchmarks compare Ringscope with.
 
-    `program` is the normal build, and `with_9000` is a build that performs 9,000 creates. A path
-    that is None gives None. Raises `ReferenceFailedError` if a build does not work.
+    `program` performs the usual 100 creates, and `with_9000` performs 9,000. Returns a runnable
+    wrapper for each path, or None for None. Raises `ReferenceFailedError` if a build does not work.
     """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         folder = Path(scratch)

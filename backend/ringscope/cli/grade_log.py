@@ -153,8 +153,8 @@ def _report(
 ) -> list[str]:
     """Write the grades `sets` in the format `form` with `save`, and return the problems for staff.
 
-    Raises `IntakeError` if `form` is the grade table of a learning platform, such as Canvas, and
-    that table cannot be created.
+    Nothing is written if no set could be graded. Raises `IntakeError` if `form` is the grade table
+    of a learning platform, such as Canvas, and that table cannot be created.
     """
     from ringscope.cli.formats import FORMATS
     from ringscope.grader import IntakeError, platform_tables, write_junit, write_platform_table

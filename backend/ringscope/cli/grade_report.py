@@ -30,10 +30,10 @@ _MAX_REASONS = 2
 
 @contextmanager
 def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
-    """Provide a callback that shows progress while runs with the course's driver confirm a grade.
+    """Provide a callback that shows the progress of re-grading C++ with the course's own program.
 
-    Call it with the solution's current grade (`Standing`) after each step. Any progress bar is
-    closed when the `with` block ends.
+    Call it with the solution's current grade after each step. Any progress bar is closed when the
+    `with` block ends.
     """
     with ExitStack() as bars:
         advance: Callable[[], object] | None = None
@@ -124,10 +124,10 @@ def print_scenarios(
 
 
 def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
-    """Return the part of `report` that belongs to `scenario`.
+    """Return a report for `scenario` alone, from its graded `section` and the overall `report`.
 
-    `section` has the scenario's checks with points. It becomes the result's `mp1`, even for MP2.
-    The first scenario (`is_first`) also gets the checks that are about the code as a whole.
+    The result keeps `section` in its field `mp1`, whichever assignment the scenario belongs to. If
+    `is_first`, the result also has the checks of the code as a whole, such as its build.
     """
     prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]

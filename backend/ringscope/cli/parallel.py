@@ -104,7 +104,7 @@ def progress(
 def late_progress(title: str, total: int) -> Iterator[Callable[[], object]]:
     """Provide a function that advances a progress bar, which appears only after a short delay.
 
-    Short commands then never import Rich, which takes as long as running a course scenario.
+    The delay spares short commands the import of Rich, which takes as long as a course scenario.
     """
     due, steps = monotonic() + _BAR_DELAY_SECONDS, 0
     advance_bar: Callable[[], object] | None = None

@@ -222,10 +222,9 @@ def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
 
 
 def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
-    """Print a note if the verdict on `runs` does not match the command's exit code.
+    """Print a note if the course's test and the checked properties give `runs` different verdicts.
 
-    The verdict includes the course's test, but the exit code depends only on the checked
-    properties.
+    The note explains that the exit code ignores the points of the course's test.
     """
     overall = worst_outcome(run.verdict.outcome for run in runs)
     of_properties = _worst_property_outcome(runs)
@@ -325,7 +324,7 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
 
 
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
-    """Print the seed with the worst outcome and a command to repeat it, unless all runs passed."""
+    """Print the worst seed and a command to repeat it, unless the properties held in all runs."""
     if (outcome := _worst_property_outcome(runs)) == "passed":
         return
     alike = (run for run in runs if run.verdict.of_properties == outcome)

@@ -116,14 +116,11 @@ def load(
 ) -> "list[Scenario]":
     """Load and validate all scenarios before any of them runs, and print notes about them.
 
-    Args:
-        examined: Whether to check a student's C++ for warnings in the background, and print them
-            when the command ends.
-        reviewed: Whether to start that check without printing. Use this with `examined=False` if
-            the command calls `print_code_warnings` itself.
+    By default, a compiler looks for problems in a student's C++ in the background, and its warnings
+    are printed when the command ends. `examined=False` turns off both. Adding `reviewed=True` turns
+    the compiler on again, for a caller that prints the warnings itself.
 
-    Raises:
-        ScenarioError: If a scenario is invalid, or if its node is not deterministic.
+    Raises `ScenarioError` if a scenario is invalid, or if its node is not deterministic.
     """
     import_and_freeze(ENGINE)
     from ringscope.intake.decoding import NotedText
@@ -192,7 +189,7 @@ def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = F
         graded: Whether each run's log is kept in memory for grading.
 
     Raises:
-        BadInput: If this machine does not have enough memory.
+        BadInput: If a scenario has more than `LARGE` peers, and would not fit in memory.
     """
     from ringscope.kernel import uncompiled_notice
 

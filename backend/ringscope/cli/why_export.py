@@ -193,10 +193,10 @@ def why(
 
 
 def _check_ignored_before(answers: Iterable[object], before: int) -> None:
-    """Warn that `ringscope why` ignores `--before` for these `answers`, or reject the option.
+    """Handle the option `--before TICK` of `ringscope why` for questions that do not support it.
 
-    Raises `BadInput` if an answer involves tick `before` or a later one, because the option would
-    then have made a difference.
+    If all explanations in `answers` end before that tick, the option is harmless, and only a
+    warning is printed. Otherwise this raises `BadInput`.
     """
     from ringscope.why.explanation import Explanation
 

@@ -32,9 +32,9 @@ def grade_seed(
     """Run all `scenarios` with `seed`, and return one report with all their checks.
 
     Args:
-        each: The `map` function that runs the scenarios with a course test. Pass a parallel `map`
-            to run them at the same time.
-        yield_now: Called regularly during a plain course test, so that other work can proceed.
+        each: A function like `map`. Pass a parallel one to run the course's tests at the same time.
+        yield_now: A hook for pausing or cancelling the work. It is called regularly, but only
+            during the course's standard tests.
     """
     tested = [scenario for scenario in scenarios if has_test(scenario)]
     play = partial(_play_and_report, seed=seed, yield_now=yield_now)
@@ -135,10 +135,10 @@ def _changed_settings(scenario: Scenario, default: Scenario) -> dict[str, Any]:
 
 
 def needs_confirmation(scenario: Scenario) -> bool:
-    """Return whether the points for `scenario` must be confirmed with the course's own program.
+    """Return whether `scenario` is a course test that runs external code, such as a student's C++.
 
-    This applies to course tests of peers in another process, such as a student's C++. Ringscope
-    runs such code with its own main loop, so the points are only provisional.
+    Ringscope runs that code with its own main loop, so the points are provisional. They must be
+    confirmed with the main program that the course supplies, `Application`.
     """
     return scenario.capabilities.is_remote and has_test(scenario)
 

@@ -18,15 +18,14 @@ _WITHOUT_QUORUM = {"read.3.1": "read", "update.3.1": "update"}
 def with_expected_failures(
     section: Section, operations: Sequence[OperationStarted], crash_tick: int | None = None
 ) -> Section:
-    """Return `section` with each check listing the `operations` that it expects to fail.
+    """Return `section` with each check listing the `operations` that are supposed to fail.
 
-    These are operations on a nonexistent key, and the third read or update, which has no quorum.
-    Checks that did not pass and are already decided list nothing.
+    The course's tests make two kinds of operations fail: those on a nonexistent key, and one that
+    is sent just after two of its three replicas crash. A failed check lists no operations.
 
     Args:
-        crash_tick: The tick at which the test crashes two replicas. If given, the third read or
-            update is listed only if it starts in that tick. This excludes operations that a user
-            added. Pass None for a log file.
+        crash_tick: The tick of that crash, or None if unknown. It keeps an operation that a user
+            added in another tick from being mistaken for the test's.
     """
 
     def expected(check: Check) -> Sequence[OperationStarted]:

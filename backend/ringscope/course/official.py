@@ -41,7 +41,7 @@ def course_test(scenario: Scenario) -> str | None:
 
 
 def grading_note(scenario: Scenario) -> str:
-    """Return a note for the user if the course's rules do not fit `scenario` exactly, else ""."""
+    """Return a warning, or "" if `scenario` has one course test and the usual ten peers."""
     if course_test(scenario) is None:
         return (
             "The course's rules do not cover this scenario: it has neither SINGLE_FAILURE nor "
@@ -120,7 +120,10 @@ def _without_points(check: Check, complaint: str) -> OfficialResult:
 
 
 def combine(seed: int, sections: Iterable[tuple[Section, Section]]) -> Report:
-    """Merge the (MP1, MP2) sections of several runs into one report, in the official order."""
+    """Merge the grades of several runs into one report. Each grade is (MP1 checks, MP2 checks).
+
+    The checks are sorted as in the course's grading scripts.
+    """
     pairs = list(sections)
     return Report(seed, _merge(mp1 for mp1, _ in pairs), _merge(mp2 for _, mp2 in pairs))
 

@@ -213,9 +213,9 @@ def _multi_accuracy(
 ) -> OfficialResult:
     """Check that no live peer was removed, in the test in which half of the peers fail.
 
-    The course's script checks this indirectly. With ten peers, each failed peer earns 2 points if
-    exactly 20 removal lines do not name it. In those lines, the five survivors remove the four
-    other failed peers.
+    The course's script only counts log lines. With ten peers, five survivors each remove five
+    failed peers, which makes 25 lines. For each failed peer, the script gives 2 points if exactly
+    20 lines are about other peers. Removing a live peer would add a line.
     """
     failed = _addresses(failures)
     expected, survivors = peers // 2, peers - peers // 2
@@ -242,15 +242,15 @@ def _multi_accuracy(
 
 
 def _share(good: int, expected: int) -> int:
-    """Return the points, out of 10, if `good` of the `expected` failed peers pass the check."""
+    """Scale a score of `good` out of `expected` to 10 points, rounding down. 0 of 0 gives 10."""
     return 10 * good // expected if expected else 10
 
 
 def _address_matcher(addresses: str, peers: int) -> Matcher:
-    """Return a predicate for log lines that contain the single address in `addresses`.
+    """Return a predicate for the log lines that mention a peer's address.
 
-    With ten `peers` it matches substrings, as the course's script does, and otherwise only whole
-    addresses. If there are several addresses or none, no line matches.
+    `addresses` is space-separated. Unless it has exactly one address, no line matches. If the group
+    has ten `peers`, `1.0.0.0:0` also matches inside `11.0.0.0:0`, as in the course's script.
     """
     if peers == COURSE_PEERS or len(split_words(addresses)) != 1:
         return grep_unquoted(addresses)
@@ -282,7 +282,10 @@ def _lines_with(victims: Sequence[str], removals: Sequence[LogLine], peers: int)
 def _lines_without(
     victims: Sequence[str], removals: Sequence[LogLine], peers: int
 ) -> dict[str, int]:
-    """Return, for each address in `victims`, the number of removal lines that do not contain it."""
+    """For each failed peer's address in `victims`, count the lines in `removals` that lack it.
+
+    `peers` is the group size. For ten peers, addresses are matched as in the course's script.
+    """
     if peers == COURSE_PEERS:
         texts = [line.text for line in removals]
         return {victim: sum(map(grep_unquoted_inverted(victim), texts)) for victim in victims}

@@ -130,7 +130,10 @@ def _success_per_key(
 
 
 def _miscounted_key(keys: Sequence[str], successes: Sequence[LogLine]) -> tuple[str, int] | None:
-    """Return (key, count) for the first key without exactly four success lines, or None."""
+    """Return (key, count) for the first key that is not in exactly four `successes`, or None.
+
+    A successful operation logs four lines: one on each of three replicas, and the coordinator's.
+    """
     counts = count_matches(keys, [line.text for line in successes])
     return next(((key, counts[key]) for key in keys if counts[key] != RESULT_LINES), None)
 
@@ -161,9 +164,9 @@ class _SixOperations:
         self.failures = _lines_containing(lines, f"{test} fail")
 
     def _lines_with_time(self, index: int) -> list[LogLine]:
-        """Return the log lines of operations that mention the tick of operation number `index`.
+        """Find the log line that starts operation `index` (from 0), by searching for its tick.
 
-        As with the script's grep, the tick's digits may occur anywhere in the line.
+        As in the course's grading script, other operations match too if they contain these digits.
         """
         if index >= len(self.times):
             return []
@@ -245,11 +248,10 @@ class _SixOperations:
         first: int,
         following: int | None,
     ) -> tuple[str, str]:
-        """Describe what a check expected and what it saw in the log, as a pair of texts.
+        """Return two texts: what the check `part`, such as "3.1", expected and what it saw.
 
-        `part` is the check's number, such as "3.1". It found the lines `seen`, and accepts the
-        counts in `allowed`. It looks between the operations with the indexes `first` and
-        `following`.
+        The check counts log lines from operation `first` until operation `following`, or until the
+        end if that is None. `seen` has these lines, and `allowed` has the line counts that pass.
         """
         start = self._time(first)
         end = None if following is None else self._time(following)
@@ -272,9 +274,9 @@ class _SixOperations:
 
 
 def _result_tick(text: str) -> int | None:
-    """Return the tick in a success or failure line without leading space, or None if unreadable.
+    """Return the tick of a log line such as `1.0.0.0:0 [151] ...`, or None if it is unreadable.
 
-    As in the course's script, the tick is the line's second word, without its brackets.
+    `text` must not begin with a space.
     """
     return number(without_brackets(cut(text, 2)))
 

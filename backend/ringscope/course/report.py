@@ -90,8 +90,8 @@ class LostPoints(msgspec.Struct, frozen=True, gc=False):
         peers: The peers involved, as far as the log shows them.
         keys: The keys involved, as far as the log shows them.
         causes: Sentences about the causes, the most specific first.
-        specific: Whether each cause is based on log lines. If false, `causes` has only a general
-            hint about where to look.
+        specific: Whether `causes` describes what went wrong in this run. If false, `causes` has at
+            most a general hint about where to look.
         more: The number of supporting log lines that are not in the check's evidence.
         defects: The causes that the student can fix, in structured form.
     """

@@ -156,10 +156,7 @@ class OfficialResult(NamedTuple):
 
     @property
     def with_explanation(self) -> Check:
-        """The check, with a basic explanation attached if it did not pass.
-
-        The explanation states the rule and what was seen, but no causes yet.
-        """
+        """This result's `check`, with the rule and what the log showed added if it did not pass."""
         if self.check.passed:
             return self.check
         explanation = LostPoints(

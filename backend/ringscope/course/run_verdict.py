@@ -39,8 +39,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
     Attributes:
         summary: The outcome in words.
         check: The first failed check, or else the first undecided one. Null if the run passed.
-        of_properties: The outcome from properties such as linearizability alone, ignoring the
-            points of any course test.
+        of_properties: The outcome if only the checked properties, such as linearizability, count.
+            It ignores the points of the course's test.
     """
 
     outcome: GradingVerdict
@@ -69,7 +69,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
 def counts_properties(run: RunInputs) -> bool:
     """Return whether properties such as linearizability count for the verdict on `run`.
 
-    They count for every run except a plain course test, with no added actions or message loss.
+    They count unless the run is a course test to which no actions or message loss were added.
     """
     scenario = run.scenario
     has_other_loss = scenario.single_failure is None and scenario.drop_messages
@@ -84,8 +84,8 @@ def run_report(
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
-    The report has the `points` for (MP1, MP2). For a plain course test, `errors` in the user's code
-    add a failed check. For any other run, each of the `properties` adds a check.
+    It has the `points` for (MP1, MP2), and a failed check if `make` fails in a course test. For a
+    plain course test, `errors` add a failed check. For other runs, each property adds a check.
     """
     scenario = run.scenario
     capabilities = run.scenario.capabilities
@@ -116,8 +116,8 @@ def _with_properties(
 ) -> Report:
     """Return `report` with a check added for each of the `properties` of the run called `name`.
 
-    A property that the run did not test is normally marked so that the verdict ignores it. The
-    properties in `lacking` should have been tested, so they still count.
+    The verdict ignores a property that the run did not test, unless that property is in `lacking`.
+    Then the run cannot pass, and is undecided at best.
     """
     checks, unchecked = [*report.properties], []
     for summary in properties:

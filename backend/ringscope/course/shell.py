@@ -77,9 +77,9 @@ def grep_unquoted(words: str) -> Matcher:
 
 
 def grep_unquoted_inverted(words: str) -> Matcher:
-    """Return a predicate for the lines that an unquoted `grep -v $words` would print in a pipe.
+    """Return a predicate for the lines that the shell command `... | grep -v $words` would print.
 
-    If grep would fail, for example because there are several words, no line matches.
+    Unless `words` is a single valid pattern, grep reports an error and prints no line.
     """
     found = grep_unquoted(words)
     return _matches_nothing if found is _matches_nothing else lambda line: not found(line)
@@ -221,9 +221,9 @@ _CLASSES = {
 
 @lru_cache(maxsize=4096)
 def basic_expression(pattern: str) -> re.Pattern[str]:
-    """Compile a grep basic regular expression into an equivalent Python pattern.
+    """Compile a grep basic regular expression into a Python pattern, or raise `re.error`.
 
-    Raises `re.error` if grep would reject the pattern.
+    Named classes such as `[:alpha:]` match only ASCII characters.
     """
     out: list[str] = []
     position = 0

@@ -21,16 +21,15 @@ Envelopes = list[Envelope[Any]]
 class CourseNet(EmulNet):
     """An `EmulNet` for students' C++, which delivers messages as the course's own program does.
 
-    In that program, each peer in turn updates its ring and then fetches its store messages. So a
-    message sent before the fetching arrives in the same tick if its target is the sender or a later
-    peer. This class does the same, unless a fault affects the message.
+    There, the peers take turns in ascending order. Each updates its ring, and then reads its inbox.
+    So a store message that a peer sends during its ring update arrives in the same tick, if it goes
+    to that peer or a later one. This class does the same, unless a fault affects the message.
 
     Membership messages are (source, target, message) tuples here, like those of the store.
 
     Attributes:
         gossip_sent: All membership messages sent in the last tick.
-        fetching: The peers that fetch messages in this tick, in ascending order. If this is empty,
-            `as_fetched` does not reorder messages.
+        fetching: The peers that read their inboxes in this tick, in ascending order.
     """
 
     def __init__(self, size: int) -> None:
@@ -59,11 +58,10 @@ class CourseNet(EmulNet):
     def deliver_gossip(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, Envelopes]:
-        """Return the membership messages that arrive in tick `now`, as the second item of a pair.
+        """Return (delivery record, membership messages that arrive in tick `now`).
 
-        The first item records which messages were delivered and which must wait. It is None if no
-        message was delayed or may have to wait. `resting` marks the peers that skip this tick, and
-        their messages wait.
+        `resting` marks the peers that skip this tick, and their messages stay in the network. The
+        record is None in the simple case in which no message has to be held back.
         """
         queue, sent = self.membership, self.gossip_sent
         if not queue.needs_delivery(resting):
@@ -81,11 +79,11 @@ class CourseNet(EmulNet):
     def add_same_tick_messages(
         self, now: int, arriving: Envelopes, resting: PeerMask | None
     ) -> Envelopes:
-        """Extend `arriving` by the store messages that are both sent and received in tick `now`.
+        """Return `arriving` plus the store messages that are both sent and received in tick `now`.
 
-        Messages that were received early in this way in the last tick are removed, so that they do
-        not arrive twice. `resting` marks the peers that skip this tick, and get no early messages.
-        The result is in the order of `as_fetched`.
+        The queue offers these messages again in the next tick, so the next call removes them from
+        `arriving`. `resting` marks the peers that skip this tick. The last message of the result is
+        to be received first.
         """
         if self._delivered:
             arriving = [envelope for envelope in arriving if not self._pop_delivered(envelope)]
@@ -131,9 +129,9 @@ class CourseNet(EmulNet):
         return [arriving[number] for number in reversed(fetched + array)]
 
     def _pop_delivered(self, envelope: Envelope[Any]) -> bool:
-        """Return whether `envelope` was already delivered in the tick in which it was sent.
+        """Remove `envelope` from the set of messages that arrived early. Return True if found.
 
-        This is true only once per envelope, so that a duplicate of it is still delivered.
+        Removing it lets a duplicate of the message, made by a fault, still be delivered.
         """
         if is_delivered := envelope in self._delivered:
             self._delivered.remove(envelope)
