@@ -140,7 +140,7 @@ def is_archive(file: UserFile, name: str) -> bool:
 
 
 def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMember], list[str]]:
-    """Return the members of an archive, except hidden ones, and notes on any guessed encoding.
+    """Return an archive's members, except hidden ones, and a note if a zip's encoding was guessed.
 
     A compressed file such as `dbg.log.gz` has one member, whose path is empty.
 

@@ -136,10 +136,10 @@ def _blackboard(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]
 
 
 def _brightspace(_: FileTree, paths: Sequence[str]) -> Iterator[tuple[str, Entry]]:
-    """Yield each of `paths` that is named as Brightspace names files, with the parsed name.
+    """Yield (path, parsed name) for each path whose name has the format of Brightspace.
 
-    If any date of a student is unreadable, none of that student's attempts gets a time. They are
-    then all kept, so that the best one counts.
+    A student may submit several times. If one of the dates is unreadable, the order is unknown. All
+    of that student's files then get no time, so that none is dropped as outdated.
     """
     matches = {path: found for path in paths if (found := _BRIGHTSPACE.fullmatch(basename(path)))}
     unordered = {found["user"] for found in matches.values() if not _sortable_time(found)}
@@ -230,10 +230,10 @@ def _canvas_names(paths: Sequence[str], any_case: bool) -> dict[str, re.Match[st
 
 
 def _canvas_readings(name: str, any_case: bool) -> list[re.Match[str]]:
-    """Return all ways to split a Canvas file name into student, ids and original name.
+    """Return the plausible ways to split a Canvas file name into student, ids and original name.
 
     The student's part cannot have a number in its middle. It may have capitals, spaces or dots only
-    if `any_case` is true.
+    if `any_case` is true. A date and a time are not taken for ids.
     """
     readings: list[re.Match[str]] = []
     for found in _CANVAS.finditer(name):

@@ -28,10 +28,10 @@ def without_extension(path: str) -> str:
 
 
 def personal_part(name: str, with_dates: bool = True) -> str:
-    """Return the words of a folder name that may be a person's name, in lowercase.
+    """Return a folder name in lowercase, without generic words, to leave a person's name.
 
-    For example, `mp1_ann_final` gives "ann", and `mp1 (2)` gives "". If `with_dates` is false,
-    dates are removed too.
+    For example, `mp1_ann_final` gives "ann", and `mp1 (2)` gives "". The digits of a date stay in
+    the result, unless `with_dates` is false.
     """
     name = without_extension(name) if with_dates else _DATE.sub("", without_extension(name))
     return " ".join(

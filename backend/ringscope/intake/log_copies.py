@@ -1,9 +1,9 @@
 """Restore a dbg.log that was changed by copying it through a terminal, email or spreadsheet.
 
-The official grader splits lines at single spaces, as `cut` does, so a prefix such as a line number
-would cost all points. However, a line that the student's program logs wrongly must still cost
-points. So a log is only changed if that restores records which the course's framework writes,
-because their format does not depend on the solution.
+The official grader splits lines at single spaces, so a prefix such as a line number would cost all
+points. But a line that the student's program logs wrongly must still cost points. So a repair is
+judged by the lines that the course's framework writes, whose format is the same for all students.
+It is kept only if it restores some of those lines.
 """
 
 import csv
@@ -72,7 +72,7 @@ def restore_log(text: str) -> NotedText:
 
 
 def _is_plain(text: str) -> bool:
-    """Return whether the text is clearly an unchanged log. This is the fast path for most logs."""
+    """Return whether `text` looks just as the program wrote it, so that it needs no repair."""
     begins_well = re.search(rf"\n {_ADDRESS} \[0\] APP\r?\n", text[:200])
     is_odd = not text.isascii() or "\x1b" in text or "\t" in text or "; key=" in text
     return bool(begins_well) and not is_odd and not _OTHER_LINE.search(text)
@@ -137,7 +137,7 @@ def _without_margin(log: str) -> str:
 
 
 def _without_right_margin(log: str) -> str:
-    """Remove the most common suffix after records, such as the `$` of `cat -A`, or empty cells."""
+    """Remove text that copying added at the ends of the lines, such as the `$` of `cat -A`."""
     ends = Counter(re.sub(r"\d+", "0", end.strip()) for end in _BEFORE_END.findall(log))
     [(end, _)] = ends.most_common(1) or [("", 0)]
     if not end or len(end) > _MAX_MARGIN_CHARS:

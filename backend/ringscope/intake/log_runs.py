@@ -1,4 +1,4 @@
-"""Split a log file into its runs, and restore each run to the text that the program wrote."""
+"""Split a log file into its runs, and undo damage from copying, such as added line numbers."""
 
 import re
 from functools import lru_cache
@@ -46,7 +46,7 @@ class RestoredLog(NamedTuple):
         return self.end - self.start
 
     def open(self) -> BinaryIO:
-        """Open the run's repaired text as bytes. Raises `IntakeError` or `OSError` on failure."""
+        """Open this run's part of the log for reading. May raise `IntakeError` or `OSError`."""
         text = _restored(self.given).text[self.start : self.end]
         return BytesIO(text.encode(errors="surrogateescape"))
 
@@ -90,9 +90,9 @@ def _restore(data: bytes) -> NotedText:
 
 
 def _refuse_copy(head: bytes, limit: str) -> None:
-    """Raise `IntakeError` if a log that is too large to repair would need a repair.
+    """Raise `IntakeError` if `head`, the start of a very large log, was damaged by copying.
 
-    `head` is the start of the log. `limit` is the size limit in words, for the error message.
+    Such a log is too large to repair. `limit` is the size limit in words, for the error message.
     """
     if _restore(head).notes:
         raise IntakeError(

@@ -3,11 +3,11 @@
 A wrong owner means a wrong grade, so the most reliable evidence is used first:
 
 1. A learning platform has named the file (see `by_student`).
-2. A folder has exactly the name, id or login of one student on the roster.
-3. The layout: a folder belongs to one student, unless it contains the same part of the assignment
-   twice, under two different names.
+2. A folder is named after a student or a group on the roster.
+3. The layout: a folder with `mp1` and `mp2` in it belongs to one student. A folder with `ann/mp1`
+   and `bob/mp1` does not, because it has MP1 twice.
 
-The outermost such folder owns everything in it, whatever the folders inside are called.
+A student's folder includes its subfolders, whatever they are called.
 """
 
 import re
@@ -221,14 +221,11 @@ class Owners:
 
 
 def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
-    """Return the name of the student who owns a whole input, such as `ann` for the path ann/mp2.
+    """Guess which student owns the folder or file `origin`, such as `ann` for the path ann/mp2.
 
-    If `name` is generic, the two parent folders are looked up on the roster. For a folder called
-    `mp1` or `mp2`, the parent's name is used even without a match.
-
-    Args:
-        origin: The path of the input.
-        name: The name of the input, which is returned if it may be a person's name.
+    `name` is the name of `origin` itself. It is returned if it looks like a person's name.
+    Otherwise the two parent folders are looked up on the roster. For a folder called `mp1` or
+    `mp2`, the parent's name is used even without a match.
     """
     if personal_part(name) or roster.find_by_name(name):
         return name

@@ -146,8 +146,8 @@ class RosterIndex:
     def by_id(self, who: Member) -> list[int]:
         """Return the roster indexes of the students who have the id of `who`.
 
-        If `who` and the roster come from different platforms, logins and email addresses match too.
-        An id from Moodle or Brightspace then never matches, because it is internal.
+        The ids of Moodle and Brightspace are internal, so they only match a roster from the same
+        platform. For other ids, a roster from elsewhere is also searched for logins and emails.
         """
         if who.platform == self._roster.platform != "":
             return [*self._ids.get(who.id, ())]
@@ -160,7 +160,7 @@ class RosterIndex:
         return any(self.find_by_name(rest) for _, rest in _splits(name) if not rest.isdecimal())
 
     def find_by_name(self, name: str) -> list[int]:
-        """Return the roster indexes of all students with this name, id, login or email address."""
+        """Return the roster indexes that best match `name`: a name, id, login or email address."""
         return sorted(self._exact.get(name.casefold()) or self._aliases.get(_key(name)) or ())
 
     def group(self, name: str) -> list[int]:
@@ -181,9 +181,9 @@ def label_of(who: Member | Enrolled) -> str:
 
 
 def _splits(name: str) -> Iterator[tuple[str, str]]:
-    """Yield each way to split `name` at a separator into a prefix or suffix and the remainder.
+    """Yield (affix, rest) for each way to cut a prefix or a suffix off `name`.
 
-    For example, `mp1_ann` gives `("mp1-", "ann")` and `("-ann", "mp1")`.
+    `mp1_ann` gives `("mp1-", "ann")` and `("-ann", "mp1")`. The separator always becomes `-`.
     """
     for sign in re.finditer("[-_ ]", name):
         before, after = name[: sign.start()], name[sign.end() :]

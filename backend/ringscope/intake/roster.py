@@ -60,7 +60,7 @@ class Enrolled(msgspec.Struct, frozen=True):
     """A student on a roster.
 
     Attributes:
-        aliases: All of the student's ids, such as a login or an email address.
+        aliases: The student's known ids, such as a login or an email address.
         modified: The time when the grade in Moodle last changed, as Moodle wrote it.
         grades: The existing grades on the platform, by column heading. "" means not graded yet.
         is_locked: Whether Moodle prevents changes to the grade.

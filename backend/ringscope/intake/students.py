@@ -41,10 +41,10 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
 
 
 def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileTree:
-    """Read a folder, archive or file of submissions as a `FileTree`.
+    """Read a folder, archive or file of submissions as a `FileTree`, without hidden files.
 
     Args:
-        only: The entries of the folder to read. If it is empty, everything is read.
+        only: If it is not empty, just these entries of the folder are read.
         tables: Files that are not submissions, such as the roster. They are left out.
     """
     tree = open_tree(path, only=only)

@@ -38,10 +38,10 @@ def table_text(path: Path) -> str:
 
 
 def rows_of(text: str, headings: Collection[str]) -> list[Row]:
-    """Parse a CSV table into its non-empty rows, starting with the heading row.
+    """Parse a CSV table into its non-empty rows, skipping any title lines above the heading row.
 
-    The heading row is the one among the first 20 lines that matches the most `headings`, or else
-    has the most cells. A plain list without headings is read from its first line.
+    The heading row is the line, among the first 20, that contains the most `headings`. On a tie,
+    the line with more cells wins. A list of names without a heading is read from its first line.
 
     `headings` must be normalised by `plain_key`. May raise `csv.Error`.
     """

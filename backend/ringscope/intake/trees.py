@@ -101,7 +101,7 @@ class FileTree:
         self.folders = {folder for folder in self.folders if path not in upwards(folder)}
 
     def notes_on(self, path: str) -> list[str]:
-        """Return the notes on `path` and on the folders above it."""
+        """Return the notes for `path` and its parent folders, such as a guessed encoding."""
         return [note for folder in upwards(path) for note in self.notes.get(folder, ())]
 
     def write(self, target: Path, folder: str = "") -> None:
@@ -139,11 +139,11 @@ def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str]
 
     Args:
         limits: The limits for unpacking. They apply separately to each archive on disk.
-        only: The names of the folder's entries to read. If it is empty, all are read.
+        only: If not empty, just these entries of the folder are read. Hidden ones are never read.
 
     Raises:
         IntakeError: If `path` is missing, too large, a pipe or device, or an unusable archive.
-        OSError: If `path` cannot be read.
+        OSError: If `path` is a file that cannot be read. An unreadable folder counts as empty.
     """
     tree, limits = FileTree(), limits or ZipLimits()
     if path.is_dir():
@@ -233,7 +233,7 @@ def _archives(files: Mapping[str, UserFile]) -> list[tuple[str, UserFile]]:
 def _unpacked_path(tree: FileTree, path: str) -> str:
     """Return the path for the content of the archive `path`, such as `ann` for `ann.zip`.
 
-    The extension stays if the shorter path is already in `tree`, or would be hidden.
+    The extension stays if the shorter path is taken, or is one to ignore, such as `__MACOSX`.
     """
     short = ARCHIVE_ENDING.sub("", path)
     return path if short in tree.files or short in tree.folders or is_hidden(short) else short

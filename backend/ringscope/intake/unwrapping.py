@@ -47,9 +47,9 @@ _CELL = lazy_pattern(r'"((?>(?:[^"]|"")*))"[,;\t]*')
 def unwrap(text: str) -> NotedText:
     """Remove decoration such as colour codes, prompts, code fences and line numbers from a text.
 
-    Removed lines are left blank, so that the other lines keep their positions. A prefix is removed
-    only if all non-blank lines have it. A code fence or prompt is removed only at the start or the
-    end. A note in the result lists what was removed.
+    Removed lines are left blank, so that the other lines keep their positions. A visible prefix is
+    removed only if all non-blank lines have it. A code fence or prompt is removed only at the start
+    or the end. A note in the result lists what was removed.
     """
     text_alone = text.removeprefix("\ufeff")
     plain = TERMINAL_CODES.sub("", text_alone)

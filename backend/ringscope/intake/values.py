@@ -92,7 +92,7 @@ def read_word(text: str) -> str:
 def read_choice(text: str, choices: Iterable[str]) -> str:
     """Return the item of `choices` that matches `text`, ignoring case, `-`, `_` and spaces.
 
-    Raises `UnreadableError` if no item or several items match.
+    An exact match wins. Otherwise, raises `UnreadableError` if no item or several items match.
     """
     known = list(choices)
     if text in known:
@@ -259,8 +259,8 @@ def read_peers(text: str, highest: int) -> list[range]:
 def read_list(text: str) -> list[str]:
     """Split a list such as `1,2,3` into its items. If the list contains `;`, split there instead.
 
-    A comma as in `1,000` may be a thousands separator. So `1,000, 2,000` is split only at the comma
-    with a space, and `1,000` alone raises `UnreadableError`.
+    A comma before three digits that start with 0 may be a thousands separator. So `1,000, 2,000`
+    gives two items, and `1,000` alone raises `UnreadableError`. But `1,500` gives "1" and "500".
     """
     word = _clean_word(text).removeprefix("[").removesuffix("]")
     if ";" in word:

@@ -33,10 +33,9 @@ def outer(function: Callable[..., Any]) -> Any:
 
 
 def inner_type(function: Callable[..., Any]) -> Any:
-    """Return the numba type with which other kernels call `function`.
+    """Wrap `function` for calls from other compiled functions, and return the wrapper's numba type.
 
-    The function is inlined, because passing rows between kernels takes longer than the work on
-    them.
+    Such calls are inlined, because passing an array often takes longer than the work on it.
     """
     inner = njit(forceinline=True, no_cpython_wrapper=True, no_cfunc_wrapper=True)(function)
     found = typeof(inner)

@@ -1,8 +1,8 @@
-"""Hash everything that a kernel's machine code depends on, so that outdated code is never used.
+"""Hash the code of a kernel (a compiled function), so that outdated machine code is not used.
 
-The hash covers the bytecode of the kernel and of the kernels that it calls, the values of the
-constants that they read, and the text of `compiler.py`. It ignores their comments, line numbers and
-file paths, and all other code.
+The hash covers the bytecode of the kernel and of the functions that it calls, the constants that
+they read, and the text of `compiler.py`. It ignores comments, line numbers and file paths. Of
+libraries such as numpy, it covers only the names that are used.
 """
 
 from collections.abc import Callable, Iterator
@@ -29,7 +29,7 @@ class KernelDigest(NamedTuple):
 
 
 def digest_of(function: Callable[..., Any]) -> KernelDigest:
-    """Return a digest of `function`, the kernels that it calls, and the constants they read."""
+    """Return a hash of `function`, the functions that it calls, and the constants they read."""
     seen: dict[object, int] = {}
     text = hashed(_recipe(), _describe(function, (), seen))
     kernels = (function, *(callee for callee in seen if hasattr(callee, "py_func")))
@@ -52,9 +52,9 @@ def _recipe() -> str:
 
 
 def _describe(value: Any, names: tuple[str, ...], seen: dict[object, int]) -> object:
-    """Return a description, for hashing, of everything in `value` that affects the machine code.
+    """Return a description of `value` for hashing, with the parts that affect the machine code.
 
-    For a module or class, only the attributes in `names` are included. `seen` numbers the functions
+    `names` selects the attributes of a module or an ordinary class. `seen` numbers the functions
     that were already described, which stops recursion.
     """
     is_module = isinstance(value, ModuleType)

@@ -1,4 +1,4 @@
-"""Compile a kernel with numba at its first call, and cache the machine code for other processes."""
+"""Compile a function with numba at its first call, and cache the machine code on disk."""
 
 import os
 import sys

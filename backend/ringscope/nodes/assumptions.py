@@ -195,8 +195,8 @@ class Recovery(NamedTuple):
         tolerates: How many peers may be down while the others recover: a number, or `"minority"`.
         ticks: The time allowed for recovery, or None for the default.
         is_measured: Whether `ticks` was measured in a trial run instead of declared by the user.
-        is_strict: Whether the nodes also have to stay recovered. This is False for C++, and in runs
-            with rules before `STRICT_RECOVERY`.
+        is_strict: Whether the nodes also have to stay recovered. This is False for C++, and for
+            runs that use an older version of the simulation's rules.
     """
 
     tolerates: int | str = 0
@@ -213,7 +213,7 @@ class Recovery(NamedTuple):
     def is_for_one_size(self) -> bool:
         """Whether the node tolerates a fixed number of failed peers, rather than a minority.
 
-        Such a number may be too high for a smaller group. The result is False for the number 0.
+        A number above 0 suits only one group size: 2 failures are fine for 5 peers, but not for 3.
         """
         return isinstance(self.tolerates, int) and self.tolerates > 0
 

@@ -25,7 +25,7 @@ def attributes_of(node: Node) -> dict[str, Any]:
 
 
 class AttributeWatcher:
-    """Detects changes to the attributes of one node. For a container, only the size is compared."""
+    """Detects changes to one node's attributes. Lists, dicts and sets are compared by size only."""
 
     def __init__(self) -> None:
         self._fingerprint: list[object] = []

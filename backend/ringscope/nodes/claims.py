@@ -57,7 +57,7 @@ class Claim(NamedTuple):
         return "crashed" in _extra_parameters(self.function)
 
     def extras(self, paused: Iterable[int], crashed: Iterable[Node]) -> dict[str, Any]:
-        """Return the keyword arguments `paused` and `crashed`, if the function requires them."""
+        """Return those of the arguments `paused` and `crashed` that `self.function` requires."""
         names = _extra_parameters(self.function)
         return {name: {*paused} if name == "paused" else [*crashed] for name in names}
 
@@ -74,11 +74,9 @@ class Claims(NamedTuple):
 
     Attributes:
         eventualities: The liveness conditions.
-        flawed: Advice on the methods that cannot be checked as they are written. Its keys are
-            "invariant" and "eventually".
-        forms: The name prefix of each liveness condition, such as "eventually_always".
-        helpers: Functions that are named like conditions, but are skipped because the node calls
-            them.
+        flawed: Maps "invariant" or "eventually" to advice on such methods that are written wrongly.
+        forms: The kind of each liveness condition, such as "eventually_always".
+        helpers: Functions that are named like conditions, but skipped because the node calls them.
     """
 
     invariants: list[Claim]

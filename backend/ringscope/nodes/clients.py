@@ -20,7 +20,7 @@ class ClientCall(msgspec.Struct):
 
     Attributes:
         value: The value to write, or None if the operation writes no value.
-        answers: For each peer that used its `store` for the operation, whether its part succeeded.
+        answers: Maps each peer that read or wrote the key to whether that succeeded on this peer.
     """
 
     started: OperationStarted

@@ -1,8 +1,8 @@
-"""Track *risks*: periods in which no protocol could guarantee correct answers about a key.
+"""Find the periods in which no protocol could guarantee correct answers about a key.
 
-For example, peers 2, 3 and 4 hold the key `tea`. They crash at tick 46, and restart with their
-disks at tick 47. That exempts a wrong answer about `tea` to a client that was waiting in those
-ticks. It does not exempt one at tick 94, or one about `coffee`, which peer 1 held throughout.
+The key is then *at risk*, and the peers are not blamed for a wrong answer about it. For example,
+all peers that hold the key `tea` are down from tick 46 to 47. A client that waits in those ticks
+may get a wrong answer about `tea`. Answers at tick 94, or about other keys, must still be correct.
 
 Each subclass of `KeyRisk` tracks one cause of such periods.
 """
@@ -82,13 +82,13 @@ class _Copies:
 
 
 class KeyRisk:
-    """Base class of observers that find the periods in which `key` cannot be kept consistent.
+    """Base class of observers that find the periods in which wrong answers about `key` are allowed.
 
-    Such a period is called a *risk*, and wrong answers during it break no guarantee. It begins when
-    `has_cause` becomes true. It ends when the cause is gone and `is_restored` is true.
+    The key is then *at risk*. A period begins with a cause, such as a crash of all replicas. It
+    ends when the cause is gone and enough replicas are up to date again.
 
-    If a client used the key during the risk, a new write must also be confirmed before it ends.
-    Until then, a read may still contradict an answer that was given during the risk.
+    If a client used the key in that time, the period lasts until a new write is confirmed. Before
+    that write, a read may still contradict an earlier answer.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -106,7 +106,7 @@ class KeyRisk:
         self._overlapped: set[int] = set()  # Transactions that overlapped a create or a delete.
 
     def has_cause(self) -> bool:
-        """Return whether the condition that endangers the key holds after the latest event."""
+        """Return whether a situation that allows wrong answers, such as lost copies, exists now."""
         raise NotImplementedError
 
     def is_restored(self) -> bool:
@@ -116,14 +116,14 @@ class KeyRisk:
         return up_to_date >= max(1, min(self.scenario.write_quorum, len(replicas)))
 
     def since_for(self, asked: int) -> int | None:
-        """Return the tick since which the key was at risk for a request made at tick `asked`.
+        """Return the tick from which a request made at tick `asked` was allowed a wrong answer.
 
-        This is the start of the first risk period that lasted until `asked` or later, or None.
+        This is the start of the first such period that lasted until `asked` or later, or None.
         """
         return next((first for first, last in self._periods if last >= asked), self.since)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Process `event`, and begin or end a risk period if necessary."""
+        """Process `event`, which may begin or end a period in which wrong answers are allowed."""
         self.group.on_event(event)
         if isinstance(event, _KEY_EVENTS) and self.key not in (event.key, None):
             return
@@ -143,10 +143,10 @@ class KeyRisk:
             self.forget()
 
     def observe(self, event: AnyEvent) -> None:
-        """Let a subclass update its own state from `event`, before `has_cause` is evaluated."""
+        """Update a subclass's own state from `event`. The base class does nothing here."""
 
     def needs_write(self) -> bool:
-        """Return whether the key stays at risk until a new write to it is confirmed."""
+        """Return whether wrong answers about the key stay allowed until a new write succeeds."""
         return self._needs_write
 
     def forget(self) -> None:
@@ -154,11 +154,10 @@ class KeyRisk:
         self.since, self._restored_since, self._needs_write = None, None, False
 
     def _follow_clients(self, event: AnyEvent) -> int:
-        """Track pending operations. If `event` confirms a write, return the write's start tick.
+        """Track pending operations. Return the start tick of a write that `event` confirms, or -1.
 
-        Otherwise return -1. A write that overlapped a create or a delete also gives -1, because
-        their order is unknown until a later read. For example, a delete that wrongly succeeds looks
-        correct as long as a concurrent create may have come first.
+        A write that ran at the same time as a create or a delete also gives -1. Only a later read
+        shows which of the two operations took effect last.
         """
         if isinstance(event, OperationStarted):
             self.is_used = True
@@ -177,9 +176,9 @@ class KeyRisk:
 
 
 def _store_operation_class(operation: OperationStarted) -> type[ClientOperation] | None:
-    """Return the class of `operation`, such as `Update`, or None if a workload defines it.
+    """Return the class of a built-in operation, such as `Update`, or None for a user-defined one.
 
-    A workload's write may add to the old value, so we cannot assume that it replaces a wrong one.
+    The effect of a user-defined write is unknown: it may add to the value instead of replacing it.
     """
     return None if operation.request else OPERATIONS[operation.kind]
 
@@ -190,13 +189,13 @@ def _is_exclusive(operation: OperationStarted) -> bool:
 
 
 class Split(KeyRisk):
-    """Finds the periods in which a live replica or holder of the key is taken for dead.
+    """Finds the periods in which the group is split, so that answers about the key may be wrong.
 
-    The group is then split, because a member has removed that peer from its member list.
+    Split means that a member has removed a live peer that stores the key, or should store it.
     """
 
     def has_cause(self) -> bool:
-        """Return whether a live replica or holder of the key is currently taken for dead."""
+        """Return whether a member has removed a live peer that stores or should store the key."""
         group = self.group
         if not group.is_split:
             return False
@@ -204,10 +203,10 @@ class Split(KeyRisk):
         return any(map(group.is_taken_for_dead, concerned))
 
     def observe(self, event: AnyEvent) -> None:
-        """Keep the key at risk until the next write, if a repair of it began during the split.
+        """Allow wrong answers until the next write, if `event` is a repair that began in a split.
 
-        A repair can give a copy a new version, as a client's write would. A side of the split that
-        missed a delete can thus bring the old value back, even after the split has ended.
+        In a split, live peers have removed each other. One side may miss a delete. Its repair gives
+        the deleted value a new version, which can bring the value back even after the split.
         """
         if not isinstance(event, CopyStored) or event.cause != "repair":
             return
@@ -225,19 +224,19 @@ class Split(KeyRisk):
             self._needs_write |= began >= self.since
 
     def since_for(self, asked: int) -> int | None:
-        """Return the first tick of the earliest split that lasted until `asked` or later, or None.
+        """Return when the first split (removal of live peers) that lasted until tick `asked` began.
 
-        It is always None if a coordinator used too small a quorum, because no split justifies that.
+        Returns None if there was none, or if a coordinator used too small a quorum, which is a bug.
         """
         return None if self.group.has_lowered_quorum else super().since_for(asked)
 
 
 class SecondQuorum(KeyRisk):
-    """Finds the periods in which a cut-off peer forms a second quorum with peers that lack data.
+    """Finds the periods in which two sides of a cut network can both answer about the key.
 
-    Suppose that peers 2 and 3 crash, and restart while cut off from peer 1. Peer 1 was right to
-    remove them, so this is not a `Split`. If peer 1 then admits the new peer 4, both sides may
-    answer clients about the key independently.
+    For example, peers 2 and 3 crash, and peer 1 correctly removes them. They restart, but cannot
+    reach peer 1. Then the new peer 4 joins peer 1. Now 1 and 4 form one quorum, and 2 and 3 form
+    another.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -251,9 +250,9 @@ class SecondQuorum(KeyRisk):
             self._answerers.add(event.coordinator)
 
     def has_cause(self) -> bool:
-        """Return whether some peer has a quorum only thanks to new peers or peers with lost disks.
+        """Return whether a cut-off peer can form a second quorum with peers that started empty.
 
-        That peer must be cut off from a peer that holds the key or has answered a client about it.
+        Cut off means separated from a peer that holds the key or has answered a client about it.
         """
         group, running = self.group, self.group.presence.running
         holders = running & {*self.copies.held, *self._answerers}
@@ -264,10 +263,10 @@ class SecondQuorum(KeyRisk):
         )
 
     def _needs_strangers(self, peer: int, holder: int) -> bool:
-        """Return whether `peer` needs empty peers in its member list to reach a quorum.
+        """Return whether `peer` has a quorum only by counting members that started without data.
 
-        A peer is empty if it started no earlier than `holder`, as a new peer or without its disk.
-        The result is False if `peer` itself is empty.
+        Such a member is new or has lost its disk. It started no earlier than `holder`, a peer that
+        knows the key. The result is False if `peer` itself is such a member.
         """
         group, lives = self.group, self.group.presence.lives
         side = {peer} | (group.listed_by(peer) & group.presence.running)
@@ -281,11 +280,10 @@ class SecondQuorum(KeyRisk):
 
 
 class Deserted(KeyRisk):
-    """Finds the periods in which peers leave and cannot hand the key over to any member.
+    """Finds the periods in which the key may be lost because its peers leave with no successor.
 
-    Either the last members are leaving, or a peer with the key knew no other member when it left.
-    Suppose that peers 2 and 3 have removed the paused peer 1, and then leave. They cannot know that
-    peer 1 will resume, so they do not wait for it.
+    For example, peers 2 and 3 hold the key, and have removed the paused peer 1. Then both leave.
+    They cannot know that peer 1 will resume, so they have nobody to give the key to.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -303,16 +301,16 @@ class Deserted(KeyRisk):
         self._without_heir = {peer for peer in leaving if not group.listed_by(peer) & group.members}
 
     def has_cause(self) -> bool:
-        """Return whether the key is in use, and peers are leaving with nobody to take it over."""
+        """Return whether clients have used the key, and a leaving peer has no one to pass it to."""
         return self.is_used and (self.group.is_deserted or self._has_left_without_heir)
 
 
 class GivenUp(KeyRisk):
-    """Finds the periods in which the newest version of a key exists only on crashed peers.
+    """Finds the periods in which the newest version that clients saw is only on crashed peers.
 
-    Only a version that a client has seen counts. An outage of all peers is an exception: the store
-    must then wait for the peers that crashed in the last `T_FAIL` ticks, since nobody suspected
-    them yet. The key is safe if one of those has the version on its disk.
+    There is one exception. After all peers were down, the store must wait for those that crashed
+    last (within `T_FAIL` ticks), since nobody suspected them yet. A version on their disks is
+    therefore not lost.
     """
 
     def __init__(self, scenario: Scenario, key: str | None) -> None:
@@ -322,16 +320,16 @@ class GivenUp(KeyRisk):
         self._given_up = OLDEST_VERSION
 
     def has_cause(self) -> bool:
-        """Return whether the newest version that clients saw was lost in crashes.
+        """Return whether the newest version of the key that clients saw was lost in crashes.
 
-        It is not lost if it is on the disk of a peer that the store must wait for after an outage.
+        If all peers went down, a version on the disks of the last ones to crash is not lost.
         """
         copies = self.copies
         awaited = (copies.disks.get(peer, OLDEST_VERSION) for peer in self._awaited)
         return copies.has_vanished and all(version < copies.seen for version in awaited)
 
     def observe(self, event: AnyEvent) -> None:
-        """Track which crashed peers the store must wait for, and whether the key was repaired."""
+        """Note repairs, and which peers crashed last when all went down (their disks count)."""
         presence = self.group.presence
         if self.since is None:
             self._given_up = self.copies.seen
@@ -356,28 +354,27 @@ class GivenUp(KeyRisk):
 
 
 class HoldersCrashed(KeyRisk):
-    """Finds the periods after the last peer with the key has crashed, or all peers have stopped.
+    """Finds the periods in which crashes have lost the key, so that answers about it may be wrong.
 
-    It is used for a student's C++, whose quorums are unknown. So only a new write ends a period.
+    This is for a student's C++. Its quorums are unknown, so the key is lost until a write succeeds.
     """
 
     _is_lost = False
     _holders = 0
 
     def has_cause(self) -> bool:
-        """Return whether the latest event lost the key, as detected by `observe`.
+        """Return whether the last peer with the key has just crashed, or all peers are down.
 
-        The key is lost when its last holder crashes, or when clients have used it and no peer is
-        up.
+        The second case counts only if clients have used the key.
         """
         return self._is_lost
 
     def is_restored(self) -> bool:
-        """Return True, because the end of this risk does not depend on the replicas' copies."""
+        """Return True, because this class waits for a new write instead of checking the copies."""
         return True
 
     def needs_write(self) -> bool:
-        """Return True, because only a confirmed write can end this risk."""
+        """Return True, because a key that was lost in a crash stays lost until it is rewritten."""
         return True
 
     def observe(self, event: AnyEvent) -> None:

@@ -43,7 +43,7 @@ class QuorumsMissed(KeyRisk):
             del self._in_progress[event.transaction]
 
     def has_cause(self) -> bool:
-        """Return whether an operation overlaps a write, or runs while the copies differ."""
+        """Return whether clients use the key during another write, or while its copies differ."""
         pending, held = self._in_progress, self.copies.held
         if len(pending) > 1 and any(operation.writes for operation in pending.values()):
             return True
@@ -75,7 +75,7 @@ class Turnover(KeyRisk):
         self._lists: dict[int, set[int]] = defaultdict(set)
 
     def observe(self, event: AnyEvent) -> None:
-        """Track the member lists, the peers that serve the key, and those that leave or return."""
+        """Update the member lists, and the record of peers that left or returned, from `event`."""
         lives, moved = self.group.presence.lives, self.moved
         match event:
             case MembersJoined():
@@ -100,7 +100,7 @@ class Turnover(KeyRisk):
             self.moved.setdefault(event.peer, event.tick)
 
     def has_cause(self) -> bool:
-        """Return whether member lists are outdated about a replica that has left or returned."""
+        """Return whether a replica has left or returned, and some member list is still outdated."""
         return not self._serving.isdisjoint(self.moved)
 
     def is_restored(self) -> bool:
@@ -109,7 +109,7 @@ class Turnover(KeyRisk):
         return {*held} == {*replicas} and len({*held.values()}) == 1
 
     def needs_write(self) -> bool:
-        """Return False, because this risk ends without a write once the copies are restored."""
+        """Return False, because answers must be correct again as soon as the copies agree."""
         return False
 
     def _has_settled(self, peer: int) -> bool:

@@ -1,11 +1,11 @@
-"""Find valid reasons why a live peer may have seemed dead to the peer that removed it.
+"""Find valid reasons why a live peer seemed dead, so that removing it is not counted as a bug.
 
-For example, the link between peers 1 and 6 is cut from tick 30 to 60. That exempts the removal of
-peer 6 by peer 1, until both have had time to recover. It does not exempt the removal of peer 3 by
-peer 2. For them the cut is no worse than a crash of peer 6, which any detector has to survive.
+For example, the link between peers 1 and 6 is cut from tick 30 to 60. Peer 1 may then remove peer
+6, until both have had time to recover. Peer 2 may not remove peer 3. For them the cut is no worse
+than a crash of peer 6, which any detector has to survive.
 
-A node that declares a bound on `delay` or `skew` promises to cope with faults within that bound. A
-delay, a pause or a wrong clock then does not exempt removals by its own membership protocol.
+A node with its own membership protocol may declare a maximum `delay` or `skew` (clock error). It
+must then cope with delays, pauses or wrong clocks up to that size.
 """
 
 from collections import defaultdict
@@ -26,10 +26,10 @@ from ringscope.scenario.settings import ScenarioSettings
 
 
 class Silences:
-    """Finds the faults or bad luck that may have kept a peer's heartbeats from reaching another.
+    """Finds out why a peer's heartbeats may not have reached the peer that removed it.
 
-    A failure detector reacts with a delay, so each cause counts until the peers have had time to
-    recover from it.
+    The cause is a fault or the random choice of gossip targets. A failure detector reacts late, so
+    a cause also explains removals shortly after it has ended.
     """
 
     def __init__(self, run: Evidence) -> None:
@@ -63,11 +63,11 @@ class Silences:
         )
 
     def by_chance(self, observer: int, member: int, tick: int) -> int | None:
-        """Return since which tick random gossip may have failed to deliver `member`'s heartbeats.
+        """Check whether chance can explain why `observer` removed the live `member` at `tick`.
 
-        Returns None if bad luck cannot explain the removal at `tick`, and always for a user's own
-        membership protocol. Gossip can be wasted on peers that are down or unreachable, and the
-        first heartbeat after a restart can come too late. With too tight timeouts, the result is 0.
+        Gossip may go to peers that are down or unreachable, and the first heartbeat after a restart
+        may be late. Returns the tick at which the cause began, or None if there is none. Too short
+        timeouts are a cause from tick 0 on. A user's own membership protocol always gets None.
         """
         scenario, first = self._run.scenario, tick - self._patience
         if self._has_own_lists:
@@ -108,9 +108,9 @@ class Silences:
         yield from self._isolating(member, of_links)
 
     def _is_delay_bounded(self, member: int, tick: int) -> bool:
-        """Return whether the node's declared maximum delay limits `member`'s silence at `tick`.
+        """Return whether `member`'s heartbeats must arrive within the declared maximum delay.
 
-        It does not just after a restart of `member`, because the downtime adds to the delay.
+        This is False soon after `member` has restarted, because its downtime adds to the delay.
         """
         if self._assumed.delay is None:
             return False
@@ -120,7 +120,7 @@ class Silences:
     def _isolating(self, peer: int, obstacles: Sequence[Obstacle]) -> Iterator[int]:
         """Yield the start ticks of the faults in `obstacles` that may have isolated `peer`.
 
-        A fault counts once it and the earlier ones separate `peer` from at least two other peers.
+        Isolated means cut off from at least two peers. Earlier faults in `obstacles` add to that.
         """
         hindered: set[int] = set()
         for obstacle in obstacles:

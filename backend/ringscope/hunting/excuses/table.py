@@ -1,4 +1,4 @@
-"""The table of all exemptions: situations in which a violation breaks no guarantee.
+"""The table of exemptions: situations in which the peers are not blamed for a violation.
 
 Each `SearchProfile` names the exemptions that apply to its kind of peer.
 """
@@ -131,10 +131,10 @@ def _removal(
 
 
 def _limits(run: Evidence, broken: Violation) -> CourseLimits:
-    """Return the record of where the run went beyond what the course's assignment requires.
+    """Return what happened in `run` that a course solution need not handle, such as missed writes.
 
-    For a violation of progress, it covers the run up to `broken`. Otherwise it covers the whole
-    run, because the other properties are about the final member lists and copies.
+    If `broken` is about operations that did not succeed ("progress"), later ticks are ignored.
+    Other violations are about the final member lists and copies, so the whole run counts.
     """
     until = broken.tick if broken.property == "progress" else None
     return run.show(CourseLimits(run.scenario), until)
@@ -246,9 +246,9 @@ EXCUSES = {excuse.name: excuse for excuse in (
 
 
 def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:
-    """Return the violation `broken` with the first applicable exemption in `names` filled in.
+    """Return the violation `broken`, with a reason attached if the peers are not to blame for it.
 
-    If none applies, the violation is returned unchanged.
+    `names` are the keys of `EXCUSES` to try, in order. If none applies, `broken` is unchanged.
     """
     for excuse in (EXCUSES[name] for name in names):
         since = excuse.since(run, broken) if broken.property in excuse.properties else None

@@ -23,5 +23,5 @@ _PROFILES: Mapping[PeerKind, type[SearchProfile]] = {
 
 
 def profile_of(scenario: Scenario) -> SearchProfile:
-    """Return the search profile for the kind of peer that `scenario` runs."""
+    """Return the failure search's settings for the kind of peer in `scenario`, such as C++."""
     return _PROFILES[scenario.capabilities.kind](scenario)

@@ -1,4 +1,4 @@
-"""The search profile for a student's C++ solution."""
+"""Adapt the failure search to a student's C++ solution."""
 
 from collections.abc import Collection, Iterable, Sequence
 
@@ -15,7 +15,7 @@ from ringscope.why.remarks import Remarks
 
 
 class CppProfile(SearchProfile):
-    """The search profile for a student's C++. By default it tests only what the course requires."""
+    """The failure search's settings for a student's C++. By default they follow the assignment."""
 
     unfit_classes = (*STORE_CLASSES, "swarm")
     # Without versions, the newest copy is usually overwritten by an older one, not lost in a crash.
@@ -36,11 +36,11 @@ class CppProfile(SearchProfile):
         return assignment.course_classes(self.scenario)
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
-        """Return a random scenario of the fault class `faults`, within the assignment's limits."""
+        """Return a random scenario like the course's tests, with the kind of faults `faults`."""
         return assignment.course_schedule(self.starting_point(), faults, operations, randbelow)
 
     def fit_clients(self, actions: Iterable[Action]) -> Iterable[Action]:
-        """Adjust `actions` so that each key is created once and never used concurrently."""
+        """Drop operations on a key that is still busy, and turn repeated creates into updates."""
         return assignment.one_at_a_time(actions, self.scenario)
 
     def message_kinds(self) -> Sequence[str]:

@@ -16,23 +16,22 @@ from ringscope.why.remarks import Remarks, explain_violation
 
 
 class SearchProfile:
-    """Chooses the faults, clients, exemptions and advice of a search for one kind of peer.
+    """The failure search's settings for one kind of peer, such as Python nodes or C++.
+
+    The search runs many generated scenarios, called *schedules*. A *swarm* schedule chooses its
+    faults while it runs.
 
     Attributes:
         offered: The capabilities of the peers of `scenario`.
-        unfit_classes: The fault classes that are tried only if the user names them.
-        excuses: The names of the exemptions in `excuses.table` that apply to these peers.
-        is_unknown_code: Whether the peers run a user's code. Such code may print, be
-            nondeterministic or need a certain group size, so the search makes trial runs first.
-        draws_timeouts: Whether the peers draw random timeouts, so that another seed may show the
-            same violation with fewer faults.
-        crashes_within_steps: Whether the swarm may crash a peer in the middle of a step.
+        unfit_classes: The kinds of faults that are tried only if the user names them.
+        excuses: The names of the situations in which these peers are not blamed for a violation.
+        is_unknown_code: Whether the peers run a user's code, which is examined in trial runs first.
+        draws_timeouts: Whether timeouts are random, so that another seed may need fewer faults.
+        crashes_within_steps: Whether a swarm schedule may crash a peer in the middle of a step.
         runs_in_any_group: Whether schedules may vary the number of peers and replicas.
-        shrinks_group: Whether the search tries smaller groups, in the swarm and in shrinking.
-        breaks_on_hyphens: Whether a finding's comments may wrap at hyphens. It is False if they
-            contain names of commands and files.
-        head_start: An offset for the numbers of swarm schedules. Slow peers get few schedules, so
-            they start with the tactics that normally come later.
+        shrinks_group: Whether the search also tries smaller groups.
+        breaks_on_hyphens: Whether comments in the result may wrap at hyphens, which splits names.
+        head_start: How many swarm schedules to skip, so that a short search gets to later ones.
         run_cost: The relative cost of one run. Batch sizes and shrinking budgets are divided by it.
     """
 
@@ -53,39 +52,39 @@ class SearchProfile:
     # --- schedules ------------------------------------------------------------------------------
 
     def starting_point(self) -> Scenario:
-        """Return the base scenario, to which each schedule adds its faults and clients."""
+        """Return the base scenario, to which the search adds random faults and clients."""
         return self.scenario
 
     def own_classes(self) -> Sequence[str]:
-        """Return the names of the fault classes that `own_schedule` generates for these peers.
+        """Return the names of the kinds of faults that this profile generates itself.
 
-        If there are any, a search uses them instead of the default fault classes.
+        If there are any, a search uses them instead of the default kinds.
         """
         return ()
 
     def own_schedule(self, faults: str, operations: int, randbelow: RandBelow) -> Scenario:
-        """Generate a random scenario for `faults`, which is one of the classes in `own_classes`."""
+        """Generate a random scenario with the kind of faults `faults`. Subclasses implement it."""
         raise NotImplementedError
 
     def stretches(self) -> Sequence[int]:
-        """Return factors for scaling the durations of faults. Each swarm schedule picks one.
+        """Return the factors from which the search picks one to make faults last longer.
 
         A factor of 1 suits peers whose messages take one tick, and that replace a leader within 30
-        ticks. A long scenario gets larger factors too, because its peers may have long timeouts.
+        ticks. The longer the scenario, the larger the factors, since its timeouts may be long too.
         """
         return range(1, max(1, self.scenario.ticks // 250) + 1)
 
     def liveness_interval(self) -> int:
-        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
+        """Return n, so that one in n generated runs checks that the peers recover from faults.
 
-        Such a schedule must end with a long fault-free period, which costs many ticks.
+        Such a run is expensive, because it must end with a long fault-free period.
         """
         return 9
 
     def watch_ticks(self, number: int) -> int:
-        """Return how many extra ticks schedule `number` runs after the deadline for recovery.
+        """Return how many ticks to keep checking the peers after they should have recovered.
 
-        These ticks can reveal a liveness condition that becomes true but does not stay true.
+        This catches peers that recover only briefly. `number` is the index of the generated run.
         """
         return 0
 
@@ -94,10 +93,9 @@ class SearchProfile:
         return False
 
     def may_limit_lost_state(self) -> bool:
-        """Return whether most schedules should crash only a few different peers.
+        """Return whether most generated runs should crash only a few of the peers.
 
-        Consistency and durability are not checked once too many peers have lost their state.
-        `max_lost_peers` gives the limit.
+        This keeps the data checkable: no store can keep it if too many peers lose their state.
         """
         return False
 
@@ -118,7 +116,7 @@ class SearchProfile:
         return self.offered.messages or ()
 
     def source(self) -> str:
-        """Return the node's Python source, or "". Coverage scans it for roles such as "leader"."""
+        """Return the node's Python source, or "" if the peers have none or it is unavailable."""
         return ""
 
     def probing(self) -> AbstractContextManager[None]:
@@ -126,29 +124,29 @@ class SearchProfile:
         return nullcontext()
 
     def code_coverage(self, taken: frozenset[int]) -> CodeCoverage:
-        """Return the line and condition coverage of the user's code, given the branches `taken`."""
+        """Return the coverage of the user's code, given the branches `taken`. Empty by default."""
         return CodeCoverage()
 
     # --- the result of a search -----------------------------------------------------------------
 
     def listed_properties(self) -> Collection[str]:
-        """Return the properties that the node's author declared. A search must check them all."""
+        """Return the properties that the node's author declared, and so expects to be checked."""
         return ()
 
     def advise_on_skipped(self, reason: str) -> str:
-        """Return advice on how to get more schedules checked, or "".
+        """Return advice for the user if a check was skipped in some runs, or "" if there is none.
 
-        `reason` names why a property was not checked in some schedules, such as "outside" for a run
-        outside the node's assumptions.
+        `reason` says why it was skipped. For example, "outside" means that the run had a fault that
+        the node is not written for.
         """
         return ""
 
     def advise_on_unchecked(self, name: str) -> str:
-        """Return advice for the author if no schedule has checked the property `name`, or ""."""
+        """Return advice for the user if no run checked the property `name`. The default is ""."""
         return ""
 
     def advise_on_tolerance(self) -> str:
-        """Return advice on how to get liveness checked while a peer is down, or ""."""
+        """Return advice for the user if no run checked recovery with a peer down. Default: ""."""
         return ""
 
     # --- findings -------------------------------------------------------------------------------
@@ -186,7 +184,7 @@ class SearchProfile:
         return []
 
     def advise(self, seed: int, broken: Violation) -> Iterator[str]:
-        """Yield notes for the user if `broken` may stem from a case the peers need not handle."""
+        """Yield hints if the violation `broken`, found with `seed`, may not be a real bug."""
         yield from ()
 
     def repeat_advice(self) -> str:

@@ -1,4 +1,4 @@
-"""The search profile for an ordinary Python program."""
+"""Adapt the failure search to a user's Python program that uses sockets and threads."""
 
 from collections.abc import Collection, Iterable, Sequence
 from contextlib import AbstractContextManager, nullcontext
@@ -38,8 +38,8 @@ class ProgramProfile(PythonProfile):
     def crash(self, tick: int, peer: int) -> Fail:
         """Return either a process kill (`Kill`) or a power cut (`Fail`) of `peer` at `tick`.
 
-        Each occurs about half of the time. If the program has a client operation named "kill", the
-        result is always a power cut.
+        Each occurs about half of the time. If the program has a client operation named "kill",
+        `KILL` in a scenario means that operation, so only power cuts are used.
         """
         return Kill(tick, peer) if self._can_kill and (tick + peer) % 2 else Fail(tick, peer)
 
@@ -60,7 +60,7 @@ class ProgramProfile(PythonProfile):
         return usual, 2 * usual, 3 * usual
 
     def liveness_interval(self) -> int:
-        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
+        """Return n, so that one in n generated runs checks that the peers recover from faults.
 
         It is 1 for a program with a member list, since most of its bugs show only in that check.
         """
@@ -71,7 +71,7 @@ class ProgramProfile(PythonProfile):
         return ()
 
     def message_kinds(self) -> Sequence[str]:
-        """Return the kinds of packets that the program sent in its trial run."""
+        """Return the kinds of packets that the program sent when it was first run, as a test."""
         return self._program.pace.kinds
 
     def probing(self) -> AbstractContextManager[None]:
@@ -81,7 +81,7 @@ class ProgramProfile(PythonProfile):
     def needs(self, seed: int, broken: Violation) -> list[Need]:
         """Return the kinds of faults, such as message loss, that the violation `broken` needs.
 
-        They include a power cut if the violation disappears when only the processes are killed.
+        They may include a power cut, if the violation disappears when only processes are killed.
         """
         needs, lines = super().needs(seed, broken), self.scenario.timeline
         kills = tuple(

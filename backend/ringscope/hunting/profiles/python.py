@@ -45,8 +45,7 @@ _MAX_WATCH_TICKS = 300
 class PythonProfile(SearchProfile):
     """The failure search's settings for a node that a user has written as a Python class.
 
-    The protocol is unknown, so most schedules choose their faults by watching the run (see
-    `swarm`).
+    The protocol is unknown, so most faults are timed during the run, from what the nodes do.
     """
 
     unfit_classes = STORE_CLASSES
@@ -64,19 +63,19 @@ class PythonProfile(SearchProfile):
         return cast(NodeCode, self.scenario.code)
 
     def liveness_interval(self) -> int:
-        """Return how often a swarm schedule checks liveness. For example, 9 means every ninth.
+        """Return n, so that one in n generated runs checks that the peers recover from faults.
 
-        Nodes with liveness conditions or a `Convergent` workload are checked more often.
+        It is smaller for nodes with liveness conditions or a `Convergent` workload.
         """
         if (workload := self.offered.workload) and issubclass(workload.cls, Convergent):
             return 1
         return 3 if self.offered.eventualities else super().liveness_interval()
 
     def watch_ticks(self, number: int) -> int:
-        """Return how many extra ticks schedule `number` runs after the deadline for recovery.
+        """Return how many ticks to keep checking the peers after they should have recovered.
 
-        It is 0 if the node has no property that must stay true. Every third schedule that checks
-        liveness runs longer, to catch conditions that become false again only after a while.
+        This catches peers that recover only briefly. `number` is the index of the generated run.
+        One in three runs that check recovery gets more ticks. It is 0 if nothing has to stay true.
         """
         scenario, has_conditions = self.scenario, bool(self.offered.eventualities)
         if not has_conditions and _LASTING.isdisjoint(self.offered.properties or ()):
@@ -88,18 +87,18 @@ class PythonProfile(SearchProfile):
         return least if has_conditions else 0
 
     def writes_after_recovery(self) -> bool:
-        """Return whether a schedule ends with writes that check that the peers have recovered.
+        """Return whether generated runs end with writes that check that the peers have recovered.
 
-        The node must promise progress. Its operations must not block, or else a timeout would prove
-        nothing.
+        This is True if the node has the property "progress" and its operations do not block. The
+        timeout of a blocking operation would prove nothing.
         """
         may_wait = self.offered.may_block or self.offered.waiting
         return "progress" in (self.offered.properties or ()) and not may_wait
 
     def may_limit_lost_state(self) -> bool:
-        """Return whether most schedules should crash only a few different peers.
+        """Return whether most generated runs should crash only a few of the peers.
 
-        They should if the node promises consistency or durability but has no disk to survive on.
+        This is True if the node promises consistency or durability, but keeps its data in memory.
         """
         has_data = not {*STORE_PROPERTIES}.isdisjoint(self.offered.properties or ())
         return has_data and crash_loses_state(self.scenario)
@@ -141,9 +140,9 @@ class PythonProfile(SearchProfile):
         return advice
 
     def advise_on_tolerance(self) -> str:
-        """Return advice to declare `tolerates`, so that liveness is checked with a peer down.
+        """Return advice to set `Node.tolerates`, the number of peers that may stay down.
 
-        Returns "" if the node already declares it, or if no peer may crash.
+        Returns "" if the node already sets it, or if no peer may crash.
         """
         scenario = self.scenario
         may_crash = scenario.assumptions.most_crashed(scenario.peers) and scenario.peers > 1
@@ -178,16 +177,16 @@ class PythonProfile(SearchProfile):
         return code_coverage(self._code, taken) if taken else CodeCoverage()
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
-        """Return the settings that shrinking must keep, since the node may rely on them.
+        """Return the settings that must not change when a failing scenario is simplified.
 
-        If `broken` is a violation of progress, they include the operation timeout.
+        The node may rely on them. If `broken` is about "progress", the operation timeout is kept.
         """
         return (*RELIED_ON, "operation_timeout") if broken.property == "progress" else RELIED_ON
 
     def needs(self, seed: int, broken: Violation) -> list[Need]:
-        """Return the kinds of faults, such as message loss, that the violation `broken` needs.
+        """Return what the violation `broken` needs in order to occur, such as message loss.
 
-        If it needs no fault, the result may instead name a very small group as its cause.
+        Besides kinds of faults, this can be a small group, such as "a group of fewer than 3".
         """
         return needs_of(self.scenario, seed, broken.tick) or [*self._needs_size(seed, broken)]
 
@@ -237,7 +236,7 @@ class PythonProfile(SearchProfile):
             yield f"If it need not recover from this, write properties = {others} in its class."
 
     def _needs_size(self, seed: int, broken: Violation) -> Iterator[Need]:
-        """Yield a `Need` for a small group if the violation `broken` goes away with more peers.
+        """Yield "a group of fewer than n" as the cause, if `broken` goes away with n peers.
 
         This is tested only for a run that has no faults and at most two peers.
         """

@@ -1,4 +1,4 @@
-"""The search profile for the built-in store."""
+"""Adapt the failure search to the built-in store."""
 
 from ringscope.hunting.profiles.profile import SearchProfile
 
@@ -6,8 +6,8 @@ from ringscope.hunting.profiles.profile import SearchProfile
 class StoreProfile(SearchProfile):
     """The failure search's settings for the built-in store.
 
-    The generic fault class "swarm" is off by default. The classes in the module `aimed` are
-    designed for this store, and test it better.
+    The generic fault generator ("swarm") is off by default, because the generators that were
+    written for this store test it better.
     """
 
     unfit_classes = ("swarm",)
