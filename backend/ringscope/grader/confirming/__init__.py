@@ -1,4 +1,4 @@
-"""Confirm the provisional points of a C++ solution by running it exactly as the course does.
+"""Confirm the provisional points of a C++ solution by running it with the course's own program.
 
 A *live* run uses Ringscope's driver (main program) and one seed. An *official* run builds the
 folder with `make` and runs the course's own driver, `Application`. The course takes its seed from

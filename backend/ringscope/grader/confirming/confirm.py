@@ -74,16 +74,16 @@ def confirm(
     explains: bool = True,
     jobs: int | None = None,
 ) -> Iterator[Confirmed]:
-    """Run a C++ solution with the course's driver, and yield its updated grade after each step.
+    """Grade a C++ solution again with the course's own main program, and yield the progress.
 
-    The last item is the result, and all earlier ones are pending. Close the iterator to cancel. An
-    error of the machine, such as an `OSError`, is not raised but leaves the solution unconfirmed.
+    The last item is the final grade. Close the iterator to cancel. If the machine prevents the
+    build or the runs, the grade is marked as unconfirmed.
 
     Args:
-        live: The provisional grade, from running `scenarios` with Ringscope's driver.
+        live: The provisional grade, from running `scenarios` in Ringscope's simulator.
         folder: The folder or zip file that the code was read from, or None if unknown.
-        seeds: The seeds to run. If there are too few, more are added by counting up.
-        explains: Whether to improve the advice, which can take as long as the runs.
+        seeds: The seeds to run. The list is extended to at least `MIN_RUNS` by counting up.
+        explains: Whether to search for the cause of lost points, which can double the time.
         jobs: How many commands may run at the same time, or None for one per core.
     """
     code = cast(CppCode, scenarios[0].code)
@@ -114,10 +114,10 @@ def confirm(
 def with_official_points(
     reports: Sequence[Report], scenarios: Sequence[Scenario], code: object, official: OfficialRuns
 ) -> list[Report]:
-    """Return `reports` with the points of `code` corrected by its runs with the course's driver.
+    """Return `reports` with the points that the C++ solution `code` got in its `official` runs.
 
-    Each report is corrected by the `official` runs with the same seed. If there are runs with
-    further seeds, they count towards the last report, which gets the worst result.
+    Official runs use the course's own main program. Each report gets the result for its own seed.
+    The last report also covers any higher seeds, and gets the worst of those results.
     """
     is_passed = not official.failures
     overruled = {f"{s.name}.code" for s in scenarios if s.code is code and is_passed}
@@ -135,10 +135,10 @@ def with_official_points(
 
 
 def _choose_section(live: Section, official: Section | None) -> Section:
-    """Return the checks to report for a scenario that ran with both drivers.
+    """Choose between a scenario's results in the simulator and with the course's main program.
 
-    If the results differ, those with the course's driver (`official`) count. Otherwise `live` is
-    kept, because the user can watch that run in the dashboard.
+    The latter (`official`) count if they differ. Otherwise the simulator's (`live`) are kept,
+    because the user can watch that run in the dashboard.
     """
     if official is None:
         return live
@@ -164,7 +164,7 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
 
 
 class _Confirmer:
-    """Builds a copy of the solution, runs it with the course's driver and derives the verdict."""
+    """Checks a student's provisional grade by running the C++ with the course's main program."""
 
     def __init__(
         self,
@@ -254,9 +254,9 @@ class _Confirmer:
         return self._decided(standing, Confirmation("passed", summary, count, count, notes))
 
     def _check_seed(self) -> list[str]:
-        """Test whether the seed reproduces an occasional failure, by repeating one failed run.
+        """Repeat a failed run with the same random seed, if its scenario passes with other seeds.
 
-        Returns a note for the student if the repeated run passes, and otherwise an empty list.
+        If the run now passes, the code is nondeterministic, and the result is a note that says so.
         """
         official = self._official
         for name, seed, run in official.failures:

@@ -1,11 +1,11 @@
-"""Choose the advice for a C++ solution after it has been run with the course's driver.
+"""Explain why a student's C++ lost points when it ran with the course's own main program.
 
-The strongest evidence is preferred:
+The advice comes from the best available source:
 
-1. The line at which a sanitizer detects a crash.
-2. The messages that fill the course's network.
-3. The diagnosis of a run with Ringscope's driver that also fails, with another seed if necessary.
-4. The causes that the log of the failed run suggests.
+1. A sanitizer, which finds the line of a crash.
+2. Message counts, which show whether undelivered messages used up the network's capacity.
+3. A run in Ringscope's simulator that fails too. Several seeds are tried to find one.
+4. The log of the failed run.
 """
 
 import re
@@ -41,10 +41,10 @@ def explain_official_runs(
     official: OfficialRuns,
     program: SeededProgram,
 ) -> Standing:
-    """Return the provisional grade `live` with advice on the runs with the course's driver.
+    """Return the provisional grade `live`, with advice that explains the `official` runs.
 
     Args:
-        official: The finished runs with the course's driver.
+        official: The finished runs with the course's own main program.
         program: The built solution, which is run again to locate a crash.
     """
     if (failure := _choose_failure(live, official)) is None:
@@ -113,9 +113,9 @@ def _choose_failure(live: Standing, official: OfficialRuns) -> FailedRun | None:
 def _with_harmless_crash(
     live: Standing, official: OfficialRuns, program: SeededProgram
 ) -> Standing:
-    """Return the grade `live` with a warning if a run in `official` crashed but lost no points.
+    """Add a warning to the grade `live` if the program crashed in one of the `official` runs.
 
-    The course's MP1 grader ignores a crash, but the same code would earn nothing in MP2.
+    Such a crash costs no points in the first assignment (MP1), but costs all points in the second.
     """
     runs = ((name, *pair) for name, by_seed in official.runs.items() for pair in by_seed.items())
     if (crashed := next((found for found in runs if found[2].crashed), None)) is None:

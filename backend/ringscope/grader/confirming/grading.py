@@ -1,4 +1,4 @@
-"""Correct a grading of several scenarios and seeds by running C++ with the course's own driver."""
+"""Turn the provisional points of C++ into final ones, by running the course's own main program."""
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -21,11 +21,11 @@ from ringscope.testcases import Named
 
 
 class DecidedGrading(NamedTuple):
-    """The result of a grading after its C++ solutions were run with the course's driver.
+    """The final grades, after any C++ was also run with the course's own main program.
 
     Attributes:
-        reports: One report per seed, corrected by the official runs.
-        standings: The current grade of each solution.
+        reports: One report per seed, with the final points.
+        standings: The grade of each solution.
     """
 
     reports: list[Report]
@@ -46,14 +46,14 @@ def decide_grading(
     jobs: int | None = None,
     on_progress: Callable[[Standing], object] = lambda standing: None,
 ) -> DecidedGrading:
-    """Run each C++ solution with the course's driver, and correct the `reports` accordingly.
+    """Return the final grades, after running any C++ solution with the course's own main program.
 
     Args:
-        reports: The results of `grade_seed` for `scenarios`, in the order of the seeds.
-        folders: Maps the `reference` of a C++ solution to the path that it was read from.
-        explains: Whether to work out advice. If false, a Python node gets no entry in `standings`.
+        reports: The provisional results of `scenarios` in the simulator, one report per seed.
+        folders: The path of each C++ solution, as returned by `folders_of`.
+        explains: Whether to find the causes of lost points. If false, Python nodes are skipped.
         jobs: How many commands may run at the same time, or None for one per core.
-        on_progress: Called with the solution's current grade after each step of a confirmation.
+        on_progress: Called repeatedly with the current grade while a C++ solution runs.
     """
     decided, standings = list(reports), []
     for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
@@ -106,7 +106,7 @@ def _restrict_report(
 def comparison_of(
     standing: Standing, runs: Sequence[RunName], reports: Sequence[Report]
 ) -> Iterator[str]:
-    """If a C++ solution lost points, run it with the course's driver and yield notes on that.
+    """If C++ lost points, run it with the course's main program, and yield the result as text.
 
     This function is kept for compatibility with release 0.11.
     """
@@ -118,6 +118,6 @@ def comparison_of(
 
 
 def folders_of(runs: Sequence[RunName]) -> dict[str, Path]:
-    """Return the path that the user gave for the code of each run, keyed by `code.reference`."""
+    """Map the identifier (`NodeCode.reference`) of each solution in `runs` to its path on disk."""
     named = ((run.scenario.code, run.node or (run.source if run.is_node else None)) for run in runs)
     return {code.reference: file.path for code, file in named if code and isinstance(file, Named)}

@@ -61,10 +61,9 @@ class OfficialRuns:
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
 
     def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:
-        """Return the checks of each scenario for the worst of `seeds`.
+        """Find the seed in `seeds` that loses the most points, and return its results by scenario.
 
-        The worst seed is the one that loses the most points over all scenarios. A scenario that was
-        not run with it uses `seeds[0]` instead.
+        For a scenario that did not run with that seed, the result of `seeds[0]` is used.
         """
 
         def sections_at(seed: int) -> dict[str, Section]:

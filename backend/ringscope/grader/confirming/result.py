@@ -1,4 +1,4 @@
-"""The result of a confirmation, as the command line and the dashboard show it."""
+"""The result of checking a C++ solution's provisional points with the course's own main program."""
 
 from collections.abc import Sequence
 from typing import Literal
@@ -13,12 +13,12 @@ class Confirmation(msgspec.Struct, frozen=True):
 
     Attributes:
         state: "passed" or "failed" is the verdict. "pending" means that the points are still
-            provisional. "unconfirmed" means that the official runs were impossible or prove
-            nothing, so the points are those from Ringscope's driver.
-        summary: The result in sentences. It is empty while pending, or if the advice is enough.
-        done: The number of official runs that have finished.
-        total: The number of official runs that are planned.
-        notes: Sentences that limit or may explain the result.
+            provisional. "unconfirmed" means that the runs were impossible or prove nothing, so the
+            points are those from Ringscope's simulator.
+        summary: The result in sentences. It is empty while pending, or if there is nothing to add.
+        done: The number of runs that have finished.
+        total: The number of runs that are planned.
+        notes: Further hints, for example that the student has changed a scenario file.
     """
 
     state: ConfirmationState

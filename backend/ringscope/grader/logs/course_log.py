@@ -55,14 +55,14 @@ M = TypeVar("M", JoinedRecord, RemovedRecord)
 
 
 class RunConditions(NamedTuple):
-    """The settings of the run that wrote a log. The defaults match the course's scenarios.
+    """The settings of the run that wrote a log. The defaults are the course's usual settings.
 
     Attributes:
         peers: The number of peers, or None if it must be inferred from the log.
         crash_tick: The tick of the first failure in the membership tests.
         step_ticks: The ticks of steps 1, 2, 3.1, 3.2 and 4 of the read and update tests.
         detection_limit: The number of ticks within which a failed peer must be removed.
-        is_lossless: Whether all messages between live peers are delivered.
+        is_lossless: Whether messages between live peers are assumed to arrive.
     """
 
     peers: int | None = None
@@ -77,7 +77,7 @@ class RunConditions(NamedTuple):
 
     @classmethod
     def of(cls, scenario: Scenario) -> "RunConditions":
-        """Return the conditions under which `scenario` runs."""
+        """Read the settings that grading needs, such as peers and quorums, from `scenario`."""
         delay = scenario.schedule_delay
         return cls(
             peers=scenario.peers,
@@ -305,13 +305,13 @@ class LoggedRequests:
         return requests[max(start, end - MAX_CANDIDATES) : end]
 
     def redundant_copies(self, group: LoggedGroup, replicas: int) -> tuple[int, list[ResultRecord]]:
-        """Find the copies of keys that were made during repair although they were not needed.
+        """Measure how much needless copying of keys the store did after peers failed.
 
-        A logged `create success` without a client's request counts as a copy. It is unneeded if the
-        peer already has the key, or if at least `replicas` live peers do.
+        A key is copied when a peer logs `create success` without a client's request. That is
+        needless if the peer already has the key, or if at least `replicas` live peers do.
 
         Returns:
-            The number of copies that were lost when peers failed, and the unneeded copies.
+            How many stored keys the failed peers held, and the log lines of the needless copies.
         """
         holders: dict[str, set[int]] = defaultdict(set)
         for request in self.of("create"):
@@ -474,8 +474,8 @@ class CourseLog:
     def stopped_at(self) -> int | None:
         """The last tick of the log if the program seems to have stopped early, or else None.
 
-        A stop is assumed if a line that the course's framework always writes is missing, such as an
-        operation at its fixed tick. It is also assumed if the log ends right at such an event.
+        One sign is that an expected line of the course's framework is missing. Another is that the
+        log ends in the same tick as a peer's failure or a client's request.
         """
         records, last = self.records, self.records.last_tick
         if records.of(TimeRecord) or last >= self.conditions.ticks - 1:

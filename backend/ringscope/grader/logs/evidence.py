@@ -6,7 +6,7 @@ The logs may be in any of the student's folders. The candidates for one scenario
 - present: There is exactly one candidate. A log that is named after the scenario takes precedence
   over the other logs in its folder and subfolders.
 - duplicate: There are several equally good candidates. The one with the most points counts.
-- missing: There is no log. The scenario is graded as if its log were empty.
+- missing: There is no log. This counts as an empty log, or as 0 points in some editions of MP2.
 - unreadable: The log, or a file that may contain it, cannot be read. There is no grade.
 """
 
@@ -78,7 +78,7 @@ class LogSet(msgspec.Struct, frozen=True):
 
     @property
     def logs(self) -> dict[str, UserFile]:
-        """The first candidate log of each scenario that has any, by the scenario's name."""
+        """One log file per scenario, by the scenario's name. If there are several, the first."""
         return {test: found.logs[0].file for test, found in self.evidence.items() if found.logs}
 
     @property
@@ -184,7 +184,7 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
 def fits_scenario(log: FoundLog, scenario: Scenario) -> bool:
     """Return whether the content of `log` is consistent with a run of `scenario`.
 
-    This is always true for a scenario with a timeline, whose actions can add any lines to the log.
+    Any log fits a scenario that schedules its own faults or operations with `AT` lines.
     """
     return bool(scenario.timeline) or log.guess.allows(course_test(scenario))
 

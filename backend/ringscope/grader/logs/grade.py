@@ -39,20 +39,20 @@ MAX_EXPLAINED = 250_000
 
 
 class GradedLogSet(msgspec.Struct, frozen=True):
-    r"""The grade of one student's logs for one assignment.
-
-    All strings are safe to encode, because bytes that are not valid UTF-8 are escaped as in `\x9d`.
+    """The grade of one student's logs for one assignment.
 
     Attributes:
         kind: The assignment, or None if it is unknown.
-        official: The official checks, or None if they were not requested or there is a `problem`.
-        strict: The strict checks, or None in the same cases.
+        official: The course's checks, or None if they were not requested or there is a `problem`.
+        strict: Ringscope's stricter checks, or None in the same cases.
         missing: The scenarios without a log.
         notes: Sentences about anything unusual in the logs, and about what the grade assumes.
         problem: The reason why the set could not be graded, or None.
         maximum: The maximum points of the whole assignment, or 0 if that is unknown.
-        verdict: An extra check that affects passing, such as a correction by staff.
+        verdict: A pass or fail that overrules the checks, for example after staff changed points.
         counted: The log that was graded, for each scenario that had several.
+
+    Bytes that are not valid UTF-8 are escaped in the notes and in quoted log lines.
     """
 
     path: str
@@ -68,7 +68,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
 
     @property
     def section(self) -> Section:
-        """The official checks, or the strict ones if only they were requested."""
+        """The results under the course's rules, or else those under Ringscope's stricter rules."""
         return self.official or self.strict or Section.of(())
 
     @property
@@ -78,9 +78,9 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         return {rubric: section for rubric, section in both.items() if section is not None}
 
     def official_of(self, test: str) -> Section:
-        """Return the official checks of the scenario named `test`.
+        """Return the part of the grade that comes from the scenario named `test`, such as "read".
 
-        If no check has that name, as for a custom scenario, all checks of `section` are returned.
+        For any other name, such as that of a custom scenario, the whole grade is returned.
         """
         name = MEMBERSHIP_TESTS.get(test, test)
         checks = [check for check in self.section.checks if check.id.split(".")[0] == name]
@@ -111,8 +111,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     def deciding_checks(self) -> list[Check]:
         """The checks that determine whether the student passes.
 
-        Staff can overrule the checks with the extra check `verdict`, which is then included. If it
-        has passed, the failed checks are left out.
+        These are `checks`, plus `verdict` if it is set. A passing `verdict` hides failed checks.
         """
         if self.verdict is None:
             return self.checks
@@ -130,9 +129,10 @@ def grade_log_set(
     seconds: float = TIME_LIMIT,
     edition: EditionName = EDITION_OF_LOGS,
 ) -> GradedLogSet:
-    """Grade a log set. Errors are not raised, but reported in the `problem` of the result.
+    """Grade a log set. An error is reported in the `problem` of the result.
 
-    `seconds` limits the CPU time. The limit is only enforced in the main thread of a process.
+    `seconds` limits the CPU time, but only in the main thread and not in the browser. Set the
+    environment variable RINGSCOPE_TRACEBACK to have unexpected errors raised instead.
     """
     try:
         if log_set.problem is not None:
@@ -157,10 +157,10 @@ def grade_log_set(
 def grade_official(
     log: CourseLog, scenario: Scenario | None = None, edition: EditionName = EDITION_OF_LOGS
 ) -> Section:
-    """Apply the course's official rules to a log, and return the checks.
+    """Grade a log by the course's official rules.
 
-    If `scenario` is None, the course's scenario for `log.test` is used. The explanations of lost
-    points have no causes yet. Call `explain_section` to add them.
+    If `scenario` is None, the course's scenario for `log.test` is used. The result says which
+    points were lost. Call `explain_section` to add the likely mistakes in the student's code.
     """
     results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
     checks = [result.with_explanation for result in results]
@@ -173,9 +173,9 @@ def grade_official(
 
 
 def with_causes(section: Section, log: CourseLog) -> Section:
-    """Return a copy of `section` with the causes of lost points, and with invalid bytes escaped.
+    """Return the graded checks in `section`, with the likely cause added to each loss of points.
 
-    If the log is too long to analyse, the explanations are removed instead.
+    If `log` is too long to analyse, the checks get no explanation at all. Invalid UTF-8 is escaped.
     """
     if len(log.lines) > MAX_EXPLAINED:
         return Section.of([_printable(_without_explanation(check)) for check in section.checks])

@@ -1,4 +1,4 @@
-"""Read a dbg.log of any size and content, and keep only the lines that affect its grade.
+"""Read a dbg.log of any content, and keep the lines that may affect its grade.
 
 A log may have a hundred megabytes of debug output, but only about a thousand relevant lines. For
 speed, we search large blocks of bytes for keywords instead of parsing every line. The other lines
@@ -224,8 +224,8 @@ class _Peculiarities:
 
         Args:
             lines: The number of lines in the file.
-            kept: The number of lines that are relevant for grading.
-            printed: The number of relevant lines that the official rules can see.
+            kept: How many of those are relevant for grading.
+            printed: How many relevant lines `grep` prints before it stops at binary data.
         """
         if not lines:
             yield "is empty"

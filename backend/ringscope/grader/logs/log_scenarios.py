@@ -1,7 +1,7 @@
-"""Determine from its name and content which of the course's scenarios a log belongs to.
+"""Determine which of the course's scenarios a log belongs to, using the log's name and content.
 
-Students name their logs in many ways, such as read.log, read/dbg.log, ann_read.log or dbg.2.log.
-The first two names are trusted. The others are only hints, which count if the content agrees.
+A name such as read.log or read/dbg.log is trusted if the file has one run. A name such as
+ann_read.log or dbg.2.log is a hint, which counts if the content agrees.
 """
 
 import re
@@ -133,9 +133,9 @@ def scenario_hinted_by_folder(path: str) -> str | None:
 
 
 def scenarios_in_names(paths: Iterable[str]) -> set[str]:
-    """Return the scenarios that these log paths name, such as "read" for read.log.
+    """Return a label for each scenario that the log `paths` name, so that they can be counted.
 
-    A numbered log such as dbg.2.log stands for some scenario too, so its file name is included.
+    The label is "read" for read.log. For a numbered log such as dbg.2.log, it is the file name.
     """
     tests = (
         _base(path)

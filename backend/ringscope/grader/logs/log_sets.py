@@ -80,10 +80,10 @@ NO_LOG = LogExcerpt([], 0, 0, 0, ())
 
 
 class LogClass(NamedTuple):
-    """The log sets of a class of students, or of a single student.
+    """The logs of a whole class or a single student, grouped by student and assignment in `sets`.
 
-    `inventory` lists the unassigned files and missing students. It is None if the input does not
-    look like the submissions of a whole class.
+    `inventory` lists the files that belong to no student, and the students who submitted nothing.
+    It is None if the input does not look like the submissions of a whole class.
     """
 
     sets: list[LogSet]
@@ -101,9 +101,9 @@ class LogClass(NamedTuple):
         return cls(sets, reduce(Inventory.plus, inventories, Inventory()))
 
     def call_roll(self, roster: Roster | None) -> tuple[Inventory, list[Student]]:
-        """Match the students with `roster`, and return the inventory and the student of each set.
+        """Match the owners of the logs with the enrolled students. This is kept for release 0.11.
 
-        This is kept for compatibility with release 0.11.
+        Returns the lists of missing and unknown students, and the student for each item in `sets`.
         """
         students = [log_set.student for log_set in self.sets]
         inventory, known = (self.inventory or Inventory()).with_roster(roster, students)
@@ -168,7 +168,7 @@ def find_log_class(
 
 
 def find_log_sets(path: Path, scenario: Scenario | None = None) -> Iterator[LogSet]:
-    """Yield the log sets in a file, folder or archive. This is a shortcut for `find_log_class`."""
+    """Yield the logs in a file, folder or archive, as one `LogSet` per student and assignment."""
     yield from find_log_class(path, scenario).sets
 
 
@@ -178,10 +178,10 @@ def uploaded_log_class(
     limits: ZipLimits | None = None,
     roster: Roster | None = None,
 ) -> LogClass:
-    """Find the logs in uploaded files and archives, and group them as `find_log_class` does.
+    """Find the logs in uploaded files and archives, and group them by student and assignment.
 
     `files` maps each name sent by the browser to the stored file. The name is never opened as a
-    path. Raises `IntakeError` for names and archives that could be harmful.
+    path. Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
     finder, tree, label = _Finder(scenario, roster), uploaded_tree(files, limits), "upload"
     if len(files) == 1:
@@ -197,12 +197,12 @@ def uploaded_log_class(
 def uploaded_log_sets(
     files: Mapping[str, Path], scenario: Scenario | None = None, limits: ZipLimits | None = None
 ) -> list[LogSet]:
-    """Return the log sets in uploaded files. This is a shortcut for `uploaded_log_class`."""
+    """Return the logs in uploaded files, as one `LogSet` per student and assignment."""
     return uploaded_log_class(files, scenario, limits).sets
 
 
 def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
-    """Return the log sets in one student's files. Scenarios without a log count as missing."""
+    """Find the logs among one student's files, and return one `LogSet` per assignment."""
     tree = FileTree({**files})
     logs = [log for found in _find_logs(tree, None).values() for log in found]
     unread = [*_describe_unreadable_files(tree, ()).values()]
@@ -260,7 +260,7 @@ def _join(folder: str, path: str) -> str:
 
 
 class _Finder:
-    """Collects the students' logs from several inputs, and then groups them into log sets."""
+    """Collects logs from files, folders and archives, and groups them by student and assignment."""
 
     def __init__(self, scenario: Scenario | None, roster: Roster | None) -> None:
         self._scenario, self._roster, self._index = scenario, roster, RosterIndex(roster)
@@ -326,7 +326,7 @@ class _Finder:
             self._inventory = (self._inventory or Inventory()).plus(inventory)
 
     def finish(self) -> LogClass:
-        """Merge each student's logs from all inputs, and return the resulting log sets."""
+        """Return the collected logs, grouped by student and assignment."""
         students = reconcile_inputs([
             (hand_in.origin, hand_in.student, ASSIGNMENT_OF.get(test or ""))
             for hand_in in self._hand_ins
@@ -350,10 +350,10 @@ class _Finder:
 def _build_sets(
     parts: Sequence[_HandIn], scenario: Scenario | None, is_course: bool
 ) -> list[LogSet]:
-    """Return the log sets of one student, given the `parts` that the student submitted.
+    """Merge the files and folders that one student submitted into one `LogSet` per assignment.
 
-    If there is a roster (`is_course`) or the files come from a learning platform, the whole
-    assignment is graded, even if some logs are missing.
+    Each set also lists the scenarios that have no log if there is a roster (`is_course`), or if the
+    files come from a learning platform.
     """
     parts = sorted(parts, key=lambda part: (not part.logs, part.path))
     first = parts[0]
@@ -381,10 +381,10 @@ def _build_sets(
 
 
 def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
-    """Map each file that may contain logs, but cannot be read, to a sentence that says why.
+    """Map the path of each unreadable file that may contain logs to a sentence that says why.
 
-    Usually the key is the file's path. For a file such as ann_read.pdf, it is the student's folder
-    `ann`, if that is in `folders`.
+    If a student's name is in the file name and in `folders`, the student's folder is used as the
+    path. For example, ann_read.pdf is then listed under `ann`.
     """
     unread = {
         path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
@@ -461,8 +461,8 @@ def _may_belong_to_one_student(
 ) -> bool:
     """Return whether the logs in `folders` could all belong to one student.
 
-    This requires that no scenario appears in two folders. If the folders are named like different
-    students, no assignment may appear in two. Leftovers such as build/dbg.log are ignored.
+    They cannot if two folders have a log of the same scenario. For folders with different personal
+    names, the same assignment is enough to rule it out. Leftovers like build/dbg.log are ignored.
     """
     outer = {*folders}
     found = [

@@ -1,6 +1,6 @@
 """Reconstruct the events of a run from a student's log, so that the dashboard can show it.
 
-The events contain only what the log proves, with two assumptions:
+Some gaps in the log are filled by assumptions, such as these:
 
 - If the log has no start line for a peer, the peer starts at the first line that mentions it.
 - If a peer removes a member that it never added, the member is in its list from the start.
@@ -283,7 +283,7 @@ class _Peers:
             yield PeerLeaving(record.tick, record.peer)
 
     def _start_mentioned_peers(self, record: Record) -> Iterator[AnyEvent]:
-        """Start the peers that `record` mentions, unless they are already running.
+        """Yield a `PeerStarted` event for each peer in `record` that is not yet marked as running.
 
         A failed peer only restarts if it logs a start or adds itself to its member list.
         """
@@ -331,7 +331,7 @@ class _RequestState:
 
     @property
     def transaction(self) -> int:
-        """The transaction number in the first reply or result, or 0 if it is not usable."""
+        """The transaction number logged for this request, or 0 if it is missing or out of range."""
         first = [*self.replies, *filter(None, [self.result])][:1]
         logged = first[0].transaction if first else None
         return logged if logged is not None and 0 < logged <= _MAX_INTEGER else 0
@@ -400,7 +400,7 @@ class _Store:
     def on_result(self, record: ResultRecord, was_up: bool) -> Iterator[AnyEvent]:
         """Yield the events for the result line of a replica or a coordinator.
 
-        `was_up` is false if the peer had already failed. The line then leaves its keys unchanged.
+        `was_up` is false if the peer had already failed. No events about stored keys follow then.
         """
         state = self._by_line.get(record.line.number)
         if state is not None and record.role == "server":

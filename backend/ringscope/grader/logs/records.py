@@ -76,8 +76,8 @@ class RemovedRecord(Record, frozen=True, gc=False):
 class FailedRecord(Record, frozen=True, gc=False):
     """A log line which says that `peer` crashed.
 
-    `group` is true if the peer failed together with others, in the scenario where half of the peers
-    fail. The course's framework writes a space before the "=" only in that scenario.
+    `group` is true if several peers crashed together. The course's framework then writes
+    "Node failed at time = 100", and otherwise "Node failed at time=100" without the spaces.
     """
 
     group: bool

@@ -5,9 +5,10 @@ each submission, `Batch` takes these steps:
 
 1. Copy the files into a sandbox. If the results for the same files are cached, use those.
 2. Build the program, or load the Python node.
-3. Run all scenarios several times, and grade the log of each run.
+3. Run the scenarios several times, and grade the log of each run.
 4. If a C++ program crashed, rebuild it with sanitizers to find the line.
-5. If a C++ store lost points and the staff provided an MP1, repeat all steps with that MP1.
+5. If a C++ store lost points, the student's membership code may be to blame. So grade the store
+   again with the staff's membership code, if there is any.
 """
 
 import hashlib
@@ -120,16 +121,15 @@ class BatchOptions(NamedTuple):
     Attributes:
         kind: The assignment, or None to infer it from the files of each submission.
         runs: The number of runs of each scenario.
-        skeleton: The folder with the assignment's original files, to which each student's files are
-            added.
+        skeleton: The folder with the assignment's original files, to add each student's files to.
         keep: A folder in which to save the log with the fewest points of each scenario.
         counted: Which of the runs determines the points.
-        results: A folder in which to cache results, so that only changed submissions run again.
-        logs: A folder in which to save the logs of all runs, at the paths that `log_path` returns.
+        results: A folder in which to cache results, so that unchanged programs need not run again.
+        logs: A folder for the logs of the runs, except custom tests and runs that exceed a limit.
         all_runs: If false, runs that cannot change the points are skipped.
         secrets: Additional files and folders to hide from the programs.
-        staff_mp1: A folder or archive with the staff's MP1. A store that loses points is graded
-            again on this MP1.
+        staff_mp1: A folder or archive with the staff's membership code (MP1). A store that loses
+            points is graded again with it.
     """
 
     kind: Assignment | None
@@ -534,9 +534,9 @@ class Batch:
         return program_tests(submission.kind, submission.is_node, options.edition, options.tests)
 
     def _run_tests(self, submission: Submission, folder: Path) -> tuple[Runs, int]:
-        """Run each of the submission's scenarios the configured number of times.
+        """Run each of the submission's scenarios repeatedly, and return (runs, skipped rounds).
 
-        Returns the runs, and how many repetitions were skipped, as when the points are certain.
+        Rounds may be skipped once they cannot change the points, or if grading is cancelled.
         """
         tests, left = self._tests(submission), self._options.runs
         if not tests:

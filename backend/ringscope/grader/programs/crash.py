@@ -113,11 +113,10 @@ class CrashReport(NamedTuple):
     damaging: Sequence[FaultyLine]
 
     def applicable_part(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
-        """Return the findings that may explain the crashes of the graded runs, or None.
+        """Return the part of this report that may explain why the graded runs crashed, or None.
 
-        This report comes from an extra run with sanitizers. If that run crashed at a clearly
-        different tick, its crash is unrelated. Its other memory errors are still returned if it got
-        further than one of the graded runs.
+        The report comes from an extra run with sanitizers. If that run crashed much later than the
+        graded runs, only its memory errors are relevant. If it crashed much earlier, nothing is.
 
         Args:
             tick: The last tick in the log of the run with sanitizers.

@@ -55,12 +55,12 @@ def full_network_cause(tick: int, details: str = "") -> Cause:
 
 
 def blame_full_network(section: Section, before: Section, tick: int) -> Section:
-    """Return `section` with the full network named as the cause of the checks that it made fail.
+    """Explain the checks that failed because the network's message buffer ran out of space.
 
     Args:
-        section: The checks of the whole log.
+        section: The checks of the whole log. A copy with the new explanations is returned.
         before: The checks of the log up to `tick`. A check that fails there has another cause.
-        tick: The tick in which the course's network filled up.
+        tick: The tick in which the buffer filled up.
     """
     cause = full_network_cause(tick)
 

@@ -24,8 +24,7 @@ class NodeFiles:
     """Finds the files among `paths` in `tree` that define a Python node.
 
     Attributes:
-        mains: The files with a node to grade. A file that only provides the base class of another
-            node is excluded.
+        mains: The files with a node to grade. A base class of the same student's node is excluded.
     """
 
     def __init__(self, tree: FileTree, paths: Sequence[str]) -> None:
@@ -59,7 +58,7 @@ class NodeFiles:
     def files(self, main: str, home: str) -> dict[str, UserFile]:
         """Return the files that the node in `main` needs, by relative path, with `main` first.
 
-        `home` is the student's folder, or `main` itself if several students share the folder.
+        The search stays within `home`, the student's folder. If there is none, pass `main` again.
         """
         modules = self._outline(main, parent_of(main) if home == main else home).modules
         paths = [*modules]
@@ -72,9 +71,9 @@ class NodeFiles:
         return {path[len(top) :].lstrip("/"): self._tree.files[path] for path in paths}
 
     def notes(self, main: str) -> list[str]:
-        """Return a note for the student if the node in `main` inherits from ungraded files.
+        """Return a note that names the files with the base classes of the node in `main`.
 
-        The note names those files. The list is empty if there are none.
+        Files that get a grade of their own are not named. If none is left, the list is empty.
         """
         bases = [basename(path) for path in self._lineages[main] if path not in self.mains]
         if not bases:
@@ -84,7 +83,7 @@ class NodeFiles:
     def _bases(self) -> set[str]:
         """Return the files that need no grade, as they define a base class of the student's node.
 
-        A file is left out if its subclasses may belong to different students.
+        A base class that several students may have extended is not in the result.
         """
         pairs = [(main, base) for main, (_, *bases) in self._lineages.items() for base in bases]
         bases = {base for _, base in pairs}

@@ -32,16 +32,16 @@ _CRASH_EXIT_CODE = 255
 
 
 def play(node: str, seed: str = "", conf: str = "", demanded: str = "") -> None:
-    """Load the Python node in the file `node`, run it, and write the result to dbg.log.
+    """Load the student's Python class from the file `node`, and write the file dbg.log.
 
     Args:
-        conf: The scenario file. If it is empty, dbg.log only lists the assignments that the node
-            solves.
-        demanded: The `Demands` of a custom test as JSON. If given, dbg.log gets a `NodeReport`
-            instead of the run's log.
+        conf: The scenario file to run and log. If it is empty, dbg.log instead lists the
+            assignments that the class implements, such as "mp1 mp2".
+        demanded: The requirements of a staff-written test, as JSON. If given, dbg.log gets the
+            test's results as JSON instead of the log.
 
     Raises:
-        ScenarioError: The node has an error.
+        ScenarioError: The student's code has an error.
     """
     code, written = load_node(Path(node)), Path("dbg.log")
     code.has_limits = False  # Only the limits of the sandbox may cost points.

@@ -1,7 +1,7 @@
 """Speed up builds by compiling identical source files and the standard headers only once.
 
-No student can influence another student's program through the cache. Each object file is compiled
-in its own sandbox, which contains only the files in its cache key and runs only the compiler.
+One student must not influence another's program through the cache. So each object file is compiled
+in its own sandbox, which gets just the sources in its cache key and runs just the compiler.
 """
 
 import hashlib

@@ -1,6 +1,6 @@
 """Extend the advice for a student with the C++ condition or jump that explains a defect.
 
-The advice states only what was recorded in a traced run. The student has to decide whether the
+The advice reports what the code did in a traced run. The student has to decide whether the
 condition itself is wrong, or only gets wrong values.
 """
 
@@ -141,10 +141,10 @@ def _find_relevant_blockers(
     targets: Sequence[Statement],
     functions: set[str],
 ) -> Iterator[tuple[Statement, tuple[Branch, Statement]]]:
-    """Yield the branches that kept the statements in `targets` from running.
+    """Find the C++ conditions and jumps that kept the statements in `targets` from running.
 
-    Branches that only select the handler for a message are left out. Each item is (branching
-    statement, (branch, skipped statement)).
+    Each item is `(branch.statement, (branch, skipped statement))`, so that `dict()` removes
+    duplicates. Conditions that just select the handler for a message are left out.
     """
     for target in targets:
         found = [] if flow.has_run(target) else [*flow.find_blockers(target, functions)]
@@ -166,9 +166,9 @@ def _find_relevant_blockers(
 def _explain_uncalled(
     cause: Cause, code: Instrumented, calls: CallGraph, step: MissingStep
 ) -> Cause:
-    """Extend `cause` if the code for `step` exists, but in a function that nothing calls.
+    """Add "this function does the missing `step`, but nothing calls it" to the diagnosis `cause`.
 
-    `cause` is returned unchanged unless there is exactly one such function.
+    `cause` is returned unchanged unless the student's code has exactly one such function.
     """
     with_step = {s.function for s in code.statements if re.search(step.pattern, s.code)}
     uncalled = [
@@ -200,10 +200,10 @@ def _is_threshold(branch: Branch) -> bool:
 
 
 def _shows_mistake(branch: Branch) -> bool:
-    """Return whether the student's mistake is probably in `branch` itself.
+    """Guess whether the student's mistake is in the condition `branch`, and not in other code.
 
-    This is assumed if the branch jumps, or if a compared value changes during the run. If all
-    values are constant, the real mistake may be that nothing updates them.
+    The guess is yes if the condition leads to a `break`, `continue` or `return`, or if one of its
+    operands changes during the run. If none changes, the mistake may be a missing update elsewhere.
     """
     return branch.jump is not None or any(
         low < high for low, high in _operand_ranges(branch).values()

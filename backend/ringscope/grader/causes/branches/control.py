@@ -80,7 +80,7 @@ class ControlFlow:
                     yield from self.find_blockers(caller, functions, depth - 1)
 
     def find_early_exit(self, guard: Statement) -> Branch | None:
-        """Return the branch that ended the loop around the statement `guard` early, or None."""
+        """Return a `break` or `return` that was taken in the loop containing `guard`, or None."""
         loop = next((outer for outer in guard.ancestors() if outer.kind == "loop"), None)
         if loop is None:
             return None
@@ -88,7 +88,7 @@ class ControlFlow:
         return next(map(self._jump_branch, exits), None)
 
     def find_filter(self, guard: Statement) -> Branch | None:
-        """Return the nearest branch that sometimes skipped the `if` statement `guard`, or None."""
+        """Return an earlier or outer condition that made the traced run skip `guard`, or None."""
         inside_loop = takewhile(lambda outer: outer.kind != "loop", (guard, *guard.ancestors()))
         for inner in inside_loop:
             for earlier in _earlier_siblings(inner):
@@ -112,9 +112,9 @@ class ControlFlow:
         return None
 
     def find_enablers(self, target: Statement) -> Iterator[Branch]:
-        """Yield the conditions that let `target` run for the first time, the innermost first.
+        """Yield the `if` conditions that led to the earliest execution of `target` in the trace.
 
-        The conditions in its own function come first, followed by those in the calling functions.
+        The innermost condition comes first, and those in the calling functions come last.
         """
         order = self._trace.order
         position = next((at for at, (_, ran) in enumerate(order) if ran is target), None)

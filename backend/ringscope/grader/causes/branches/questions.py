@@ -42,12 +42,12 @@ class MissingStep(NamedTuple):
 
     @property
     def is_upon_request(self) -> bool:
-        """Whether a replica should perform this step while it handles a message."""
+        """Whether the missing code belongs in the store's message handler and needs no timeout."""
         return self.task == "serve" and self.is_timeout is None
 
     @property
     def has_shared_helper(self) -> bool:
-        """Whether solutions often put this statement in a helper that has several callers."""
+        """Whether the missing code sends or logs a result, which students often do in a helper."""
         return self.pattern == _SENDS or self.does.startswith("calls log")
 
 
@@ -97,9 +97,10 @@ _UNWANTED = {
 
 
 def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None:
-    """Return the code that should have run, or should not have run, according to `cause`.
+    """Return which C++ statements, peer and ticks to trace to explain the diagnosis `cause`.
 
-    Returns None if tracing the student's C++ cannot help to explain this cause.
+    A `MissingStep` is code that should have run, and a `WrongStep` is code that should not have.
+    None means that tracing cannot help.
     """
     if cause.peer is None or cause.tick is None or cause.kind:
         return None

@@ -26,7 +26,7 @@ class Evaluation(NamedTuple):
 
     Attributes:
         position: The index of this evaluation in the trace.
-        operands: Maps the source text of each compared operand to its value.
+        operands: The values of the numeric and enum operands, by source text. Literals are omitted.
     """
 
     position: int
@@ -75,10 +75,7 @@ class CallGraph:
                 self._callees[statement.function].add(name)
 
     def leading_to(self, function: str) -> set[str]:
-        """Return the functions that call `function` directly or indirectly.
-
-        The result includes `function` itself if it calls any other function.
-        """
+        """Return the direct and indirect callers of `function`. It may be in the result itself."""
         return {name for name in list(self._callees) if function in self.reachable_from(name)}
 
     def reachable_from(self, function: str) -> set[str]:
@@ -112,7 +109,7 @@ def record_trace(
 
     With `only_messages`, the peer is traced only while it handles a message.
 
-    Returns None if the build fails, nothing is recorded, or the log differs from the original
+    Returns None if the build or run fails, nothing is recorded, or the log differs from the first
     run's. The log can differ if the program has a memory error, as tracing moves its variables.
     """
     solution = cast(CppCode, live.code)

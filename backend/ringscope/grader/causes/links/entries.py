@@ -33,10 +33,10 @@ def own_heartbeats(view: View, peer: int) -> list[int]:
 
 
 def is_refresh(turn: Turn, member: int) -> bool:
-    """Return whether the call `turn` adds `member` to the peer's list or renews its timestamp.
+    """Return whether a peer adds `member` to its list, or renews its timestamp, during `turn`.
 
-    A decreased timestamp counts only while the peer handles a message. At other times, it is
-    assumed to be the student's way of marking the entry, for example as failed.
+    A turn is one call into the peer's code. Lowering the timestamp outside a message handler is no
+    renewal, because a student may do that to mark the member as failed.
     """
     old, new = turn.before.entry(member), turn.after.entry(member)
     if old is None or new is None:
@@ -45,13 +45,11 @@ def is_refresh(turn: Turn, member: int) -> bool:
 
 
 def locate_heartbeat_store(run: LiveRun, is_handling: bool = True) -> tuple[str, str]:
-    """Guess the `file:line` at which the student's code stores heartbeats.
+    """Guess where the student's code stores heartbeats, and return (`file:line`, hint).
 
-    Args:
-        is_handling: Whether the heartbeat was stored while the peer handled a message.
-
-    Returns:
-        The location, and a sentence for the student on where heartbeats are compared (or "").
+    If the heartbeat was stored while handling a message (`is_handling`), the guess is a line that
+    compares heartbeats, or else the message handler. Otherwise it is the function run in each tick.
+    The hint is a sentence for the student that names the comparing lines, or "".
     """
     lines = next(filter(None, map(run.lines_with, _COMPARES)), ())
     if is_handling and 0 < len(lines) <= _MAX_NAMED_LINES:

@@ -56,10 +56,10 @@ def find_first_given_up(run: LiveRun, until: int) -> Moment | None:
 
 
 def find_last_send(run: LiveRun, peer: int, until: int) -> Moment | None:
-    """Return the moment at which `peer` falls silent, just after its last send before tick `until`.
+    """Find when `peer` stopped sending messages, looking at the ticks before `until`.
 
-    The peer may have taken its members for failed. The result names the one with the oldest
-    timestamp in the peer's list. It is None if the list has no other member.
+    The peer may have stopped because its members timed out. So the result's `member` is the one
+    with the oldest timestamp in the peer's list. Returns None if the list has no other member.
     """
     sent = sent_to_others(run, range(until), peer)
     tick = sent[-1].tick + 1 if sent else 0
@@ -74,13 +74,13 @@ def find_last_send(run: LiveRun, peer: int, until: int) -> Moment | None:
 
 
 class GivenUp:
-    """The history of a live member's entry in a peer's list, until the peer treated it as failed.
+    """The updates that a peer made to a member's list entry before wrongly treating it as failed.
 
     Attributes:
-        changes: The earlier calls into the peer's code that added or changed the entry.
+        changes: The calls into the peer's code that added or changed the entry.
         renewal: The last of these calls that gave the entry a new timestamp, if any.
         entry: The entry as `renewal` stored it.
-        gap: The ticks without an update, counted from `renewal` or else from the logged join.
+        gap: The ticks from `renewal` (or else the logged join) until the member counted as failed.
     """
 
     def __init__(self, run: LiveRun, moment: Moment) -> None:
@@ -111,12 +111,12 @@ class GivenUp:
     def cause(
         self, defect: Defect, finding: str, reasons: Sequence[str] = (), *, place: str, tick: int
     ) -> LossCause:
-        """Create a diagnosis that says which live member was removed, and then gives `finding`."""
+        """Create a `LossCause` whose text names the peer and member, and then gives `finding`."""
         cause = LossCause(defect, finding, reasons, peers=[self.peer], place=place, tick=tick)
         return self.with_moment(cause)
 
     def with_moment(self, cause: LossCause) -> LossCause:
-        """Prepend a sentence about the wrong removal to `cause.finding`, and return `cause`."""
+        """Start the text of `cause` with a sentence like "Peer 2 removes peer 5", and return it."""
         whom = "itself" if self.member == self.peer else f"the live peer {self.member}"
         moment = f"Peer {self.peer} {self.moment.does} {whom} at tick {self.tick}."
         cause.finding = f"{moment} {cause.finding}"

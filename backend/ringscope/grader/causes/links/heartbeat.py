@@ -17,7 +17,7 @@ from ringscope.grader.logs.records import JoinedRecord, RemovedRecord
 
 
 def heartbeat(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
-    """Detect the first membership step that fails in the run, from joining to logging a removal."""
+    """Yield at most one diagnosis of why the membership check `lost` did not get full points."""
     follow = _diagnose_joins if lost.part == "join" else _diagnose_removals
     if cause := diagnose_joining(run) or find_backlog(run) or follow(lost, run):
         yield cause
@@ -40,10 +40,9 @@ def _diagnose_joins(lost: LostCheck, run: LiveRun) -> LossCause | None:
 
 
 def _diagnose_removals(lost: LostCheck, run: LiveRun) -> LossCause | None:
-    """Return the cause of wrong or missing removals, or None if none is found.
+    """Return why peers log wrong removals or miss a failed member, or None if that is unknown.
 
-    The accuracy check also counts repeated removals and removals of live peers. If both occur, the
-    one that happens first is diagnosed.
+    `lost` is the grading check that lost points.
     """
     log, is_accuracy = lost.log, lost.part == "accuracy"
     until = run.end if is_accuracy else log.conditions.crash_tick

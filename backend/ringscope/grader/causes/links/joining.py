@@ -25,9 +25,10 @@ _REPLY = re.compile(r"(?i)JOIN_?(REP|RSP|RES|ACK)")
 
 
 def diagnose_joining(run: LiveRun) -> LossCause | None:
-    """Return why a peer never enters the group, or None if no peer stays outside.
+    """Return why a peer never enters the group, or None if no such peer is found.
 
-    For a Python node, this checks only that some peer sends a message to another.
+    A C++ peer is reported if it never sets `inGroup` and has stopped sending. For a Python node,
+    this checks only that some peer sends a message to another.
     """
     if not run.has_introducer:
         return _diagnose_python_node(run)

@@ -118,9 +118,9 @@ class OperationTrace:
 
     @cached_property
     def _all_results(self) -> list[ResultRecord]:
-        """The lines in which coordinators log the result of any operation in the run.
+        """The log lines in which coordinators report the result of any operation in the run.
 
-        A replica may log one while it handles a request, so `lines_of` must leave these out.
+        A peer can be both coordinator and replica. These lines must not count as a replica's lines.
         """
         requests = self.live.log.requests.all
         return [line for request in requests for line in request.results]

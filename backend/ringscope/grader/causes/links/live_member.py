@@ -136,10 +136,9 @@ class _HeartbeatTrace(GivenUp):
 
     @cached_property
     def _refreshes(self) -> list[tuple[Entry, Entry]]:
-        """The member list entries that got a new timestamp around the time of the wrong removal.
+        """The (old, new) list entries that were renewed anywhere in the group around `self.tick`.
 
-        Each item is an (old, new) pair, from any peer's entry for any other peer. If there are
-        some, then heartbeats do get through in general.
+        If there are any, then heartbeats do get through in general.
         """
         ticks = self.gap[len(self.gap) // 2 :]
         if len(self.gap) <= _SHORT_TIMEOUT_TICKS:
@@ -158,7 +157,8 @@ class _HeartbeatTrace(GivenUp):
     def uses_timestamps(self) -> bool:
         """Whether the student's code seems to use the timestamps in `memberList` for its timeouts.
 
-        This is assumed if entries get updated, or if nearly all are removed at the same age.
+        One sign is that the code updates entries after adding them. Another is that the timestamps
+        of wrongly removed members are nearly all equally old.
         """
         if self.entry is None:
             return False
@@ -173,7 +173,7 @@ class _HeartbeatTrace(GivenUp):
     def find_increment_defect(self) -> LossCause | None:
         """Diagnose a member that does not increment its own heartbeat, or return None.
 
-        Call this only if the removed entry had no update for more than `MIN_UPDATE_TICKS` ticks.
+        This requires `len(self.gap) > MIN_UPDATE_TICKS`.
         """
         run, member, gap = self.live, self.member, self.gap
         if self._refreshes or self._heartbeat_ever_arrives:
@@ -341,7 +341,7 @@ class _HeartbeatTrace(GivenUp):
         return self.cause(defects.FEW_TARGETS, finding, reasons, place=location, tick=gap[-1])
 
     def blame_timeout(self) -> LossCause:
-        """Return the diagnosis that the member timed out too early, for when nothing else fits."""
+        """Return the fallback diagnosis: the peer removed a live member after too short a time."""
         action = f"stored {self.entry} for it" if self.entry else "added it"
         when = (
             f"only {pluralize(len(self.gap), 'tick')} before" if self.gap else "in this very tick"
@@ -407,8 +407,8 @@ class _HeartbeatTrace(GivenUp):
         """Diagnose the removal of the live member from the logged joins and removals, if possible.
 
         This is for code whose timestamps are not visible: Python nodes, and C++ that does not use
-        `memberList`. If members are always removed equally long after they join, then nothing
-        resets their timeout.
+        `memberList`. If most members are removed equally long after they join, then nothing resets
+        their timeout.
         """
         run, member, gap, group = self.live, self.member, self.gap, self.live.log.group
         if member == self.peer or member not in group.joins.get(self.peer, ()):
@@ -441,10 +441,10 @@ class _HeartbeatTrace(GivenUp):
 
     @property
     def _received_updates(self) -> list[Sent]:
-        """The messages that could have prevented the removal, as their senders had newer data.
+        """The messages that could have kept `self.peer` from timing out `self.member`.
 
-        The peer handled them after its last update of the entry, and their senders knew a newer
-        heartbeat of the removed member.
+        They arrived after the member's timestamp was last renewed, from senders that knew a newer
+        heartbeat of the member.
         """
         handled = (turn.handled for turn in self.live.turns[self.peer] if turn.tick in self.gap)
         return [
@@ -454,10 +454,10 @@ class _HeartbeatTrace(GivenUp):
         ]
 
     def _newer_heartbeats(self, message: Sent) -> list[int]:
-        """Return the heartbeats of the removed member that the sender of `message` could pass on.
+        """Return the sender's heartbeats of `self.member` that are newer than `self.peer`'s copy.
 
-        The values come from the sender's variables, not from the message. They count only if they
-        exceed the stored heartbeat by 2 or more, as the sender may have incremented after sending.
+        The values come from the sender's variables, not from `message`. A lead of just 1 is
+        ignored, as the sender may have incremented the heartbeat after sending.
         """
         entry = message.view.entry(self.member)
         known = [entry.heartbeat] if entry else []
@@ -466,9 +466,9 @@ class _HeartbeatTrace(GivenUp):
         return [value for value in known if value > (self.entry.heartbeat if self.entry else 0) + 1]
 
     def _may_contain(self, message: Sent) -> bool:
-        """Return whether the bytes of `message` contain a newer heartbeat of the removed member.
+        """Return whether `message` seems to have a heartbeat of `self.member` that the peer lacks.
 
-        The number may be there by chance.
+        This searches the message's bytes for the value, so a match may be a coincidence.
         """
         # The member may have incremented its heartbeat after sending it.
         offsets = (0, 1) if message.source == self.member else (0,)
@@ -491,9 +491,9 @@ class _HeartbeatTrace(GivenUp):
 
     @cached_property
     def _heartbeat_ever_arrives(self) -> bool:
-        """Whether any other peer ever stores a clearly newer heartbeat of the removed member.
+        """Whether heartbeats of `self.member` reach at least one other peer during the run.
 
-        If so, the member does increment and send its heartbeat.
+        Some peer must store a heartbeat that exceeds the one in `self.entry` by more than `TFAIL`.
         """
         run, member = self.live, self.member
         threshold = (self.entry.heartbeat if self.entry else 0) + TFAIL

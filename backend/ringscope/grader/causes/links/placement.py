@@ -108,7 +108,7 @@ def _wrong_content(trace: OperationTrace) -> str:
 
 
 def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
-    """Diagnose an operation that goes to other peers than those that got the key's create.
+    """Diagnose an operation that misses a live replica on which its key was created.
 
     `sends` is the opening of the diagnosis, such as "At tick 150 peer 2 sends ... to peers ...".
     Returns None if no mistake is found.

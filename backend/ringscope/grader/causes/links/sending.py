@@ -9,7 +9,7 @@ from ringscope.phrasing import pluralize
 
 
 def find_backlog(run: LiveRun) -> LossCause | None:
-    """Diagnose a peer that handles only a minority of the membership messages in its queue.
+    """Diagnose a peer that handles some of its membership messages, but leaves most in its queue.
 
     Returns None if there is no such peer, or if the run has message loss or injected faults.
     """
