@@ -129,9 +129,9 @@ class Dashboard:
 class _Server:
     """A dashboard server in a child process, which exits when this process does.
 
-    The child watches a socket whose other end only this process holds, so it exits even if this
-    process is killed. Interrupting a notebook cell does not affect it. `public_url` is the server's
-    URL behind a proxy, or None if browsers connect directly.
+    The child watches a socket to this process, so it exits even if this process is killed.
+    Interrupting a notebook cell does not affect it. `public_url` is the server's URL behind a
+    proxy, or None if browsers connect directly.
     """
 
     def __init__(self, port: int, public_url: str | None) -> None:

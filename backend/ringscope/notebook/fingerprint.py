@@ -1,4 +1,4 @@
-"""Fingerprint a measure's code, so that a resumed sweep can detect outdated stored results."""
+"""Hash the code that computes a run's statistics, to detect stored results that are outdated."""
 
 import dis
 import sys
@@ -36,7 +36,7 @@ def fingerprint(measure: type[Measure]) -> str:
 
 
 class _Describer:
-    """Converts a value to a string that is the same in every process, for hashing.
+    """Converts a value to a string for hashing, avoiding details that differ between processes.
 
     The user's code is described by its bytecode, and library code only by its name.
     """

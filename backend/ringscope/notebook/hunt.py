@@ -53,8 +53,8 @@ def hunt(
         rules: The version of the simulation rules. None keeps the scenario's version.
         allow: Assumptions of the node to drop, such as `"loss"`, so that these faults are injected
             too. This replaces the scenario's `ALLOW` setting. None keeps that setting.
-        findings: The number of findings after which to stop. A violation of the same kind as an
-            earlier one is not yielded.
+        findings: The number of findings after which to stop. A finding with the same kind of
+            violation and the same kinds of actions as an earlier one is not yielded.
         schedules: The maximum number of schedules to try, or None for no limit.
         seconds: The time limit, or None for no limit. The first schedule is always finished.
         first: The number of the first schedule to try.

@@ -201,7 +201,7 @@ def _lacks_copies(key: KeyView) -> bool:
 
 
 def _summarize_problems(snapshot: Snapshot) -> str:
-    """Return a summary such as "1 crashed, 2 suspected", or "" if all peers and keys are fine."""
+    """Return a summary such as "1 crashed, 2 suspected", or "" if there is nothing to report."""
     peers, keys = snapshot.peers, snapshot.keys or ()
     lacking = f"of {len(keys)} keys lack a copy" if len(keys) > 1 else "key lacks a copy"
     counts = {

@@ -313,9 +313,9 @@ class Run:
 
     @property
     def attributes(self) -> Any:
-        """A table of every change to an attribute of a user's node.
+        """A table of the changes to the attributes of a user's node.
 
-        The columns are `tick`, `peer`, `attribute` and `value`.
+        The columns are `tick`, `peer`, `attribute` and `value`. A list or dict shows only its size.
         """
         if self._is_played:
             rows = self._played.attributes
@@ -615,7 +615,7 @@ class RunSnapshot:
 
     @property
     def keys(self) -> Any:
-        """A table of all keys, with the replicas of each key and the peers that hold a copy.
+        """A table of the existing keys, with the replicas of each and the peers that hold a copy.
 
         `KeyView` describes the columns.
         """

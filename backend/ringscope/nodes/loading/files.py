@@ -1,4 +1,4 @@
-"""Find and load a node's code, only ever from files that the user of this machine has named.
+"""Find and load a node's code: a built-in example, or files that this machine's user has named.
 
 A scenario contains a name and a digest, but never code. A link or an upload can therefore only
 select code that is already loaded, or a file in `node_folders`.
@@ -85,7 +85,7 @@ def load_node(path: Path, looked_at: set[Path] | None = None) -> NodeCode:
 
 
 def _from_text(name: str, text: str) -> NodeCode:
-    """Load a Python or C++ node from its `NodeSources.text`."""
+    """Load a node from `text`, which is one Python file, or Python or C++ files packed as JSON."""
     if is_packed(text) and (sources := NodeSources.of(name, text)).main.endswith(CPP_FILES):
         from ringscope.nodes.cpp.code import from_sources
 

@@ -30,12 +30,12 @@ class MoreFiles(BaseException):
 
 
 class NodeFolder:
-    """The files that are known so far to belong to the node at `path`.
+    """Collects the files of the node at `path`. More may be found while the node is loading.
 
     Args:
         read: Returns the text of a Python file.
-        looked_at: Every path that could affect the node's contents is added to this set.
-        max_bytes: The maximum size of all files when they are packed into one text.
+        looked_at: A set to fill with the paths that the caller should watch for changes.
+        max_bytes: The size limit for a node with several files.
     """
 
     def __init__(
@@ -87,9 +87,10 @@ class NodeFolder:
         return sources
 
     def include(self, folders: Sequence[str]) -> None:
-        """Add entire `folders` to the node. Their paths are relative to its main file.
+        """Add `folders`, which are relative to the node's main file, with the files in them.
 
-        Raises `MoreFiles` if any folder is new, so that loading starts again.
+        Raises `MoreFiles` to restart loading if a folder is new, or `ScenarioError` if it is
+        missing.
         """
         new = [name for name in folders if name not in self._folders]
         for name in new:
@@ -110,10 +111,11 @@ class NodeFolder:
             raise MoreFiles
 
     def on_missing(self, parts: list[str], is_inside: bool) -> None:
-        """Search the user's folder for a module that the node imports but does not have yet.
+        """Search the user's folder for an imported module that is not among the collected files.
 
-        If the module is found, add it and raise `MoreFiles`, so that loading starts again. `parts`
-        is its name, split at the dots. `is_inside` means that the name is relative to `self.top`.
+        If it is found, add it and raise `MoreFiles` to restart loading. `parts` is the module's
+        name, split at the dots. `is_inside` means that the name is relative to the node's top
+        folder.
         """
         outline, known = self.outline, len(self.outline.modules)
         added = (entry for entry in sys.path if entry not in self._search_path)
@@ -131,9 +133,9 @@ class NodeFolder:
 
     @contextmanager
     def watching(self) -> Iterator[None]:
-        """Record which data files in or near the node's folder are read inside the block.
+        """Collect the data files in or near the node's folder that are read in the `with` block.
 
-        If any of them is new, add it to the node and raise `MoreFiles` at the end of the block.
+        If a file had not been collected before, raise `MoreFiles` at the end to restart loading.
         """
         real_open, opened, without_encoding = io.open, list[Path](), set[Path]()
 
@@ -162,7 +164,7 @@ class NodeFolder:
             raise MoreFiles
 
     def _imported_names(self) -> dict[str, str]:
-        """Return `outline.names`, without the folders from which nothing is imported."""
+        """Map each top-level name that the node imports from the user's files to its path."""
         files = self.outline.modules
         return {
             name: location

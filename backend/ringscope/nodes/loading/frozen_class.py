@@ -22,11 +22,11 @@ from ringscope.user_classes import closure_values, own_copies, own_members
 
 
 def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
-    """Copy `cls`, so that later notebook cells cannot change it. Return the copy and two texts.
+    """Copy `cls`, so that later notebook cells cannot change it.
 
-    The copy is a subclass with its own globals and with guards against endless loops. The texts are
-    fingerprints from which a digest is computed. The first describes the code and values of the
-    class, and the second describes the functions in its closures.
+    Returns `(copy, fingerprint of the class, fingerprint of the functions in its closures)`. The
+    fingerprints identify this version of the code. The copy is a subclass with its own globals and
+    with guards against endless loops.
     """
     freezer = _Freezer()
     members = {name: freezer.copy(name, value) for name, value in own_members(cls, Node).items()}

@@ -1,4 +1,4 @@
-"""Import a node's files from memory, as modules that no other node can import.
+"""Import a node's files from memory, under module names that are unique to its version.
 
 A helper `timing.py` becomes the module `raft@DIGEST.timing`, and only the node's own
 `import timing` resolves to it. Helpers of different nodes therefore never clash, and saving a file

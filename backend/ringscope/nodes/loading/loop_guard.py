@@ -1,6 +1,6 @@
-"""Compile a user's code so that an endless loop raises an error.
+"""Compile a user's code so that an endless `for` or `while` statement raises an error.
 
-Each loop counts its iterations. Unlike a time limit, this stops at the same point on every machine.
+The iterations are counted. Unlike a time limit, this stops at the same point on every machine.
 """
 
 import ast

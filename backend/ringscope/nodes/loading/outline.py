@@ -82,10 +82,10 @@ class Outline:
     def descend(
         self, location: str, parts: Sequence[str], is_folder: bool = False
     ) -> tuple[str, list[str]]:
-        """Find the file for the dotted name `parts` inside the module or package at `location`.
+        """Find and collect the file for the name `parts` in the package or module at `location`.
 
-        The file is added to `modules`. Returns it ("" if there is none) and the rest of `parts`.
-        `is_folder` means that `location` is a folder, even if `location.py` exists.
+        Returns the file ("" if none) and the unused parts: `["util", "Timer"]` may give
+        `("pkg/util.py", ["Timer"])`. With `is_folder`, a file `location.py` is ignored.
         """
         is_package = self._is_package(location)
         if not (is_package or is_folder) and self._has(f"{location}.py"):
@@ -101,9 +101,9 @@ class Outline:
         return file, [*parts]
 
     def lineage(self) -> list[str]:
-        """Return the files that define the last node class in `main` and its base classes.
+        """Return the user's files that define the node class and its base classes.
 
-        The list is empty if `main` defines no node.
+        The node class is the last one in the main file. The list is empty if there is none.
         """
         classes = [
             stmt for stmt in _statements(self._syntax[self.main]) if type(stmt) is ast.ClassDef

@@ -25,8 +25,8 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
         modules: The text of each source file, including `main`, by path.
         names: Maps each top-level import name to the path of its module or package, without `.py`.
         data: The contents of each other file that the node reads, by path.
-        folders: Maps each folder name in a `Program` class to the path of that folder.
-        listed: The directories in `folders`, with a trailing slash, and files too large for `data`.
+        folders: The paths of a `Program`'s `folder` and `libraries`, by their names in the class.
+        listed: Paths in these folders without stored content: directories (`logs/`) and big files.
     """
 
     main: str
@@ -75,7 +75,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def text(self) -> str:
-        """All files as one string: the source of a lone Python file, or a header and JSON."""
+        """The node as one string. A single Python file stays as it is; other nodes become JSON."""
         # An unpacked text is always read as Python.
         if self.is_one_file and not self.main.endswith(CPP_FILES):
             return self.modules[self.main]
@@ -83,7 +83,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def is_packed(text: str) -> bool:
-    """Return whether `text` is in the packed form of `NodeSources.text` instead of plain Python."""
+    """Return whether `text` holds a node's files packed as JSON, instead of plain Python source."""
     return text.startswith(_HEADER)
 
 

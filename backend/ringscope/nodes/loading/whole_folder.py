@@ -28,10 +28,10 @@ class FolderContent(NamedTuple):
 
 
 def read_folder(folder: Path, capacity: int) -> FolderContent:
-    """Read all Python files below `folder`, and as many small files as fit in `capacity` bytes.
+    """Read the Python files below `folder`, then as many small files as fit in `capacity` bytes.
 
-    The Python files count towards `capacity`. Raises `ScenarioError` if the folder cannot be read
-    or has too many files.
+    Hidden files, output, scenarios, tool folders and unreadable folders are skipped. Python files
+    count towards `capacity`. Raises `ScenarioError` for an unreadable file or for too many files.
     """
     try:
         paths = [*_paths(folder)]
@@ -73,5 +73,5 @@ def _is_foreign(folder: Path) -> bool:
 
 
 def _is_scenario(path: Path, content: bytes) -> bool:
-    """Detect a scenario file. Saving one beside a program must not change the program's digest."""
+    """Detect a scenario file, which is skipped so that saving one makes no new program version."""
     return path.suffix == ".conf" and b"MAX_NNB" in content.upper()

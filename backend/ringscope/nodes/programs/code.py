@@ -1,4 +1,4 @@
-"""`ProgramCode` is one version of a user's program, with deadlines derived from a trial run."""
+"""`ProgramCode` is one version of a user's program, with scenario defaults that fit its speed."""
 
 import re
 from collections.abc import Callable, Iterator, Sequence
@@ -42,7 +42,7 @@ _SLACK = 3
 class ProgramCode(NodeCode):
     """A user's `Program` subclass with the program's files.
 
-    Creating one may start a trial run, which measures the program's timing without faults.
+    Creating one may start a trial run, which measures the program's timing on a reliable network.
 
     Attributes:
         files: The same as `sources`, but never None.
@@ -50,7 +50,7 @@ class ProgramCode(NodeCode):
         pace: The results of the trial run.
         judges_lists: Whether the member list was identified reliably enough to be checked.
         unjudged: A message that explains why the member lists are not checked, and how to fix that.
-            It is "" if they are checked, or if the program is not a failure detector.
+            It is "" if they are checked, or if the class does not need that check.
     """
 
     language = "program"
@@ -126,7 +126,7 @@ class ProgramCode(NodeCode):
                 raise ScenarioError(f"{self.files.main}: in a Program, {fix}") from None
 
     def describe_build(self) -> str:
-        """Return a sentence with the results of the trial run, such as the length of a tick."""
+        """Return a sentence on the program's measured timing, such as "mp2: a tick is 100 ms." """
         pace = self.pace
         seen = [f"a tick is {pace.tick_ms} ms"]
         if pace.member_list not in ("", "view"):
@@ -147,9 +147,9 @@ class ProgramCode(NodeCode):
 
     @property
     def detects_within(self) -> tuple[int, int] | None:
-        """The ticks within which the first peer, and all peers, must remove a crashed peer.
+        """The deadlines in ticks for removing a crashed peer: (from one member list, from all).
 
-        None if the user's class does not set `detects_within`.
+        None if the user's class does not set a valid `detects_within`.
         """
         bounds = self.settings.detects_within
         return bounds and (self.ticks(bounds[0]), self.ticks(bounds[1]))
@@ -167,8 +167,7 @@ class ProgramCode(NodeCode):
     def _recovery_ticks(self) -> int:
         """The default number of ticks that the program gets to recover from faults.
 
-        A program with clients gets at least 300, because its delays for reconnecting are not
-        measured.
+        A program with clients gets at least 300, as we do not know how long it takes to reconnect.
         """
         if self.operations:
             return max(300, self.ticks(10), _SLACK * self.settle_ticks)
@@ -221,7 +220,7 @@ class ProgramCode(NodeCode):
             yield draws.draw(0, None)
 
     def _calls(self) -> Iterator[tuple[str, list[Any]]]:
-        """Yield the operations of `_requests` as (method name, arguments) pairs."""
+        """Yield random client operations as (method name, arguments) pairs."""
         workload = cast(DeclaredWorkload, self.workload)
         for op in self._requests():
             key = [op.key] if workload.has_keys else []
@@ -274,7 +273,7 @@ class ProgramCode(NodeCode):
             yield f"{name}: some peer never answers clients, so progress is not judged"
 
     def _default_scenario(self) -> str:
-        """Return the default scenario's text, with any client operations and usually one crash."""
+        """Return a scenario's text, with client operations and a crash if the program fits them."""
         first, gap = self.settle_ticks, dict(self.defaults)["OPERATION_TIMEOUT"]
         ticks = [first + n * gap for n in range(3)] + [first + 400 + n * 10 for n in range(5)]
         lines = [(tick, op.text) for tick, op in zip(ticks, self._requests(), strict=False)]

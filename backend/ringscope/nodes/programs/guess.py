@@ -32,7 +32,7 @@ _GROUP = re.compile(r"\[[^\n]*\.(?:edu|org|com|net|local)[^\n]* in range\(1, ?(\
 
 
 class Guess(NamedTuple):
-    """One guessed setting of the class, with its value as Python source and the reason for it."""
+    """A setting for a generated `Program` class, guessed from the code. `value` is source text."""
 
     name: str
     value: str
@@ -43,7 +43,7 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     """Return the source of a `Program` class for the program in `folder`, and the guesses in it.
 
     `named` is the path to write as the class's `folder` setting. Raises `ScenarioError` if the
-    folder has no Python file.
+    folder has no Python file, apart from files that import Ringscope.
     """
     files = read_folder(folder, 1_000_000).files
     texts = {
@@ -97,9 +97,9 @@ def _without_comments(text: str) -> str:
 
 
 def _is_data(path: Path, source: str) -> bool:
-    """Return whether the program `source` probably reads the data file `path`.
+    """Return whether the program with the text `source` probably reads the data file `path`.
 
-    Other files, such as a README, are skipped because they may name unrelated hosts.
+    We search such files for the peers' host names. A README, for example, may name other hosts.
     """
     is_likely = path.name in source or re.search("host|peer|node|member|conf|intro", path.stem)
     return bool(is_likely) and path.suffix not in (".py", ".md")

@@ -1,4 +1,4 @@
-"""One incarnation of a program's peer, from start to crash, as a series of requests and replies."""
+"""Control the process in which one peer runs a user's program, from its start to its crash."""
 
 import marshal
 from collections.abc import Mapping, Sequence
@@ -120,12 +120,13 @@ class Incarnation:
     def turn(
         self, tick: int, skew: int, packets: list[tuple[int, RawPacket]], requests: list[Any]
     ) -> tuple[int | None, list[Step]]:
-        """Run the peer for one tick. Return its next wake-up tick (or None) and the steps it took.
+        """Run the peer for one tick. Return its next wake-up tick (or None) and a log of its work.
 
         Args:
             skew: The offset of the peer's wall clock, in ticks.
             packets: The `(sender, packet)` pairs that arrive in this tick.
-            requests: `(client, operation, arguments)` triples. "leave" and "kill" have client 0.
+            requests: `(client, operation, arguments)` triples. `(0, "leave", [])` makes the peer
+                leave the group, and `KILL` kills its program.
         """
         wake, steps = self._ask((tick, skew, packets, requests))
         return wake, steps
@@ -136,15 +137,16 @@ class Incarnation:
         return disk
 
     def close(self) -> None:
-        """Stop the peer's process. A later request that is not cached starts a new one."""
+        """Stop the peer's process. A new one is started automatically if it is needed again."""
         if self._process:
             self._process.close()
         self._process, self._done = None, 0
 
     def repeat(self, machine: Machine) -> None:
-        """Check that the program is deterministic, by replaying all requests on another `machine`.
+        """Check that the peer is deterministic, by replaying its inputs in a new process.
 
-        Memory addresses differ there. Raises `ScenarioError` if the peer behaves differently.
+        `machine` starts that process. It should be a new one, so that objects get other memory
+        addresses. Raises `ScenarioError` if the peer behaves differently.
         """
         self.close()
         self._catch_up(machine)
@@ -168,10 +170,9 @@ class Incarnation:
         return answer
 
     def _catch_up(self, machine: Machine | None = None) -> Process:
-        """Return the peer's process, after replaying the requests that it has not yet seen.
+        """Return the peer's process, after replaying any earlier inputs that it has not received.
 
-        It has missed those that the cache answered. If there is no process yet, one is started on
-        `machine`, or else on the default machine.
+        If there is no process yet, one is started on `machine`, or else on the default machine.
         """
         if self._process is None:
             version = self._version
@@ -188,7 +189,7 @@ class Incarnation:
         return self._process
 
     def _compare(self, request: Any, *replies: Any) -> None:
-        """Raise `ScenarioError` if two replies to a turn differ in anything but printed output."""
+        """Raise `ScenarioError` if a replayed tick differs from the original, except in prints."""
         if type(replies[1]) is str:
             raise ScenarioError(replies[1])
         first, second = (

@@ -67,9 +67,9 @@ def _family(reference: str) -> str:
 
 
 def folders_of_siblings(reference: str) -> list[Path]:
-    """Return the temporary folders of other worker processes that run the program `reference`.
+    """Return the temporary folders of other workers that run the same version of a program.
 
-    These folders contain cached replies of peers, which this process can reuse.
+    `reference` is the version's `name@digest`. The folders hold cached results that can be reused.
     """
     family, top = _family(reference), gettempdir()
     with suppress(OSError):
@@ -149,7 +149,7 @@ _MACHINES: dict[tuple[str, int], Machine] = {}
 
 
 def machine_of(reference: str, sources: NodeSources, settings: Settings) -> Machine:
-    """Return the cached `Machine` for a program version, creating it if necessary."""
+    """Return the cached launcher of peer processes for the program version `reference`."""
     key = reference, os.getpid()
     machine = _MACHINES.pop(key) if key in _MACHINES else Machine(reference, sources, settings)
     _MACHINES[key] = machine

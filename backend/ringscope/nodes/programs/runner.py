@@ -24,8 +24,8 @@ class ProgramRunner(NodeRunner):
 
     Attributes:
         node: A local object with the peer's member list and the values that `Program.view` returns.
-        is_running: Whether the peer has reported such values yet.
-        files: The changed files from before a crash, with which the program starts.
+        is_running: Whether `Program.view` has returned its first result.
+        files: The files that the peer wrote before its last crash. It gets them back on restart.
     """
 
     def __init__(self, host: Any, peer: int) -> None:
@@ -46,10 +46,7 @@ class ProgramRunner(NodeRunner):
 
     @property
     def is_idle(self) -> bool:
-        """Whether a peer that is leaving may be stopped, because it has exited or its time is up.
-
-        It is also True for a peer that has not been asked to leave.
-        """
+        """Whether the peer may be stopped. It is False while the program is still busy leaving."""
         return self._has_ended or self._now >= (self._leaves_until or 0)
 
     @property
@@ -157,7 +154,7 @@ class ProgramRunner(NodeRunner):
         return sent
 
     def _show(self, view: dict[Any, Any]) -> None:
-        """Copy the entries of `view` to the node's attributes, and delete those that are gone."""
+        """Store a result of `Program.view` as the node's attributes, replacing the last one."""
         shown = {str(name): value for name, value in view.items() if name not in Node.__slots__}
         for name in self._shown - {*shown}:
             del vars(self.node)[name]

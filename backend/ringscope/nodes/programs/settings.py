@@ -50,8 +50,8 @@ class Settings(NamedTuple):
 def settings_of(file: str, members: Mapping[str, Any]) -> Settings:
     """Read the settings from `members`, the attributes of a `Program` subclass in `file`.
 
-    Raises `ScenarioError` if a setting is invalid. An invalid `detects_within` is reported in
-    `bounds_errors` instead.
+    Raises `ScenarioError` for an invalid setting, except for the setting `detects_within`. Its
+    errors are returned in `Settings.bounds_errors`, so that old stored runs still open.
     """
     try:
         return _settings(members)

@@ -1,8 +1,8 @@
 """Cache the replies from the processes of a user's program. This cache is called the *tape*.
 
-A peer's reply depends only on the requests that it has received since it started. All runs can
-therefore share one tape, and a process is needed only for a reply that is not cached. A server
-executes a run in one worker and inspects past ticks in others, so the workers also read each
+A peer's reply depends only on how it was started and on the requests that it has received since.
+Runs can therefore share one tape, and a process is needed only for a reply that is not cached. A
+server executes a run in one worker and inspects past ticks in others, so the workers also read each
 other's replies from files.
 """
 
@@ -22,9 +22,9 @@ _FILE = "tape"
 
 
 class Tape:
-    """A size-limited cache of the replies from peers' processes.
+    """Caches what a program's peers did in each tick, so that a repeated run needs no processes.
 
-    The key of a reply is a digest of all requests that the peer has received so far.
+    Each result, or *reply*, is keyed by a hash of the peer's inputs up to that tick.
     """
 
     def __init__(self) -> None:
@@ -41,7 +41,7 @@ class Tape:
             self._size -= len(self.replies.popitem(last=False)[1]) + _OVERHEAD_BYTES
 
     def read(self, folders: Iterable[Path]) -> None:
-        """Load new replies from each folder's `TapeFile`, which may be incomplete or missing."""
+        """Add the new entries from the cache files that other workers have written in `folders`."""
         for folder in folders:
             with suppress(OSError), open(folder / _FILE, "rb") as file:
                 if os.fstat(file.fileno()).st_uid != os.geteuid():
@@ -56,7 +56,7 @@ class Tape:
 
 
 class TapeFile:
-    """A size-limited file in `folder`, from which other workers can read peers' cached replies."""
+    """A size-limited file in `folder` that shares cached results of ticks with other processes."""
 
     def __init__(self, folder: Path) -> None:
         self._fd = os.open(folder / _FILE, os.O_WRONLY | os.O_CREAT, 0o600)

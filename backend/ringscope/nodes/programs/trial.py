@@ -45,9 +45,10 @@ class Pace(msgspec.Struct, frozen=True):
     A duration is in ticks, or None if the event did not happen.
 
     Attributes:
-        settled: The time until all member lists were complete, or all peers had answered a client.
-        detected: The time from a crash until no member list contained the crashed peer.
-        answered: The longest time that a client waited for an answer, preferably after start-up.
+        settled: The start-up time. With clients, it ends when each peer has answered one. Without
+            clients, it ends when the member lists are complete.
+        detected: The time from a crash until the other peers had all removed the crashed peer.
+        answered: The longest wait of a client. Waits during start-up are normally left out.
         member_list: The name of the variable that holds the member list. It is "view" if the method
             `view` returns the list, and "" if there is none.
         is_steady: Whether the member lists kept their live members after all peers had started.
@@ -56,7 +57,7 @@ class Pace(msgspec.Struct, frozen=True):
             some kind of operation was never answered.
         has_connections: Whether the program used a socket that would notice a killed peer.
         needs_kill: Whether the lists dropped a killed peer, but kept a peer that lost power.
-        refusal: Why the program gets no verdict under the newest rules, or "" if it gets one.
+        refusal: A message if Ringscope cannot simulate the program properly, and otherwise "".
     """
 
     tick_ms: int
@@ -168,12 +169,11 @@ class _Trial:
         return ceil(seconds * 1000 / self._tick_ms)
 
     def play(self, kills: bool, gives_up: bool = False) -> Pace:
-        """Let the group form, crash a peer, and return the measurements.
+        """Start the peers and crash one. Return how long start-up and detecting the crash took.
 
         Args:
             kills: Kill the peer's process instead of cutting its power.
-            gives_up: Return an empty `Pace` early if no complete and stable member list forms. This
-                is ignored for a program with clients.
+            gives_up: Stop early if a program without clients forms no complete, stable member list.
         """
         started = self._ticks(starts_at(self._version, len(self._peers)))
         quiet, limit = self._ticks(_QUIET_SECONDS), started + self._ticks(_SETTLE_SECONDS)
@@ -202,10 +202,10 @@ class _Trial:
         return pace
 
     def find_harmful_limit(self, pace: Pace) -> str:
-        """Return a message if a feature that Ringscope lacks seems to have broken the program.
+        """Return a message if an unsupported call, such as multicast, seems to break the program.
 
-        This is assumed if the program tried to use such a feature, and then sent nothing or never
-        finished starting up. Otherwise return "".
+        We assume so if the program made such a call, and then sent nothing or never finished
+        starting up, according to the measurements in `pace`. Otherwise return "".
         """
         has_job = self._has_clients or pace.member_list or self._member_list not in ("", "*")
         is_silent = len(self._peers) > 1 and not pace.kinds
@@ -234,7 +234,7 @@ class _Trial:
         return is_formed and self._now > self._grown + quiet
 
     def _is_named(self, name: str) -> bool:
-        """Return whether the variable `name` is declared or named as a member list."""
+        """Return whether the user chose the member list explicitly, or `name` contains "member"."""
         return (
             name == "view" or "member" in name.lower() or bool(self._version.settings.member_list)
         )
@@ -250,11 +250,10 @@ class _Trial:
         return name != "view", name not in self._complete, *doubts, self._losses[name]
 
     def _crash(self, names: list[str], victim: int, kills: bool) -> dict[str, int]:
-        """Crash the peer `victim`, and measure how many ticks the other peers take to remove it.
+        """Crash the peer `victim`. Return the ticks until the others removed it, for each variable.
 
-        `names` has the variables that may be the member list, the likeliest first. The result maps
-        each variable that lost `victim` on all peers to that time. `kills` kills the process
-        instead of cutting the power.
+        `names` lists the program's variables to watch. The measurement ends once the first of them
+        has dropped `victim`. `kills` kills the process instead of cutting the power.
         """
         since, detected, requests = self._now, dict[str, int](), [(victim, KILL)] * kills
         if not kills:
@@ -287,10 +286,10 @@ class _Trial:
             yield peer, (len(self._clients), kind, arguments)
 
     def _answer_times(self) -> tuple[int | None, int | None]:
-        """Return two times in ticks: until every peer had answered a client, and the longest wait.
+        """Return (the tick by which each peer had answered a client, the longest wait in ticks).
 
-        The first is None if some peer has never answered. The second ignores waits during start-up,
-        if there are later ones.
+        The first is None if a peer has never answered. Waits during start-up count only if there
+        are no others.
         """
         first: dict[int, int] = {}
         for client, waited in self._waited.items():

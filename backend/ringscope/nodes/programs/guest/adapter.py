@@ -17,7 +17,7 @@ class RefusedError(Exception):
 
 
 class Program:
-    """The base class of the user's `ringscope.Program` subclass inside a peer's process."""
+    """Replaces `ringscope.Program` in a peer's process, and implements helpers such as `find`."""
 
     command: Any
     types: Any = ""
@@ -70,7 +70,7 @@ class Program:
         raise RefusedError
 
     def leave(self) -> None:
-        """Make the program leave its group, by typing the text in `leaves`."""
+        """Make the program leave, by sending the user's `leaves` setting to its standard input."""
         self.type(self._text(self.leaves))
 
     def _text(self, setting: Any) -> str:
@@ -87,7 +87,7 @@ class Program:
 
 
 class _Anything(ModuleType):
-    """A dummy `ringscope` module. Every attribute except `Program` returns the dummy itself.
+    """A dummy `ringscope` module. It has `Program`, and other public names return the dummy itself.
 
     It lets the user's file mention names such as `Assumptions`, which a peer does not need.
     """

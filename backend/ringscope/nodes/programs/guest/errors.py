@@ -56,9 +56,9 @@ def mark_exempt(error: OSError, sentence: str) -> OSError:
 
 
 def mark_exempt_since_rules_10(error: OSError, sentence: str) -> OSError:
-    """Mark `error` as not the program's fault if the run uses rules 10 or later, and return it.
+    """Mark `error` as not the program's fault, unless an old run is being replayed, and return it.
 
-    If a marked exception is not handled, the run ends with the message `sentence`.
+    Old runs use simulation rules before version 10. `sentence` is shown if the error is unhandled.
     """
     return mark_exempt(error, sentence) if RULES.is_faithful else error
 

@@ -44,12 +44,12 @@ class RefusedLibraryError(ImportError):
 
 
 class Guard:
-    """Blocks access to the real system, by means of an audit hook and an import hook.
+    """Keeps the user's program away from the real system, with an audit hook and an import hook.
 
     Attributes:
-        is_on: Whether the audit hook is active. It is off while the template process forks peers.
+        is_on: Whether the audit hook is active. It is off while Ringscope itself forks the peers.
         folders: The folders in which the program may modify files.
-        left_out: The program's files that were too large to be copied.
+        left_out: The files that were too large to give to the peer. Reading one is rejected.
         virtual_files: The file descriptors of the virtual sockets and of standard input.
     """
 

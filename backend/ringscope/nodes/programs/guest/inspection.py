@@ -120,8 +120,7 @@ def _words(value: Any, depth: int = 3) -> list[Any]:
 class MemberLists:
     """Reads member lists from the program's variables.
 
-    `name` is the variable to read. With "*", every variable whose name suggests a member list is
-    read.
+    `name` is the variable to read. With "*", likely variables such as `members` are searched for.
     """
 
     def __init__(self, name: str) -> None:

@@ -1,11 +1,10 @@
-"""Collect the records that a peer reports to Ringscope, and send them through a pipe.
+"""Collect what a peer's program does, and send it to Ringscope through a pipe.
 
-Each request and reply is a four-byte length, followed by a value in `marshal` format. The reply to
-a turn is `(wake, steps)`, where `wake` is the tick of the next turn. A step is
-`(cause, number, threads, records)`, and covers one packet, one client request or a part of the
-remaining tick. A record is a tuple that starts with a tag, such as "sent".
+Each thing that happens is a *record*, a tuple such as `("printed", "hello")`. After each tick, the
+peer sends its records, grouped by their cause: a packet, a client request or the passing of time.
+A message in the pipe is a four-byte length, followed by a value in `marshal` format.
 
-This module also has the functions that report features which the virtual system does not support.
+This module also has the functions that report features which Ringscope cannot simulate.
 """
 
 import marshal
@@ -204,10 +203,10 @@ def unsupported_with_note(action: str, fix: str = _DEFAULT_FIX) -> NoReturn:
 
 
 def tolerate(action: str) -> None:
-    """Let the program perform `action` on the real system, because it cannot be simulated.
+    """Allow `action`, which Ringscope cannot simulate, for the user's code but not for libraries.
 
-    If the user's own code is calling, a note is reported. If a library is calling, this raises
-    `UnsupportedError`. Under simulation rules before version 10, neither happens.
+    The user gets a warning, and a library gets `UnsupportedError`. Old runs (simulation rules
+    before version 10) allow the action silently for both.
     """
     if RULES.is_faithful and not is_called_by_user():
         raise UnsupportedError(describe_limit(action))

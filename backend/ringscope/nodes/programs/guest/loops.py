@@ -1,11 +1,11 @@
 """Compile the user's files with hooks that make a program run in simulated time and repeatably.
 
 - Simulated time passes only while threads wait, so a busy loop would stop the clock. Each `while`
-  loop therefore calls a hook. If its variables are the same in two consecutive iterations without a
-  wait, the loop is *polling*, and its thread sleeps until something may have changed.
+  loop therefore calls a hook. If the hook finds that the loop neither waits nor changes its
+  variables, the loop is *polling*, and its thread sleeps until something may have changed.
 - The default hash depends on memory addresses, which would change the order of sets between runs.
   The user's classes therefore get serial numbers as hashes.
-- Each `except` clause calls a hook, so that it cannot hide a limit of the virtual system.
+- Each `except` clause calls a hook, which warns if the error came from an unsupported feature.
 """
 
 import ast
@@ -64,9 +64,9 @@ def _is_own_class(kind: Any) -> bool:
 
 @cache
 def _change_indicator(kind: Any) -> str:
-    """Return how `_state` detects a change in a value of the type `kind`.
+    """Return what to compare to see whether a value of the type `kind` has changed.
 
-    For example, the result is "length" for a list. It is "" if such values are ignored.
+    The result is "value", "rounded", "length", "variables", "module", or "" to ignore the value.
     """
     if kind in (int, str, bytes, bool, float, ModuleType):
         return {float: "rounded", ModuleType: "module"}.get(kind, "value")
@@ -173,7 +173,7 @@ class _Hooks(ast.NodeTransformer):
 
 
 class Compiler:
-    """Compiles the user's files, adding hooks to `while` loops, `except` clauses and classes.
+    """Compiles the user's files, with hooks that detect busy loops and make hashes repeatable.
 
     `roots` lists the folders with the user's code, and `cache` is the folder for compiled files.
     """

@@ -85,7 +85,7 @@ class End:
         return self.options.get(name, DEFAULTS[name]) if NETWORK.is_faithful else DEFAULTS[name]
 
     def on_option(self) -> None:
-        """Called after a socket option has changed."""
+        """React to a changed socket option. This does nothing for UDP, and TCP overrides it."""
 
     def take_error(self) -> int:
         """Return and clear the socket's pending `errno` value, which is 0 if there is no error."""
@@ -152,10 +152,10 @@ class Network:
         owners: If all peers share one host, the peer for each declared port. Otherwise empty.
         open: The open sockets, by file descriptor.
         bound: The bound sockets, by `(socket type, port)`.
-        closed_at: Maps each closed, automatically chosen UDP port to the line that had opened it.
+        closed_at: For warnings about late replies: the `file:line` that used each closed UDP port.
         is_up: Whether the program has started, so that its ports are expected to be open.
         lacks: The message and location of a failed attempt to open an IPv6 socket, if any.
-        is_faithful: False under simulation rules before version 10, whose runs must not change.
+        is_faithful: Whether to follow Linux closely. It is False when replaying old runs.
     """
 
     def __init__(self) -> None:
@@ -173,7 +173,7 @@ class Network:
         self.lacks: tuple[str, str] | None = None
 
     def configure(self, setup: dict[str, Any]) -> None:
-        """Set this peer's number, the rules, and the names, addresses and ports of all peers."""
+        """Read this peer's number and the names, addresses and ports of the peers from `setup`."""
         self.me, self.size = setup["id"], len(setup["peers"])
         self.is_faithful = RULES.is_faithful = "is_faithful" in setup
         self.hosts, self.ips = (dict(enumerate(setup[name], 1)) for name in ("hosts", "ips"))
@@ -233,10 +233,10 @@ class Network:
         return next(filter(None, others), port % _PORT_MODULUS if port >= 32768 else self.me)
 
     def misses(self, type: int, ip: str, port: int) -> bool:
-        """Return whether a packet that this peer sends to itself would use the wrong address.
+        """Return whether `ip` is local, but this peer's `port` is bound to a different address.
 
-        An example is sending to 127.0.0.1 when `port` is bound to 10.0.0.1. The user then gets a
-        note. This is always False under simulation rules before version 10.
+        A packet then does not arrive, and the user gets a warning. Old runs (simulation rules
+        before version 10) skip this check.
         """
         end = self.bound.get((type, port))
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:

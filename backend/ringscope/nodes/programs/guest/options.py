@@ -70,9 +70,9 @@ def check_flags(flags: int, is_stream: bool) -> None:
 
 
 def name_of(level: int, number: int) -> str:
-    """Return the name of a socket option, and report a note if the option is not supported.
+    """Return the name of a socket option, and warn the user if Ringscope ignores the option.
 
-    Options for joining a multicast group are rejected with `unsupported_with_note`.
+    Joining a multicast group ends the run, or raises `UnsupportedError` if a library tries it.
     """
     name = _NAMES.get((index(level), index(number)), f"{number} of level {level}")
     if name in ("IP_ADD_MEMBERSHIP", "IP_ADD_SOURCE_MEMBERSHIP"):

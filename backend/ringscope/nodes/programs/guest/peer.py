@@ -227,14 +227,13 @@ class Peer:
     def turn(
         self, tick: int, skew: int, packets: list[tuple[int, Packet]], requests: list[Any]
     ) -> tuple[int | None, list[tuple[Any, ...]]]:
-        """Run the program for one tick. Return the tick of its next turn (or None), and its steps.
-
-        A step records what the program did for one packet, one request or a part of the tick.
+        """Run the program for one tick. Return its next wake-up tick (or None) and what it did.
 
         Args:
             skew: The offset of the peer's wall clock, in ticks.
             packets: The `(sender, packet)` pairs that arrive in this tick.
-            requests: `(client, operation, arguments)` triples. "leave" and "kill" have client 0.
+            requests: `(client, operation, arguments)` triples. `(0, "leave", [])` makes the peer
+                leave the group, and `(0, "kill", [])` kills its program.
         """
         length, scheduler = self._length, SCHEDULER
         scheduler.now, scheduler.skew = max(scheduler.now, tick * length), skew * length
@@ -311,7 +310,7 @@ class Peer:
         SCHEDULER.ran.clear()
 
     def _look(self) -> None:
-        """Report the result of the user's `view` and the member lists, if they have changed."""
+        """Send Ringscope the member lists and the dashboard's values, if they have changed."""
         lists = self._lists.read() if self._setup["member_list"] else {}
         try:
             view = dict(self._adapter.view())

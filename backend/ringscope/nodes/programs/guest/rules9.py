@@ -13,7 +13,7 @@ _BUFFER_BYTES = 212_992
 
 
 def set_option(end: End, level: int, number: int, value: Any) -> None:
-    """Store a socket option without validating it. Only port reuse and broadcast have an effect."""
+    """Store a socket option unchecked. Port reuse and broadcast work, and multicast is rejected."""
     if (level, number) == (_socket.IPPROTO_IP, _socket.IP_ADD_MEMBERSHIP):
         unsupported("use multicast")
     end.options[f"{level}/{number}"] = value
@@ -49,6 +49,6 @@ def getaddrinfo(host: Any, port: Any, family: int, type: int, flags: int) -> lis
 
 
 def find_host(name: str) -> tuple[str, list[str], list[str]]:
-    """Return `(host, aliases, addresses)` like `gethostbyaddr`, even for an unknown address."""
+    """Look up a host name or IP address like `gethostbyaddr`. An unknown IP is its own name."""
     peer = NETWORK.peer_at(ip := NETWORK.resolve(name))
     return "localhost" if ip == LOOPBACK else NETWORK.hosts.get(peer, name), [], [ip]

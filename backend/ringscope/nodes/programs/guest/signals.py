@@ -36,7 +36,7 @@ def _set_handler(number: int, handler: Any) -> Any:
 
 
 def send(*_: object) -> None:
-    """Reject the call as unsupported. This replaces every function that sends a signal."""
+    """Reject the call as unsupported. This replaces functions such as `signal.raise_signal`."""
     unsupported_with_note("get signals")
 
 

@@ -116,10 +116,9 @@ def _new_end(family: int, type: int, proto: int) -> End:
 
 
 class Socket:
-    """The virtual base class of `socket.socket`, which replaces `_socket.socket`.
+    """A simulated socket. It replaces `_socket.socket`, so Python's `socket.socket` extends it.
 
-    Its methods call each other as `Socket.method(self)`, so that a subclass's overrides are
-    bypassed.
+    Its methods call each other as `Socket.method(self)`, to bypass the overrides of a subclass.
     """
 
     __slots__ = ("_end", "_kind", "timeout")

@@ -77,7 +77,7 @@ def _set(owner: Any, /, **values: Any) -> None:
 
 
 def _deny(action: str) -> NoReturn:
-    """Report a note and raise `EPERM`, like a system call that needs administrator rights."""
+    """Warn the user that `action` is unsupported, and raise `EPERM` as if it needed root rights."""
     note_limit(describe_limit(action))
     raise failure(errno.EPERM)
 

@@ -68,7 +68,7 @@ class Stream(End):
         return readable | writable | hung_up | (ERROR if self.error else 0)
 
     def room(self) -> int:
-        """Return the free space in the send buffer, in bytes. Before rules 10 it is unlimited."""
+        """Return the free bytes in the send buffer. When replaying old runs, there is no limit."""
         if not NETWORK.is_faithful:
             return sys.maxsize
         return _SEND_BUFFER_BYTES - (

@@ -25,13 +25,13 @@ _NEVER_PRELOADED = ("antigravity", "this", "ringscope", "__main__", "tkinter", "
 
 
 def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: list[str]) -> None:
-    """Install the virtual system, then fork a peer for each pipe received on `channel_fd`.
+    """Switch to simulated sockets and clocks, then fork a peer for each pipe from `channel_fd`.
 
     Args:
         root: The temporary folder for the files of all peers. It is deleted at the end.
-        patience: The maximum real time for one turn, in seconds.
+        patience: The real seconds that a peer may take to run one tick.
         roots: The folders with the user's code.
-        scripts: The user's files whose libraries are imported before forking.
+        scripts: The program's main files. Their libraries are imported in advance, to save time.
     """
     pid = os.getpid()
     channel, alarm, children = _socket.socket(fileno=channel_fd), signal.alarm, set[int]()
