@@ -25,8 +25,8 @@ class Recording:
     `crashes` lists the crashes of the student's code, in order.
 
     Args:
-        tick: The tick that will be passed to `stop_at_turn`, if any.
-        message: The id of the message that `stop_at_message` should find, if any.
+        tick: The tick in which the debugger should stop, or None.
+        message: The id of the message at which the debugger should stop, or None.
 
     Raises:
         QueryError: If the peers do not run C++, or if `message` is not a valid id.
@@ -109,7 +109,7 @@ class Recording:
         return Stop(tick, peer, _method(max(calls, key=_interest).name if calls else usual))
 
     def stop_at_message(self) -> Stop:
-        """Return a breakpoint where the message passed to the constructor is received.
+        """Return a breakpoint where a peer receives the `message` chosen in `Recording(...)`.
 
         If the message is never received, the breakpoint is where it is sent. Raises `QueryError` if
         the student's code sent no such message.

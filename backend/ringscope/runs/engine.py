@@ -117,7 +117,7 @@ class RunEngine:
             self._crash_ticks.append(event.tick)
 
     def report_prints(self) -> None:
-        """Start recording what nodes print in the history, so that the dashboard can show it."""
+        """Start recording the nodes' printed output, so that the dashboard can show it."""
         self.cluster.hosting.reports_prints = True
 
     def inject(self, line: str) -> None:
@@ -171,8 +171,8 @@ class RunEngine:
     def grade(self, tick: int, injected: bool) -> RunGrade:
         """Return the grade after `tick` ticks.
 
-        Pass `injected` if a user added actions during the run. The grade's note then says that the
-        course's rules do not cover them, unless it has to warn of too many crashes.
+        `injected` says whether a user added actions during the run. It affects only the grade's
+        `note`.
         """
         final = tick >= self.cluster.ticks
         scenario = self.cluster.scenario
@@ -223,10 +223,10 @@ class RunEngine:
         return self._results[lines]
 
     def _results_at_end(self, has_ended: bool) -> list[OfficialResult]:
-        """Return the results of the membership test for a group too large to be graded live.
+        """Return the membership test's results for a large group, whose full log is not kept.
 
-        All results are pending until the run ends. Then the run is repeated with a full log. A very
-        large group is graded from counts of log lines instead.
+        They are pending until the run ends. Then the run is repeated to get the log. Above
+        `MAX_MEMBERSHIP_PEERS` peers, they are computed from counters instead.
         """
         scenario = self.cluster.scenario
         if not has_ended:

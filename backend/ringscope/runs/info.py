@@ -55,13 +55,13 @@ class NodeInfo(msgspec.Struct, frozen=True):
         operations: The kinds of client operations that the node handles.
         messages: The kinds of messages that the node handles.
         uses_ring: Whether the node places keys on the ring.
-        lists: Whether the node or a built-in protocol keeps the member lists. Null if neither does.
+        lists: Who keeps the member lists: the `node`, a built-in `protocol`, or null for nobody.
         gossip: The kinds of the node's messages that belong to the membership layer.
         source: The file or folder of the code.
         title: The display name of the code.
         shows_variables: Whether its variables can be read before and after each handler.
         writes_log: Whether it writes the dbg.log lines about members and results itself.
-        tick_ms: The length of a tick in milliseconds for an ordinary program, else null.
+        tick_ms: Milliseconds per tick if the code is a program that uses sockets, else null.
         can_be_graded: Whether any of the course's scenarios apply to the node.
         has_steps: Whether a peer can be crashed in the middle of a handler.
         ring_size: The number of positions in its `RingLayout`, or null if it has no layout.
@@ -93,9 +93,8 @@ class ActionInfo(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         verb: The words that its line begins with, such as `FAIL` or `PARTITION HALVES`.
         peers: The peers that it names.
-        words: A phrase to follow "You", such as "crashed peer 3".
-        deed: That phrase without the peers, for joining actions as in "crashed peers 3 and 5". It
-            is empty if the action cannot be joined with others.
+        words: What the action did, such as "crashed peer 3".
+        deed: `words` without the peers at its end, such as "crashed". It may be empty.
         text: Its line without the tick.
         until: The tick at which a lasting fault ends by itself, if any.
         is_fault: True for a fault, and false for a client operation.

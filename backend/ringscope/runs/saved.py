@@ -66,8 +66,8 @@ class SaveError(ValueError):
 class SavedOtherRun(msgspec.Struct, frozen=True):
     """A "what if" version of a saved run, without the faults that caused some problem in it.
 
-    `pictures` holds snapshots in the same format as in `SavedRun`. It covers only the ticks that
-    the problem's explanation mentions.
+    `pictures` holds snapshots as in `SavedRun`, but only for the start and the ticks that matter to
+    the problem.
     """
 
     history: History
@@ -140,10 +140,9 @@ def _with_other_runs(
     history: History,
     yield_now: Callable[[], object],
 ) -> tuple[dict[str, Explanation], dict[str, SavedOtherRun]]:
-    """Compute "what if" runs, which leave out the causes that the explanations in `why` name.
+    """Compute up to `MAX_OTHER_RUNS` "what if" runs, each without the causes of one problem.
 
-    At most `MAX_OTHER_RUNS` are computed. Returns a copy of `why` in which `other_run` holds the
-    scenario text of each such run, and the runs by that text.
+    Returns a copy of `why` whose explanations refer to these runs, and the runs by scenario text.
     """
     ends = {op.transaction: op.ended for op in history.operations}
     confs: dict[tuple[str, ...], str] = {}  # The scenario text for each set of causes.

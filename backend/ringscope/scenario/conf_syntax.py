@@ -1,7 +1,7 @@
 """Parse the strict ("plain") syntax of a `.conf` into `KEY: value` pairs and `AT` lines.
 
-The course's program reads its five settings with `fscanf`-style scans, so we accept everything that
-it does. Any white space or none may follow the colon, a value may be on the next line, and
+The course's program reads its five settings with `fscanf`-style scans, so we accept the same
+layouts. Any white space or none may follow the colon, a value may be on the next line, and
 `MAX_NNB: 10CRUD_TEST: READ` is two pairs. We also accept settings in any order, `#` comments, blank
 lines, a byte order mark, and timeline lines, which begin with `AT`.
 
@@ -265,7 +265,7 @@ def _without_value(name: str, settings: Mapping[str, Setting]) -> ScenarioError:
 
 
 def _stray_text_error(text: str, position: int, settings: Mapping[str, Setting]) -> ScenarioError:
-    """Return the error for text that is neither a pair nor an `AT` line."""
+    """Return the error for text that is neither a known `KEY: value` nor an `AT` line."""
     keylike = _KEYLIKE.match(text, position)
     word = text[position : _end_of_word(text, position)]
     if word in settings and not (keylike and suggest_key(keylike[1], settings)):

@@ -98,10 +98,9 @@ def _deletes(pairs: list[tuple[str, str]], tick: int) -> list[Action]:
 def _failing_replicas(
     kind: type[ClientOperation], key: str, value: str | None, invalid_value: str | None, delay: int
 ) -> list[Action]:
-    """Return the course's READ or UPDATE test, which uses one key while its replicas crash.
+    """Return the course's READ or UPDATE test, which uses `key` while its replicas crash.
 
-    The test ends with an operation on a key that does not exist, with `invalid_value`. All ticks
-    are shifted by `delay`. The operations are the course's steps 1, 2, 3.1, 3.2, 4 and 5.
+    The last operation uses a missing key and `invalid_value`. All ticks are shifted by `delay`.
     """
     first, second, third, repaired, last = (tick + delay for tick in TEST_TICKS)
 

@@ -1,8 +1,7 @@
 """Warn about parts of a scenario that are valid but do not have the effect that they suggest.
 
 An example of such an "idle word" is `FANOUT: 5` for a node that never reads that setting. This
-module finds the cases that are visible before a run. The verdict `faults` reports those that only a
-run reveals.
+module checks before the run. `history.properties.faults` finds further cases during the run.
 """
 
 import re
@@ -45,7 +44,7 @@ _CONSTANTS = {
 
 
 class IdleWords(NamedTuple):
-    """Finds the settings and timeline words of a scenario that have no effect, and writes notes.
+    """Builds warnings about the settings and `AT` lines of a scenario that have no effect.
 
     Attributes:
         offered: The features that the peers support.
@@ -64,11 +63,11 @@ class IdleWords(NamedTuple):
         return [f"sets {name}, {unread[name]}" for name in names if name in unread]
 
     def note_all(self, given: Collection[str], noted: Collection[int]) -> list[str]:
-        """Return notes on the settings and actions that lack the effect they suggest.
+        """Return warnings such as "sets FANOUT, which raft never reads", for the whole scenario.
 
-        `given` are the names of the settings in the text. `noted` are the numbers of the lines that
-        already have a note. Each note is shown after the file's name, as in "sets FANOUT, which
-        ...".
+        Args:
+            given: The names of the settings in the scenario's file.
+            noted: The lines that already have a warning. They get none about an unused value.
         """
         first: dict[str, int] = {}
         for line, action in zip(self.lines, self.timeline, strict=True):
@@ -97,9 +96,9 @@ class IdleWords(NamedTuple):
         return f"{logged}; the setting {quorum} decides how many replicas it needs"
 
     def _is_chosen(self, name: str, given: Collection[str]) -> bool:
-        """Return whether the user seems to have chosen the value of the setting `name` on purpose.
+        """Return whether the setting `name` seems chosen on purpose, and is not just a default.
 
-        A value that only repeats a default needs no note. `given` are all settings in the text.
+        `given` are the names of the settings in the scenario's file.
         """
         if name in self.offered.constants or name not in SETTINGS:
             return True
@@ -120,7 +119,7 @@ class IdleWords(NamedTuple):
         return True
 
     def _unread_settings(self) -> Mapping[str, str]:
-        """Map each setting that has no effect to a reason, such as "which raft never reads"."""
+        """Map settings known to have no effect to a reason, such as "which raft never reads"."""
         offered, unread = self.offered, dict[str, str]()
         for name in filter(SETTINGS.__contains__, offered.unread):
             definition = find_constant(self.code, (name, *_CONSTANTS.get(name, ())))

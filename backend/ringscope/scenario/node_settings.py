@@ -85,7 +85,10 @@ def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Se
 
 
 def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
-    """Return the values of `NODE` and `RULES` in `text`, which default to None and `rules`."""
+    """Return the values of the settings `NODE` and `RULES` in the `.conf` `text`.
+
+    A missing `NODE` gives None. A missing `RULES` (the simulator's version) gives `rules`.
+    """
     found: dict[str | None, str] = {}
     with suppress(ScenarioError):  # The full parse reports any error later.
         lines = "\n".join(_NODE_OR_RULES.findall(text.replace("\r\n", "\n").replace("\r", "\n")))
@@ -124,7 +127,7 @@ def settings_in(text: str, rules: int) -> Mapping[str, Setting]:
 def _refuse(definition: str, is_constant: bool, _: str) -> NoReturn:
     """Raise `ScenarioError` for a name that the node's code defines, but a scenario cannot set.
 
-    `definition` says where it is defined. `is_constant` is true if newer rules could set it.
+    `definition` says where it is defined. `is_constant` says whether it is a constant of the class.
     """
     if is_constant:
         raise ScenarioError(

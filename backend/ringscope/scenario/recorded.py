@@ -1,7 +1,7 @@
 """Load a run from a file: a `.conf`, a node's code, or a recording (`events.jsonl`).
 
-A recording contains the inputs of its run, so the run can be repeated. It lacks only the actions
-that a user injected and the simulation rejected. Those change the run id, but nothing else.
+A recording contains the scenario and seed of its run, so the run can be repeated. Injected actions
+are restored too, unless the simulation rejected them. Omitting those changes only the run id.
 """
 
 import re
@@ -37,7 +37,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     """Return the name and the `.conf` text of the run that is recorded in the JSON `lines`.
 
     Only the first event and the events of injected actions are used. Raises `ScenarioError` if the
-    recording is invalid or comes from a newer release.
+    recording cannot be parsed, or needs a newer release.
     """
     import json
 

@@ -32,11 +32,10 @@ INJECTED_COMMENT = "# by hand"
 
 
 def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Action] = ()) -> Action:
-    """Parse and validate `line` as an action to inject at `tick`, the next tick to be computed.
+    """Parse `line` as an action that a user adds to a run at `tick`, the next tick to compute.
 
-    `done` are the actions that were injected earlier. Raises `ScenarioError` if the line would be
-    invalid at the end of the scenario's file. A conflict with a later tick of the scenario is not
-    an error (see `TimelineValidator`).
+    `done` are the actions that were added earlier. Raises `ScenarioError` if the line is invalid or
+    contradicts an action up to `tick`. Actions at later ticks are not considered.
     """
     return next(parse_all_injected([line], tick, scenario, done))
 
@@ -44,7 +43,10 @@ def parse_injected(line: str, tick: int, scenario: Scenario, done: Sequence[Acti
 def parse_all_injected(
     lines: Iterable[str], tick: int, scenario: Scenario, done: Sequence[Action]
 ) -> Iterator[Action]:
-    """Like `parse_injected` for several `lines`. Each is validated after the ones before it."""
+    """Parse and yield the actions that a user adds to a run at `tick`, after those in `done`.
+
+    Raises `ScenarioError` if a line is invalid or contradicts an earlier action.
+    """
     cluster = scenario.validator()
     origins = [*scenario.lines, *(INJECTED_LINE for _ in done)]
     before = zip([*scenario.timeline, *done], origins, strict=True)
@@ -88,7 +90,7 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
 
 
 def _hashed_line(action: Action) -> str:
-    """Return the action's line with only the necessary quotes, so that run ids stay stable."""
+    """Return the action's line without needless quotes, so that they do not affect the run id."""
     line = str(action)
     if '"' not in line:
         return line

@@ -76,28 +76,26 @@ _MAX_LISTED = 20
 class Scenario(ScenarioSettings):
     """A validated scenario: the `text` of a `.conf`, and its parsed settings and timeline.
 
-    A scenario is always created from a text, so the text and the fields cannot disagree. Use
-    `with_` to get a modified copy.
+    The fields are parsed from the text and cannot be set. Use `with_` to get a modified copy.
 
     Args:
-        text: The content of the `.conf`. It is stored in normalised spelling. A `NODE` without a
-            digest gets one, so that the text keeps referring to the same code.
+        text: The content of the `.conf`. It is stored in standard spelling, and `NODE: raft`
+            becomes `NODE: raft@<hash of the code>`, so that it keeps referring to the same code.
         name: The name of the scenario.
         source: The file name to show in errors. The default is `<name>.conf`.
-        default_rules: The rules version to use if the text has no `RULES` line.
+        default_rules: The version of the simulator to use if the text has no `RULES` line.
 
     Attributes:
         timeline: The actions of the `AT` lines, sorted by tick.
         lines: The line number of each action in `timeline`.
         code: The loaded code of `node`, or None for the built-in store.
         constants: The (name, value) pairs that the text sets for constants of that code.
-        notes: Notes on how unclear text was interpreted, followed by `idle_words`.
-        idle_words: Notes on settings and words that have no effect.
-        supposed: Assumptions that replace those that the node declares. See `supposing`.
+        notes: Warnings for the user, about unclear text and about parts that have no effect.
+        idle_words: Just the warnings about parts that have no effect.
+        supposed: Assumptions about faults that replace the node's own, or None.
 
     Raises:
-        ScenarioError: The text is invalid. The message gives the file, line and a fix for each
-            error.
+        ScenarioError: The text is invalid. The message lists up to 20 errors.
     """
 
     text: str
@@ -375,13 +373,13 @@ class Scenario(ScenarioSettings):
     def _set_constants(
         self, values: Mapping[str, Any], lines: Mapping[str, int], complaints: ErrorCollector
     ) -> None:
-        """Store the values that the text gives to the node's constants.
+        """Store the values that the scenario gives to the constants of the node's class.
 
         `values` has the settings by name, and `lines` their line numbers for error messages.
 
-        A constant may have the name of a built-in setting, such as `T_FAIL`. If the text changes
-        that constant, the setting follows. It does not follow the default in the node's class,
-        because a node must not set its own deadlines.
+        If a changed constant is also a built-in setting, such as `T_FAIL`, that setting changes
+        too. The class's default is not copied, because a node must not choose the deadlines that it
+        is checked against.
         """
         constants = self.capabilities.constants
         # These names may be constants of another version of the node.
@@ -442,7 +440,7 @@ def _merge_errors(errors: Sequence[ScenarioError]) -> ScenarioError:
 
 
 def conf_words() -> list[ConfWord]:
-    """Return every setting, verb and keyword of the `.conf` format, each with an explanation."""
+    """Return the built-in settings, verbs and keywords of a `.conf`, each with an explanation."""
     from ringscope.faults.palette import ConfWord, timeline_words
 
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
@@ -492,7 +490,7 @@ def code_for(code: NodeCode, entries: Iterable[ConfEntry]) -> NodeCode:
 
     This is normally `code` itself. But some shipped examples have an older version that takes the
     key-value operations (create, read, update, delete) instead of their own. That version is
-    returned if the `.conf` uses only those operations.
+    returned if the `.conf` uses these operations and none of the example's own.
     """
     if code.workload is None:
         return code

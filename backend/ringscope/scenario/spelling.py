@@ -1,8 +1,8 @@
-"""Rewrite a loosely typed `.conf` in the strict ("plain") syntax: `seed = 7;` becomes `SEED: 7`.
+"""Rewrite a freely written `.conf` in the strict ("plain") syntax: `seed = 7;` becomes `SEED: 7`.
 
-Every line keeps its line number, and text that is already plain is unchanged. Runs, links and
-recordings store the rewritten text, so users can see how their input was understood. Most text that
-cannot be understood is left unchanged, and `conf_syntax` reports the error.
+Lines keep their numbers, and text that is already plain is unchanged. A run stores the rewritten
+text, so users can see how their input was understood. Most text that cannot be understood is left
+unchanged, and `conf_syntax` reports the error.
 """
 
 import re
@@ -183,9 +183,9 @@ class _Speller:
         return line
 
     def _takes_as_plain(self, line: str) -> bool:
-        """Return whether `line` is obviously in the strict syntax, and record any setting in it.
+        """Return whether a quick check shows that `line` needs no rewriting.
 
-        This fast path avoids the large patterns, which are slow to compile.
+        If the line is a setting, its name is added to `_given`. The full check is slow to compile.
         """
         if (setting := _PLAIN_SETTING.fullmatch(line)) and setting[1] in SETTINGS:
             self._given.add(setting[1])
@@ -193,7 +193,7 @@ class _Speller:
         return bool(_PLAIN_OPERATION.fullmatch(line))
 
     def _settings(self, text: str) -> str:
-        """Rewrite a line that begins with a setting. Return an empty string for any other line."""
+        """Turn a setting such as `seed = 7;` into `SEED: 7`. Return "" for any other line."""
         plain, position = "", 0
         while key := self._keys.typed.match(text, position):
             name, plain_key = self._keys.names[folded(key["name"])], self._keys.plain
@@ -239,7 +239,7 @@ class _Speller:
     def _is_setting(self, name: str, key: re.Match[str], value: re.Match[str] | None) -> bool:
         """Return whether a line really sets `name`, and is not prose such as `node 3 fails`.
 
-        `key` matches the name as it was typed with its separator, and `value` the text after it.
+        In `seed = 7`, `key` is the match of `seed = ` and `value` is the match of `7`.
         """
         has_sign = key["sign"].strip() not in ("", "-", "–", "—")
         if key["name"].isupper() and has_sign:

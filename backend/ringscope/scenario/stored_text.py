@@ -50,10 +50,10 @@ def stored_line(line: str) -> str:
 
 
 def as_saved(text: str) -> NotedText:
-    """Return the `.conf` `text`, rewritten to keep its meaning if an old release saved it.
+    """Return the `.conf` `text`, converted to today's syntax if a release before 0.8 saved it.
 
-    This applies to runs saved with `RULES: 6` or `RULES: 7`. See `as_stored`. If the text changes,
-    the result has a note about it.
+    Such a file is recognised by its line `RULES: 6` or `RULES: 7`. If the text changes, the result
+    has a note about it.
     """
     plain = normalize_text(text)
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)

@@ -107,8 +107,8 @@ def _is_store(code: NodeCode) -> bool:
 def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
     """Parse the `.conf` `text` with all peers running `code`, replacing any `NODE` in the text.
 
-    If the node has its own client operations, those of a shipped scenario are translated to them.
-    `source` is the file name to show in errors.
+    In a scenario that ships with Ringscope, client operations are converted to the kinds that the
+    node defines, if it has its own. `source` is the file name to show in errors.
     """
     if code.workload and name in shipped() and text == read_conf(shipped()[name]):
         timeline = parse_scenario(text, name, source).timeline

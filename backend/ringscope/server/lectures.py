@@ -1,7 +1,7 @@
 """Live quizzes in lectures: a presenter shows questions, and students vote on their phones.
 
-Phones use long polling: each request waits until the lecture changes. This works through every
-proxy, needs no library on the phone, and still works after the screen was locked.
+Phones use long polling: each request waits until the lecture changes. This works through proxies,
+needs no library on the phone, and still works after the screen was locked.
 """
 
 from collections import defaultdict
@@ -143,7 +143,7 @@ class Lectures:
         return self.read(code)
 
     def ballot(self, code: str, phone: str, known: int | None = None) -> Ballot:
-        """Return the lecture as `phone` should display it.
+        """Return the current quiz question of the lecture `code`, with `phone`'s vote and score.
 
         If the lecture is still at version `known`, wait up to 25 seconds for a change first.
         """

@@ -68,7 +68,7 @@ class Runtime:
             self.sleep(0)
 
     def wait(self, seconds: float) -> None:
-        """Sleep for `seconds` in a background task, and then wait for its turn among such tasks."""
+        """Sleep for `seconds` in a background task. Tasks that wake together resume one by one."""
         self.sleep(seconds)
         with self._background_turn:
             self.sleep(0)

@@ -91,9 +91,9 @@ class ScenarioInfo(msgspec.Struct, frozen=True):
     """A scenario in the server's library.
 
     Attributes:
-        shipped: Whether it comes with Ringscope or from a served file. If so, no client can change
-            it.
-        summary: Its first comment, or a sentence generated from its settings.
+        shipped: Whether it comes with Ringscope or from a served file. If so, an upload can hide it
+            but not change it.
+        summary: The comment at its top, or a sentence generated from its settings.
         notes: Warnings as in `CheckedConf`. They are only set in the response to an upload.
     """
 
@@ -258,13 +258,13 @@ class LogSetGrade(msgspec.Struct, frozen=True):
         official, strict: The result under each rubric, or null if that rubric was not requested.
         notes: Additional information for the reader.
         error: Why the logs could not be graded, or null.
-        page: The id of a grading that contains only this student's grades.
+        page: The id of a result page that shows only this student's grades.
         missing: The scenarios for which there is no log.
         to_mend: For each rubric, the distinct causes of lost points.
         uncorrected: The original grade, if the final grade differs. The first note says why.
         needs_scenario: Whether the error is that the log's scenario is unknown.
         maximum: The full marks of the whole assignment, or 0 if unknown.
-        verdict: Anything besides the checks that decides about passing, such as a correction.
+        verdict: An extra pass or fail result, such as a correction by staff, or null.
     """
 
     path: str
@@ -309,8 +309,8 @@ class LogGrading(msgspec.Struct, frozen=True):
 class ProgramGrading(msgspec.Struct, frozen=True):
     """The progress of a job that grades programs: `done` of `total` programs are graded.
 
-    When the job has finished, `book` and `exports` hold the grades, and `job` is also the id of a
-    `LogGrading` for the programs' logs.
+    When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
+    used to fetch the programs' graded logs.
     """
 
     job: str

@@ -11,14 +11,14 @@ from ringscope.protocol.store.coordinator import NEVER, StoreConfig, effective_q
 
 
 class PeerRoster:
-    """The peers that are in service, whether they run or not. Initially these are 1 to `size`.
+    """The peers that belong to the store, even if they are down. At first these are 1 to `size`.
 
     Attributes:
         highest: The highest peer number that was ever on the roster.
         changes: The number of changes so far.
         is_founded: Whether the first peers have started the store. No peer serves before that.
-        thinned: The last tick in which a change may have left a write with less than a quorum of
-            holders on the roster. That happens when a peer is removed, and when the quorum grows.
+        thinned: The last tick in which a peer was removed or the quorum grew. After such a change,
+            earlier writes may be stored on too few peers for a quorum.
     """
 
     def __init__(self, size: int, config: StoreConfig) -> None:
@@ -37,10 +37,10 @@ class PeerRoster:
         return sorted(self.peers), self.highest, self.is_founded, self.thinned
 
     def limit(self, quorum: int) -> int:
-        """Return `quorum`, capped at the number of peers on the roster.
+        """Return `quorum`, capped at the number of peers in the store, including crashed ones.
 
-        Capping it at the size of a member list would be unsafe. A peer that is cut off at tick 40
-        lists only itself from tick 62 on, and would confirm writes alone while the others do too.
+        Counting only the peers that seem alive would be unsafe. A peer that is cut off from the
+        others would then confirm writes alone.
         """
         return effective_quorum(quorum, len(self.peers))
 
@@ -68,8 +68,7 @@ class PeerRoster:
     def remove(self, now: int, peer: int, heirs: int) -> None:
         """Remove `peer` from the roster.
 
-        `heirs` is the number of other peers that have received its copies. Only `PeerRoster8` uses
-        it.
+        `heirs` is the fewest peers that any of its copies has reached. Only `PeerRoster8` uses it.
         """
         self.peers.discard(peer)
         self.changes += 1

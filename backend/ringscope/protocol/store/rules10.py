@@ -2,9 +2,9 @@
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- A replica promises every writer to reject older copies, even if it refuses the operation.
-- If a new replica inherits such a promise, the older copy that comes with it stops counting towards
-  a quorum.
+- A replica gives a *promise* even to a write that it refuses. With a promise, it rejects copies
+  that are older than that write.
+- When promises move to a new replica, the older copies there stop counting towards a quorum.
 - A repair, which writes an existing value again, takes its version from the clock. So after a
   partition, an old value from one side can replace the other side's writes.
 """
@@ -31,10 +31,7 @@ from ringscope.protocol.store.settling import Settler
 
 
 class Replica10(Replica):
-    """The replica of protocol version 10.
-
-    It promises a writer to reject older copies even if it refuses that writer's operation.
-    """
+    """The replica of protocol version 10, where even a refused write can block older writes."""
 
     flags_replies = False
     promises_to_refused = True
@@ -61,10 +58,9 @@ class Replica10(Replica):
 
 
 class Coordinator10(Coordinator):
-    """The coordinator of protocol version 10.
+    """Runs client operations under protocol version 10.
 
-    A repair, which writes an existing value again, takes its version from the clock like a client's
-    write. So the same query can serve for either.
+    When it repairs a key by writing its value again, the new copy is stamped with the current time.
     """
 
     __slots__ = ()
@@ -109,16 +105,16 @@ class Coordinator10(Coordinator):
 
 
 class Settler10(Settler):
-    """The background repair of protocol version 10, which takes new versions from the clock."""
+    """Rewrites doubtful copies in the background with the current time (protocol version 10)."""
 
     def _make_version(self, now: int, newest: Version, write: int) -> Version:
         return max(now, newest[TIME] + 1), write, self._peer
 
 
 class KeyValueNode10(KeyValueNode):
-    """The node of protocol version 10.
+    """One peer of the key-value store under protocol version 10.
 
-    When it hands copies over, it does not report which were stored despite a promise (contested).
+    When it sends its copies to a new replica, it does not mark those that need a repair.
     """
 
     make_replica: type[Replica] = Replica10

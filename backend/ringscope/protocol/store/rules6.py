@@ -2,12 +2,12 @@
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- A new replica does not wait for the old ones to hand over. It answers at once for the keys that it
-  holds, and for other keys once a comparison of hashes shows that none is missing. That is safe
-  only if a replica set changes by one peer at a time, and no message is lost meanwhile.
-- A leaving peer says goodbye before it passes on its copies.
-- All writers take turns to reserve a key with a lease, even those that are about to time out.
-- A promise to reject older copies ends when the record of its lease is deleted.
+- A new replica does not wait for the data of the old ones. It answers at once for the keys that it
+  holds, and for other keys once it knows that it lacks none. That is safe only if the replicas of a
+  key change one at a time, and no message is lost meanwhile.
+- A leaving peer announces that it has left before it passes on its copies.
+- A writer reserves a key for a few ticks even if it is about to time out.
+- When a replica deletes such a reservation, it no longer rejects writes that are older than it.
 """
 
 from collections.abc import Sequence
@@ -47,9 +47,10 @@ from ringscope.protocol.store.stabilisation import (
 
 
 class Replica6(Replica10):
-    """The replica of protocol version 6, which keeps no separate record of promises to writers.
+    """Stores one peer's copies under protocol version 6.
 
-    It rejects a copy that is older than the version of the last writer that reserved the key.
+    A writer reserves a key before it writes. Older writes are rejected until that record is
+    deleted.
     """
 
     __slots__ = ()
@@ -97,10 +98,10 @@ class Replica6(Replica10):
 
 
 class Coordinator6(Coordinator8):
-    """The coordinator of protocol version 6.
+    """Runs client operations under protocol version 6.
 
-    It counts replies even if their senders have restarted since. It writes an existing value again
-    without a second query.
+    It counts replies even if their senders have restarted since. If too few replicas hold the
+    newest value, it sends them that value at once, without reserving the key again.
     """
 
     __slots__ = ()
@@ -141,12 +142,12 @@ class Coordinator6(Coordinator8):
 
 
 class Stabiliser6(Stabiliser9):
-    """The stabiliser of protocol version 6, which also decides when this peer may answer queries.
+    """Moves copies between replicas, and decides when this peer may answer (protocol version 6).
 
     Attributes:
         is_late: Whether the store was in use before this peer started, so that it lacks copies.
-        was_down: Whether this peer had copies when it crashed. They may be outdated, so it relies
-            only on copies written since.
+        was_down: Whether this peer had copies when it crashed. They may be outdated, so it does not
+            answer from them at first.
     """
 
     def __init__(self, peer: int, replica: Replica) -> None:
@@ -216,7 +217,7 @@ class Stabiliser6(Stabiliser9):
         )
 
     def _find_missing(self, now: int, ring: Ring | None) -> None:
-        """Record which ranges of `ring` may lack copies, and which replicas must confirm them."""
+        """Record where this peer may lack copies on the new `ring`, and whom to compare with."""
         if ring is None:
             self.is_late = True
             return
@@ -237,10 +238,10 @@ class Stabiliser6(Stabiliser9):
         self._complete_range = tuple(map(min, reach, self._complete_range))
 
     def _request_confirmation(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """Ask the other replicas to confirm that this peer lacks no copies, by sending them a hash.
+        """Send the other replicas a hash of the local copies, to check that none is missing here.
 
-        The hash leaves out the writes of the last few ticks, so it proves nothing right after a
-        join. In that case, the message requests an offer of all copies instead.
+        The hash omits the last few ticks. If this peer got new keys within those ticks, equal
+        hashes prove nothing, so it asks for a list of the other replicas' keys instead.
         """
         self._confirm_at, until = now + OFFER_RETRY_TICKS, now - UNDECIDED_TICKS
         is_early = until < self._lacking_since
@@ -250,9 +251,9 @@ class Stabiliser6(Stabiliser9):
 
 
 class KeyValueNode6(KeyValueNode7):
-    """The node of protocol version 6, which handles writes in their order of arrival.
+    """One peer of the store under protocol version 6. It handles writes in order of arrival.
 
-    It confirms a write even if it may not answer queries for that key yet.
+    It confirms writes even while it is still fetching copies and does not answer reads.
     """
 
     make_replica, make_coordinator, make_stabiliser = Replica6, Coordinator6, Stabiliser6

@@ -2,11 +2,10 @@
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- There is no list of peers in service. A quorum is capped at the largest group that a peer has
-  seen.
-- After a total outage, it waits for all members that failed last, even those that have left since.
-- Other peers do not relay hand-over messages around a broken link.
-- Copies are repaired only by client operations, never by `settling`.
+- Peers do not know the configured group size. A quorum is capped at the largest group seen so far.
+- After a total outage, peers wait for all the last members, even those that have left since.
+- A new replica fetches its data directly. No other peer forwards it around a broken link.
+- Copies are repaired only during client operations, and not in the background.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -25,8 +24,8 @@ from ringscope.protocol.store.rules8 import HandOver8, KeyValueNode8, Replica8
 class Replica7(Replica8):
     """The replica of protocol version 7.
 
-    When it inherits a promise to reject older copies, its own older copy stops counting towards a
-    quorum. This happens even if it already had that promise.
+    A former replica may pass on its promise to reject old copies of a key. If the local copy is
+    that old, it stops counting towards a quorum, even if the promise was known here before.
     """
 
     __slots__ = ()
@@ -37,9 +36,9 @@ class Replica7(Replica8):
 
 
 class HandOver7(HandOver8):
-    """The hand-over of protocol version 7. After an outage, it waits for all who failed last.
+    """Fetches a new replica's data from the old replicas, under protocol version 7.
 
-    `saved` is the newest member list that any peer has reported from its disk, this peer included.
+    After an outage, it waits for all peers in `saved`, the newest member list found on any disk.
     """
 
     saved = SavedMembers()

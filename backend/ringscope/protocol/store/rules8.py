@@ -2,11 +2,11 @@
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
-- A group that resumes without missing peers does not announce this with a new term. Instead, an
-  isolated peer looks up whether the others have restarted, which no real peer could do.
-- A peer that was left behind, but still lists the others, serves old copies when it is back.
+- A group that resumes after an outage while some peers are absent does not announce this. Instead,
+  an isolated peer looks up whether the others have restarted, which no real peer could do.
+- A peer that missed the outage, and still lists the others, serves outdated copies afterwards.
 - Repairing a copy can block a write that is in transit, and the write then times out.
-- Replicas can keep reserving a key for different writers for a long time.
+- Competing writers of a key can block each other for a long time.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -60,10 +60,10 @@ class Replica8(Replica10):
 
 
 class Coordinator8(Coordinator10):
-    """The coordinator of protocol version 8.
+    """Runs client operations under protocol version 8.
 
-    It queries again as soon as one replica declines a repair. It never asks replicas to end the
-    reservations (leases) of other writers.
+    It starts over as soon as one replica declines to repair a copy. It does not ask replicas to
+    release a key that another writer has reserved.
     """
 
     __slots__ = ()
@@ -76,7 +76,7 @@ class Coordinator8(Coordinator10):
 
 
 class PeerRoster8(PeerRoster):
-    """The peers in service under protocol version 8. `started` has each peer's last start tick."""
+    """The store's peers under protocol version 8, with each one's last start tick in `started`."""
 
     def __init__(self, size: int, config: StoreConfig) -> None:
         super().__init__(size, config)
@@ -100,10 +100,10 @@ class PeerRoster8(PeerRoster):
 
 
 class OutageRecovery8(OutageRecovery):
-    """The outage recovery of protocol version 8.
+    """Decides when a peer may serve again after an outage, under protocol version 8.
 
-    It keeps what other peers have reported about the group when the requests start over. It trusts
-    these reports even if a peer has lost its disk.
+    Unlike later versions, it keeps old reports from other peers when it contacts them again. It
+    also trusts the reports even if a peer has lost its disk.
     """
 
     roster: PeerRoster8
@@ -133,7 +133,7 @@ class OutageRecovery8(OutageRecovery):
         self._last_heard = before.members, now - self.patience - _REMOVAL_TICKS
 
     def rivals(self, ring: Ring) -> list[int]:
-        """Return the absent peers that may have resumed without this peer while it was isolated."""
+        """Return the absent peers that may have served clients while this peer was cut off."""
         peers, since = self._last_heard
         if not peers or len(absent := self.roster.peers - ring.listed) < self.roster.smallest_group:
             return []
@@ -154,7 +154,7 @@ class OutageRecovery8(OutageRecovery):
 
 
 class HandOver8(HandOver):
-    """The hand-over of protocol version 8, where a recovering peer keeps contacting all members."""
+    """Fetches a new replica's data from the old replicas, under protocol version 8."""
 
     recovery: OutageRecovery8
 

@@ -2,11 +2,10 @@
 
 Do not change its behaviour, because stored runs must stay reproducible.
 
-Here a reply from one established member (a sponsor) is not enough to admit a peer. It also takes a
-quorum of *witnesses*: peers that would have noticed if the group had resumed without them. So an
-isolated peer never resumes together with a newcomer or a peer with an empty disk, even if the
-others have really crashed. It also stays down after an outage if any peer has left or been
-forgotten.
+In version 10, a peer that joins or restarts may serve once one established member accepts it. Here
+it also needs a quorum of *witnesses*, which are peers that the group has accepted before. So a last
+survivor cannot resume together with a newcomer or a peer with an empty disk. The store can also
+stay down after an outage if a peer was removed by `LEAVE` or `FORGET`.
 """
 # ruff: noqa: D102 (the base classes say what these methods do)
 
@@ -22,9 +21,9 @@ from ringscope.protocol.store.stabilisation import Stabiliser
 
 
 class Stabiliser9(Stabiliser):
-    """The stabiliser of protocol versions 9 and earlier, which can drop a copy too early.
+    """Moves copies between replicas under protocol versions 9 and earlier.
 
-    In the tick in which its ring changes, it still accepts confirmations from the old replicas.
+    Just after the ring changes, it can drop a copy that only the old replicas have stored.
     """
 
     _are_offers_current = True
@@ -33,10 +32,10 @@ class Stabiliser9(Stabiliser):
 
 
 class OutageRecovery9(OutageRecovery):
-    """The outage recovery of protocol version 9, where one member cannot admit a peer alone.
+    """Decides when a peer that joins or restarts may serve clients, under protocol version 9.
 
-    A peer also needs a quorum of *witnesses*, which are peers that the group has accepted before.
-    Without them, it must recover as after an outage.
+    One member's approval is not enough. It also takes a quorum of peers that the group has accepted
+    before (*witnesses*). Without them, the peer acts as if the whole store had been down.
     """
 
     def __init__(
@@ -56,9 +55,11 @@ class OutageRecovery9(OutageRecovery):
         self._witnesses, self._has_sponsor = set(), False
 
     def count(self, peer: int, view: GroupView | None, is_sponsor: bool) -> bool:
-        """Record the `view` in a reply from `peer`. Return whether this peer may join the group.
+        """Record a reply from `peer`, and return whether the local peer may now join the group.
 
-        `is_sponsor` says whether `peer` is an established member that vouches for this peer.
+        Args:
+            view: What `peer` last knew about the group, or None if it is an accepted member.
+            is_sponsor: Whether `peer` is an established member that approves the join.
         """
         if view is None or was_admitted(view):
             self._witnesses.add(peer)
@@ -82,7 +83,7 @@ class OutageRecovery9(OutageRecovery):
 
 
 class HandOver9(HandOver):
-    """The hand-over of protocol version 9, where it takes a quorum of peers to admit a new one."""
+    """Fetches a new replica's data from the old replicas, under protocol version 9."""
 
     recovery: OutageRecovery9
 
@@ -93,7 +94,7 @@ class HandOver9(HandOver):
 
 
 class KeyValueNode9(KeyValueNode10):
-    """The node of protocol version 9, which is assembled from the parts in this module."""
+    """One peer of the store under protocol version 9, where joining needs a quorum's replies."""
 
     make_stabiliser: type[Stabiliser] = Stabiliser9
     make_hand_over: type[HandOver] = HandOver9

@@ -1,8 +1,8 @@
-"""Background repair of contested copies, which replicas start when no writer has come for a while.
+"""Repair contested copies in the background, if no client writes their key for a while.
 
-A copy is *contested* if a replica stored it despite a promise to reject such old copies. It does
-not count towards a quorum until it is written again with a new version. That costs a read two extra
-rounds, so with a short timeout no read would ever finish the repair.
+A copy is *contested* if it reached a replica late, after a newer write of the key had begun there.
+It does not count towards a quorum until it is written again with a new version. A read can do that,
+but needs two extra rounds, so with a short timeout it would never finish.
 """
 
 from collections.abc import Iterator
@@ -23,9 +23,10 @@ SETTLE_TICKS, STAGGER_TICKS = 20, 7
 
 
 class Settler:
-    """Schedules a rewrite of each contested copy on one peer, if no writer replaces it in time.
+    """Schedules background repairs for one peer's contested copies.
 
-    A copy is contested if it was stored despite a promise to reject such old copies.
+    A copy is contested if it arrived after a newer write of its key had begun. A repair writes the
+    value again with a new version.
     """
 
     def __init__(self, peer: int, replica: Replica) -> None:
@@ -44,9 +45,9 @@ class Settler:
         return min((tick for _, tick in self._watched.values()), default=NEVER)
 
     def repairs(self, now: int, ring: Ring) -> Iterator[QueryRequest]:
-        """Update the schedule, and yield a query that starts each repair that is due.
+        """Yield a request for each copy whose repair is due, and plan the later repairs.
 
-        A repair has no client, so it reuses the transaction number of the write that made the copy.
+        A repair has no client operation, so it reuses the transaction number in the copy's version.
         """
         replica, before, self._watched = self._replica, self._watched, {}
         for key in sorted(replica.contested):

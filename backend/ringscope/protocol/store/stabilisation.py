@@ -58,8 +58,8 @@ class Stabiliser:
 
     Attributes:
         ring: This peer's current ring, or None while the peer is not a member.
-        round: The last tick in which a leaving peer sent copies here. Replies to earlier offers are
-            ignored, because relying on the leaving peer's reply could lose the last copy.
+        round: The last tick in which a leaving peer sent copies here. Older confirmations that a
+            peer holds a copy are ignored, because that peer may be the one that left.
     """
 
     __slots__ = (
@@ -101,7 +101,7 @@ class Stabiliser:
 
     @property
     def is_idle(self) -> bool:
-        """Whether every copy that this peer has offered has been confirmed."""
+        """Whether this peer waits for no other replica to confirm that it has a copy."""
         return not self._missing
 
     def set_ring(self, now: int, ring: Ring | None) -> None:
@@ -114,7 +114,7 @@ class Stabiliser:
             self._offer_all(now, ring)
 
     def run_due(self, now: int, send: SendMessage) -> int:
-        """Send the offers and digests that are due. Return the tick in which more are due."""
+        """Send the due messages that compare copies between replicas. Return the next due tick."""
         if self.ring is None:
             return NEVER
         if self.ring is not self._offered_ring:
@@ -159,12 +159,12 @@ class Stabiliser:
                 self._offer(key, [source])
 
     def _on_equal_digest(self, source: int, digest: Digest, send: SendMessage) -> None:
-        """Called when the digest from `source` equals this peer's. Only `Stabiliser6` uses it."""
+        """Do nothing. A subclass can override this to react when `source` has the same copies."""
 
     def on_offer(self, source: int, offer: Offer, now: int, send: SendMessage) -> None:
-        """Reply to an offer: confirm the keys that are up to date here, and request the others.
+        """Reply to a list of keys and versions: confirm those held here, and request newer ones.
 
-        Only keys that this peer is a replica of are requested.
+        A key is requested only if this peer is its replica and has not requested it recently.
         """
         held: list[tuple[str, Version]] = []
         wanted: list[str] = []
@@ -204,10 +204,10 @@ class Stabiliser:
 
     @property
     def _are_offers_current(self) -> bool:
-        """Whether the unconfirmed offers were made for the current ring, not for an earlier one.
+        """Whether the replicas that this peer waits for were chosen from the current ring.
 
-        If not, no copy may be dropped. Suppose peers 2 and 5 confirm each other's copies of a key,
-        just when newcomers replace them as its replicas. That does not show that a newcomer has it.
+        If not, no copy may be dropped. A confirmation from an old replica does not show that a new
+        replica has the copy.
         """
         return self.ring is self._offered_ring
 
@@ -216,8 +216,8 @@ class Stabiliser:
     ) -> list[tuple[str, Copy]]:
         """Store and return the transferred copies that are newer than the local ones.
 
-        Only keys that this peer is a replica of, or already has, are considered. They are all
-        confirmed to `source`.
+        A key is skipped if this peer neither has it nor is its replica. `source` gets a
+        confirmation for each other key.
         """
         adopted: list[tuple[str, Copy]] = []
         held: list[tuple[str, Version]] = []
@@ -237,7 +237,7 @@ class Stabiliser:
     # --- offers -----------------------------------------------------------------------------
 
     def _offer_all(self, now: int, ring: Ring) -> None:
-        """Schedule an offer of every copy and reset the digests, after a change of the ring."""
+        """Start comparing all local copies with the other replicas, after a change of the ring."""
         self._offered_ring = ring
         self._digests = {}
         self._digested_until = -1
@@ -252,7 +252,7 @@ class Stabiliser:
                 self._missing[key] = peers
 
     def _receivers(self, replicas: ReplicaSet) -> tuple[int, ...]:
-        """Return the peers to which this peer offers a key with the replica set `replicas`."""
+        """Return those of a key's `replicas` with which this peer compares its copy."""
         if self._peer not in replicas:
             return replicas
         return replicas[1:] if replicas[0] == self._peer else replicas[:1]
@@ -265,7 +265,7 @@ class Stabiliser:
             self._missing[key] = waiting + more
 
     def _offers(self) -> list[tuple[int, list[tuple[str, Version]]]]:
-        """Return each receiver with its unconfirmed (key, version) pairs, ordered by receiver."""
+        """Return, for each peer, the (key, version) pairs that it has not confirmed holding."""
         copies = self._replica.copies
         offers: dict[int, list[tuple[str, Version]]] = defaultdict(list)
         for key, peers in self._missing.items():
@@ -314,9 +314,8 @@ class Stabiliser:
     def _digest(self, ring: Ring, replicas: ReplicaSet, until: int) -> int:
         """Return a hash of the local copies whose replica set is `replicas`, or 0 without copies.
 
-        The hash is the sum of version times ring position over these keys. Positions are hashes, so
-        different states practically never collide. Writes made shortly after the tick `until` are
-        left out, because they may not have reached the other replicas yet.
+        Writes from the `UNDECIDED_TICKS` ticks after `until` are left out, as they may still be in
+        transit. The hash sums version times key hash, so collisions are very unlikely.
         """
         if self._replica.changed and until > self._digested_until:
             self._digested_until = until

@@ -1,9 +1,9 @@
 """Describe which features each kind of peer supports, and how messages to users refer to it.
 
 Start reading with `declaration`, which defines `Capabilities`. The other modules fill it in for one
-kind of peer each. The cluster, the properties, the explanations and the failure search read these
-fields instead of testing the kind of peer. The fields depend only on the scenario, so they are
-known before a run begins.
+kind of peer each. The cluster, the properties, the explanations and the failure search mostly read
+these fields instead of testing the kind of peer. The fields depend only on the scenario, so they
+are known before a run begins.
 """
 
 from functools import lru_cache

@@ -1,4 +1,4 @@
-"""The capabilities of a student's C++ solution, which follow from the course's assignment."""
+"""Describe which features a student's C++ solution supports, and what is checked for it."""
 
 from typing import TYPE_CHECKING, cast
 
@@ -18,7 +18,10 @@ _NO_MP1 = (
 
 
 def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return the capabilities of a C++ solution, derived from those of a Python node."""
+    """Return the features that the C++ solution `code` supports.
+
+    `membership` names the membership protocol, and `rules` is the version of the simulator.
+    """
     offered = python_capabilities(code, membership, rules)
     lacks_mp1 = membership == "NODE" and not cast("CppCode", code).has_mp1
     of_store = ["replicas", "consistency", "progress"] if offered.operations else []

@@ -1,4 +1,4 @@
-"""The types `Capabilities` and `PeerWords`, which describe a kind of peer."""
+"""Types that describe the code that peers run: its features, and how messages refer to it."""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Literal, NamedTuple, TypeAlias
@@ -62,7 +62,7 @@ class Capabilities(NamedTuple):
     """The features that the peers of a run support, and the guarantees that are expected of them.
 
     Attributes:
-        kind: The kind of peer. A few tables use it to select code, such as the host.
+        kind: Whether the peers run the built-in store, Python, C++ or a socket program.
         words: Phrases for messages about these peers.
         operations: The kinds of client operations that the peers handle, or None for all.
         properties: The names of the properties that the peers should have, or None for all.
@@ -80,14 +80,14 @@ class Capabilities(NamedTuple):
             work.
         messages: The kinds of messages that the peers send, or None if not known before a run.
         eventualities: The liveness conditions that the author has declared, each as a sentence.
-        detects_within: The number of ticks within which the first member list, and then all lists,
-            must drop a crashed peer. It is None if the author has not declared this.
+        detects_within: Two deadlines in ticks for removing a crashed peer: from at least one member
+            list, and from all lists. It is None if the author has declared none.
         flawed_claims: Maps the name of a property that cannot be checked to a suggested fix.
         recovery: When the liveness conditions must hold, and when clients must get answers.
         assumptions: The assumptions about faults that the author has declared.
             `Scenario.assumptions` has those that apply to a run.
         workload: The operations that clients request, or None for the store's operations.
-        gossip: The kinds of messages that the peers' own code sends in the membership layer.
+        gossip: The kinds of messages with which the user's code maintains its member lists.
         positions: The functions that place peers and keys on the ring.
         fixed_settings: (setting, value) pairs for settings that must have exactly that value.
         store_delay: The number of ticks from the start of the last peer until the peers accept
@@ -112,10 +112,9 @@ class Capabilities(NamedTuple):
         tick_ms: The length of a tick in milliseconds on the peers' clocks, or None if their clocks
             count ticks.
         has_course_points: Whether the course's scenarios and points apply.
-        make_error: Returns the reason why the course cannot build code that runs in Ringscope, or
-            an empty string if it can.
-        unread: Maps each setting that the peers never read to a clause about any effect that it
-            still has. It also maps `KEEP` to a reason if a restart never restores any data.
+        make_error: Returns the first error that `make` would report for the C++, or "" if none.
+        unread: The settings that the peers ignore, each with a note for the user or "". The word
+            `KEEP` is included if a restart restores no data.
         has_steps: Whether a crash can interrupt a handler at any of its sends.
         constants: The constants of the peers' code that a scenario can set, by name.
         check_choices: Raises `ScenarioError` if an argument of an action is not one of the values

@@ -1,4 +1,4 @@
-"""The capabilities of a socket program, derived from its `Program` class and a trial run."""
+"""Describe which features a user's program supports, if it runs over simulated sockets."""
 
 from typing import TYPE_CHECKING, cast
 
@@ -15,7 +15,10 @@ _POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only
 
 
 def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return the capabilities of a `Program` subclass, derived from those of a Python node."""
+    """Return the features that the user's socket program `code` supports.
+
+    `membership` names the membership protocol, and `rules` is the version of the simulator.
+    """
     offered, program = python_capabilities(code, membership, rules), cast("ProgramCode", code)
     unchecked = [*(() if program.judges_lists else _MEMBERSHIP_PROPERTIES), "convergence"]
     unchecked += ["progress"] if program.pace.settled is None else []

@@ -39,7 +39,10 @@ def features_under(code: "NodeCode", rules: int) -> "FeatureUse":
 
 
 def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
-    """Return the capabilities of a `Node` subclass, given `MEMBERSHIP` and `RULES`."""
+    """Return the features that the Python node `code` supports.
+
+    `membership` names the membership protocol, and `rules` is the version of the simulator.
+    """
     features = features_under(code, rules)
     gossip, messages = code.kinds
     constants = settable_constants(code, membership, rules)
@@ -108,19 +111,18 @@ def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeCon
 
 
 def _ring_defaults(code: "NodeCode", unread: Collection[str]) -> list[tuple[str, int]]:
-    """Return settings that default to one copy per key, for a node that does not replicate.
+    """Return 1 as the default for `REPLICAS` and both quorums if the node does not replicate.
 
-    They apply if the node defines its own ring layout, and `REPLICAS` and both quorums are
-    `unread`.
+    That is assumed if it has its own ring layout and ignores (`unread`) these three settings.
     """
     names = ("REPLICAS", "READ_QUORUM", "WRITE_QUORUM")
     return [(name, 1) for name in names if code.layout and {*names} <= {*unread}]
 
 
 def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[str, str]:
-    """Map each setting that this node never reads to a note for the user, which may be empty.
+    """Map the protocol settings that this node ignores, and perhaps `KEEP`, to a note or "".
 
-    A setting also counts as read if Ringscope uses it on the node's behalf.
+    A setting is not ignored if Ringscope uses it on the node's behalf.
     """
     has_protocol, has_clients = membership != "NODE", bool(code.operations)
     is_read = {
@@ -182,7 +184,7 @@ def _words(code: "NodeCode") -> PeerWords:
 
 
 def _node_properties(code: "NodeCode", features: "FeatureUse") -> Sequence[str]:
-    """Return the properties that the node lists, or else those that its features imply."""
+    """Return the guarantees to check, such as "consistency". Infer them if the node lists none."""
     if (named := code.cls.properties) is not None:
         return [named] if isinstance(named, str) else named
     can_check_consistency = code.workload or {"create", "read"} <= {*code.operations}

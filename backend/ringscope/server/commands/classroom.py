@@ -42,8 +42,7 @@ def show_question(
 ) -> Lecture:
     """Show a question on the students' phones.
 
-    Leave out `question` to hide the current one. A question whose answer has been revealed stays
-    visible.
+    Without `question`, the current question is hidden, unless its answer has been revealed.
     """
     poll = StoredPoll(scene, question, revealed) if question else None
     return server.lectures.show(code, poll, over, title)

@@ -41,7 +41,7 @@ def run_experiment(
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
     """Run a scenario with every combination of the settings in `vary`, and with every seed.
 
-    The response is a stream of JSON lines. Each line has the measures of the newly finished runs.
+    The response is a stream of JSON lines. Each has newly measured runs, warnings or an error.
     """
     limits = server.limits
     if (runs := seeds * prod(map(len, vary.values()))) > limits.experiment_runs:
