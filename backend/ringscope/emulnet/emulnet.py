@@ -1,7 +1,7 @@
 """The emulated network: a message sent in one tick arrives in the next, unless a fault affects it.
 
 When a message is sent, the effects of all active faults decide its delivery outcome. Without
-faults, messages arrive in sending order. A message from a peer to itself is never lost or delayed.
+faults, messages arrive in sending order. Network faults spare a message from a peer to itself.
 There is no limit on the number or size of messages.
 
 The network has two layers, which obey the same effects. Membership messages travel as packed
@@ -45,8 +45,7 @@ MessageTest: TypeAlias = Callable[[int, int], bool]
 class EmulNet:
     """The emulated network between `size` peers, with a membership layer and a store layer.
 
-    `kinds` has the names of the kinds of membership messages. The argument `resting` of some
-    methods marks the peers that skip a tick because they are paused or slowed.
+    `kinds` has the names of the kinds of membership messages.
 
     Attributes:
         rules: The effects of the faults that apply to all kinds of messages, or None.
@@ -54,9 +53,9 @@ class EmulNet:
         hits: For each layer, how `kind_effects` affected the messages of the last tick.
         tap: An optional callback that receives each batch of store messages before it is sent.
         store_sent: All store messages of the last tick.
-        store_in_flight: The store messages that arrive in the next tick, if none is delayed.
-        envelopes: The store messages of earlier ticks, by tick, as long as one is still delayed.
-        layers: The numbers of this network's layers. Membership is 0, and the store is 1.
+        store_in_flight: The messages of `store_sent` that were neither dropped nor delayed.
+        envelopes: The contents of delayed store messages, by the tick in which they were sent.
+        layers: The layers that this class simulates: 0 is membership, and 1 is the store.
     """
 
     layers: ClassVar[Sequence[int]] = 0, 1
@@ -147,11 +146,10 @@ class EmulNet:
     def receive_store(
         self, now: int, resting: PeerMask | None
     ) -> tuple[Delivery | None, list[Envelope[Any]]]:
-        """Return the store messages that arrive in tick `now`, as the second item of a pair.
+        """Return (delivery record, store messages that arrive in tick `now`).
 
-        The first item records which messages were delivered and which must wait. It is None if no
-        message was delayed or may have to wait. `resting` marks the peers that skip this tick, and
-        their messages wait.
+        `resting` marks the peers that skip this tick, and their messages stay in the network. The
+        record is None in the simple case in which no message has to be held back.
         """
         if self.store.needs_delivery(resting):
             return self.deliver_store(now, resting)
@@ -183,7 +181,7 @@ class EmulNet:
 
     @property
     def has_store_traffic(self) -> bool:
-        """Whether any store message is queued, was sent in the last tick, or is held."""
+        """Whether a store message is about to be sent, was sent in the last tick, or is delayed."""
         return bool(self._posted or self.store_sent) or self.store.held.size > 0
 
     # --- the messages of the last tick ------------------------------------------------------
@@ -195,14 +193,15 @@ class EmulNet:
 
     @property
     def lost(self) -> int:
-        """Number of messages of the last tick that were lost or cut."""
+        """The number of messages that faults dropped in the last tick."""
         return self.membership.lost + self.store.lost
 
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
-        """Return a function that checks whether `effect` applies to any message just sent.
+        """Return a function `test(layer, tick)` that detects whether a fault has hit a message.
 
-        The function takes the layer's number and the tick. `effect` must not be limited to one kind
-        of message. `key` seeds its random decisions, and `peers` has all peer numbers.
+        It is true if `effect` applies to at least one message just sent on `layer` (0 for
+        membership, 1 for the store). `effect` must not be limited to one kind of message. `key`
+        seeds its random decisions, and `peers` has all peer numbers.
         """
         return partial(self._loses_any, compile_effects([(key, effect._replace(fate=LOST))], peers))
 

@@ -4,8 +4,8 @@ Most functions here are compiled to machine code, and number peers from 0. They 
 two arrays, `rows` and `ends`, which `compile_effects` builds. A message is identified by its tick,
 its layer (membership or store), and its index among that layer's messages of the tick.
 
-Each random decision depends only on the effect's own random numbers, the tick and the message. So
-adding a fault does not change the random decisions of another fault.
+A random decision is computed from the effect's key and the message's identity. So one fault does
+not use up the random numbers of another.
 """
 
 from collections.abc import Sequence
@@ -52,8 +52,8 @@ class CompiledEffects(NamedTuple):
 
     Attributes:
         rows: One row of settings per effect. The constants `KEY` to `EVERY` name the columns.
-        ends: Indexed by [effect, side, peer]. It is 1 if the peer is a source (side 0) or a target
-            (side 1) of the affected links. If the effect has `places`, it is the peer's position.
+        ends: `ends[effect, 0, peer]` is 1 if the peer is an affected sender, and index 1 is for
+            receivers. A partition instead stores each peer's location, such as its group number.
         may_delay: Whether any effect delays, reorders or duplicates messages.
     """
 
@@ -209,10 +209,10 @@ def extra_ticks(
     index: int,
     layer: int,
 ) -> int:
-    """Return the total delay in ticks that the active faults add to a message or its duplicate.
+    """Return the total delay in ticks that the active faults add to one copy of a message.
 
-    `rows` and `ends` are the arrays of `CompiledEffects`. `number` is the index of the original
-    message in its tick. `index` is that of the duplicate, or equals `number` for the original.
+    `rows` has the faults' settings, and `ends` the peers that they affect. `number` identifies the
+    message within its tick, and `index` the copy. For the original, the two are equal.
     """
     ticks = 0
     for rule in range(rows.shape[0]):
@@ -230,18 +230,18 @@ def extra_ticks(
 def delay_messages(
     codes: Codes, now: int, layer: int, rows: Column, ends: NDArray[np.int32], held: Messages
 ) -> tuple[Fates, Messages, Codes, Messages]:
-    """Drop, delay, reorder or duplicate the messages sent in tick `now`, as the faults require.
+    """Drop, delay, reorder or duplicate the messages `codes`, which are sent in tick `now`.
 
-    `codes` has the messages, packed as integers, and `held` those already in transit. `rows` and
-    `ends` are the arrays of `CompiledEffects`.
+    `layer` is 0 for membership and 1 for the store. `rows` has the faults' settings, and `ends` the
+    peers that they affect. `held` is the table of the messages that are already in transit.
 
     Returns:
-        A tuple of four arrays. In the first two, duplicates come after all originals.
+        Four arrays. In the first two, duplicates come after all originals.
 
-        1. The delivery outcome of each message.
-        2. The table of all these messages, including the dropped ones.
-        3. The codes of the originals that were not dropped.
-        4. The table `held`, extended by all messages that were not dropped.
+        1. The delivery outcome of each new message.
+        2. The table of the new messages, including the dropped ones.
+        3. The `codes` that were not dropped.
+        4. The table `held`, extended by the new messages that were not dropped.
     """
     rows, ends, codes = borrowed(rows), borrowed(ends), borrowed(codes)
     capacity = len(codes) * (1 + rows[:, COPIES].sum())

@@ -128,10 +128,10 @@ class LayerQueue:
         self.held = np.ascontiguousarray(np.concatenate((self.held, passing), 1))
 
     def needs_delivery(self, resting: PeerMask | None) -> bool:
-        """Return whether some messages are delayed, or may have to wait for their target.
+        """Return whether the caller must use `deliver` to find out which messages arrive now.
 
-        If so, call `deliver` to find out which messages arrive. If not, all the surviving messages
-        of the last tick arrive. `resting` marks the peers that skip this tick, or is None.
+        If not, nothing is delayed, and the last tick's messages arrive unless they were dropped.
+        `resting` marks the peers that skip this tick and so cannot receive, or is None.
         """
         may_be_held = len(self.codes) > 0 and (self._holds or resting is not None)
         return may_be_held or self.held.size > 0
@@ -142,9 +142,9 @@ class LayerQueue:
         return self._sent[ORIGINAL, len(self.codes) :] if self._holds else NO_CODES
 
     def arrivals(self) -> list[int]:
-        """Return the arrival tick of each message sent in the last tick.
+        """Return when each message of the latest `send` will arrive, as a tick number.
 
-        The tick is 0 if the message never arrives, and `UNKNOWN` if its link is blocked.
+        A dropped message has 0. A message that is held until a fault ends has `UNKNOWN`.
         """
         if self._holds:
             announced: list[int] = self._sent[ANNOUNCED].tolist()

@@ -81,7 +81,7 @@ class SmallNet(EmulNet):
         self._due: dict[tuple[int, int], int] = {}
 
     def set_effects(self, effects: Sequence[_Rule], peers: Column) -> None:
-        """Replace the active fault effects, except those limited to one kind of message."""
+        """Replace the effects that apply to all kinds of messages. `peers` is not used."""
         self._links, self._may_free = _LinkRules(effects), True
 
     @property
@@ -121,11 +121,10 @@ class SmallNet(EmulNet):
         hits: Sequence[Hit],
         first_copy: int,
     ) -> int:
-        """Drop or queue `envelope`, the message with index `number` in tick `now`.
+        """Drop or queue message `number` of tick `now`. Return how many duplicates `rules` make.
 
-        `rules` are the fault effects on its link, and `hits` are those for its kind. Returns how
-        many duplicates `rules` make. They get indexes from `first_copy`, so that their random
-        delays differ.
+        `rules` are the effects of the faults on its link. `hits` are the effects of faults that
+        target its kind of message. The duplicates are numbered from `first_copy`.
         """
         copies, overtaken, clogged, delays = 0, False, False, []
         for key, effect in rules:
@@ -159,9 +158,9 @@ class SmallNet(EmulNet):
         return copies
 
     def message_test(self, key: int, effect: Effect, peers: Column) -> MessageTest:
-        """Return a function that checks whether `effect` applies to any message just sent.
+        """Return a function `test(layer, tick)`: did `effect` hit at least one message just sent?
 
-        The function takes the layer's number and the tick. `key` seeds the random decisions.
+        `key` seeds the effect's random decisions. `layer` and `peers` are not used here.
         """
         return partial(self._meets_any, key, effect, _LinkRules([(key, effect)]))
 

@@ -71,10 +71,10 @@ def store_traffic(
 def hold_events(
     now: int, layer: Layer, arrival: Delivery
 ) -> Iterator[MessagesHeld | MessagesReleased]:
-    """Yield the events about held messages in `arrival`, the delivery of tick `now`.
+    """Yield events for the messages that start or stop waiting in `arrival`, at tick `now`.
 
     `MessagesHeld` lists messages that start to wait for a paused or slowed peer. `MessagesReleased`
-    lists messages that arrive after being held for an unknown time.
+    lists messages that are delivered after waiting for such a peer, or for a blocked link.
     """
     if arrival.waiting.size:
         yield MessagesHeld(now, layer, *_identify(arrival.waiting))

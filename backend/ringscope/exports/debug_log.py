@@ -118,7 +118,7 @@ class DebugLog:
         return self._end is not None
 
     def count_before(self, tick: int) -> int:
-        """Return the number of records before `tick`. All earlier ticks must have ended."""
+        """Return how many of `lines` are before `tick`. All earlier ticks must have ended."""
         return bisect_left(self._ticks, tick)
 
     def text(self) -> str:

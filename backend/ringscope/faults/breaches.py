@@ -97,7 +97,7 @@ def breached_by(fault: Fault, assumed: Assumptions, others: Sequence[Fault] = ()
 def still_delaying(faults: Iterable[tuple[Fault, int | None]], now: int) -> list[Fault]:
     """Return the faults that are active at tick `now`, or whose delayed messages may be in flight.
 
-    Each item of `faults` is (fault, end tick), with None for a fault that has not ended. A message
-    still counts in its tick of arrival, because a new fault can then delay it again.
+    Each item of `faults` is (fault, end tick or None). A 3-tick delay that ends at tick 50 counts
+    through tick 53, because a new fault can still delay a message in the tick of its arrival.
     """
     return [fault for fault, end in faults if end is None or now <= end + effect_of(fault).late[1]]

@@ -1,8 +1,8 @@
-r"""The table of all timeline verbs, and the parser that turns `AT <tick> VERB ...` into an action.
+"""The table of all timeline verbs, and the parser that turns `AT <tick> VERB ...` into an action.
 
 Scenario files, the REST API and the dashboard's buttons all use this parser, so a line means the
 same everywhere. Verbs and keywords are case-insensitive. A key or value needs double quotes if it
-contains spaces, `"`, `\` or `#`, or if it is the word VIA.
+contains spaces or `"`, begins with `#`, or is the word VIA.
 """
 
 import re
@@ -235,8 +235,7 @@ def _fault_words() -> list[str]:
 def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
     """Raise `ScenarioError` if an operation of `workload` has the same name as a fault.
 
-    The name `kill` is an exception, and is allowed. Set `needs_kill` to forbid it too, for peers
-    that need the fault `KILL` because they assume that they crash in no other way.
+    The name `kill` is allowed, unless `needs_kill` reserves it for the fault `KILL`.
     """
     faults = {*_fault_words()} - (frozenset() if needs_kill else SHARED_VERBS)
     if taken := [kind for kind in workload.operations if kind.upper() in faults]:

@@ -1,7 +1,7 @@
 """Check that the lines of a timeline do not contradict each other, without running the scenario.
 
 For example, a peer cannot restart unless it has failed. A random crash may hit any peer, so after
-such a crash a RESTART is accepted for every peer.
+such a crash a RESTART is accepted for any peer that has not left.
 
 Appending a line never makes a line above it invalid. Suppose that a file has a read through peer 3
 at tick 50, and a user appends a crash of peer 3 at tick 40. The file stays valid, and the read is
@@ -37,9 +37,9 @@ class _Window(NamedTuple):
 
     @property
     def is_fixed(self) -> bool:
-        """Whether the fault must end before another fault may replace it.
+        """Whether a conflicting new fault is an error, instead of replacing this one.
 
-        This is true if it has an UNTIL tick, or is ended by a line other than HEAL, such as RESUME.
+        This protects a fault that has an end tick, or its own command to end it, such as `RESUME`.
         """
         return self.end < inf or self.ended_by != "HEAL"
 
@@ -72,15 +72,11 @@ class TimelineValidator:
     def accept(
         self, action: Action, line: int, expect: Callable[["TimelineValidator"], None]
     ) -> None:
-        """Validate the next action of the timeline, and record its effect.
+        """Validate and record the next action, by calling `expect(self)`. Call this in tick order.
 
-        Args:
-            line: The action's line number in the file.
-            expect: The function that validates and records the action. It gets this validator.
-
-        Raises:
-            ScenarioError: The action contradicts an earlier one. The error is suppressed if a line
-                further down in the file may have caused it.
+        Raises `ScenarioError` if the action contradicts one at an earlier tick. The error is
+        suppressed if that other action may be further down in the file than `line`, so that
+        appending a line does not invalidate the lines above it.
         """
         self._tick = action.tick
         self._origin = f"line {line}" if line < INJECTED_LINE else "by hand"
@@ -162,13 +158,13 @@ class TimelineValidator:
 
         Args:
             slot: A key shared by faults that cannot be active together, or None. The new fault
-                replaces an active fault with the same key.
+                replaces an old fault with the same key.
             end: The fault's UNTIL tick, if it has one.
             ended_by: The line that would end the fault early, such as "RESUME 3".
 
         Raises:
-            ScenarioError: The active fault must end first. That is so if it has an UNTIL tick, or
-                needs its own ending line such as RESUME.
+            ScenarioError: If the old fault is still active and cannot be replaced, because it has
+                an UNTIL tick or its own ending line, such as RESUME.
         """
         window = self._windows.get(slot)
         if window is not None and window.is_fixed and window.end > self._tick:

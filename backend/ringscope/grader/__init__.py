@@ -1,7 +1,6 @@
 """Grade students' logs and programs, and advise them on what to fix next.
 
-Other packages use the grader only through this module, and only `cli` and `server` do so. Begin
-reading with the function for your task:
+Other packages use the grader only through this module. Begin with the function for your task:
 
 - To grade logs, call `find_log_class` or `uploaded_log_class`, and then `grade_log_set`.
 - To show a log in the dashboard, call `logged_run` and pass the result to `Replay`.

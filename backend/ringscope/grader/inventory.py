@@ -42,18 +42,18 @@ class Inventory(msgspec.Struct, frozen=True):
         return cls(platforms, [*map(blank_unprintable, _unassigned_paths(tree, {*rows}))])
 
     def plus(self, other: "Inventory") -> "Inventory":
-        """Return a new inventory with the platforms and unassigned files of both inventories."""
+        """Merge the notes on two sets of submissions, dropping any comparison with a roster."""
         platforms = [*dict.fromkeys((*self.platforms, *other.platforms))]
         return Inventory(platforms, [*self.unassigned, *other.unassigned])
 
     def with_roster(
         self, roster: Roster | None, students: Iterable[Student]
     ) -> tuple["Inventory", dict[Student, Student]]:
-        """Compare the students who submitted work with the roster, if there is one.
+        """Compare the `students` who submitted work with the class list `roster`, if there is one.
 
-        Returns:
-            A copy of the inventory with `missing`, `unknown` and `left` filled in, and a mapping
-            from each student to the same student with the details from the roster.
+        Returns a pair. The first item is a copy of these notes that also lists who submitted
+        nothing, and who is not on the roster. The second maps each student to the same student with
+        the details from the roster.
         """
         if roster is None:
             return self, {student: student for student in students}

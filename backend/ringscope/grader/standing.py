@@ -106,7 +106,7 @@ class Standing(msgspec.Struct, frozen=True):
         return f"{self.source} earns {points} of {maximum} points ({details}).{ending}"
 
     def lines(self) -> Iterator[str]:
-        """Yield the heading and the advice, as lines of text."""
+        """Yield lines of text for the student: the points earned, and then what to fix next."""
         yield self.heading
         yield from self.advice()
 
@@ -176,10 +176,10 @@ def standing_in(scenarios: Sequence[Scenario], report: Report) -> Standing:
 
 
 def with_named_branch(standing: Standing, scenarios: Sequence[Scenario]) -> Standing:
-    """Return `standing` with its advice extended by the C++ condition or jump behind the defect.
+    """Add to the advice in the grade `standing` which C++ branch, such as an `if`, is at fault.
 
-    This repeats the run that shows the defect, which takes a few seconds. Other advice, such as on
-    a crash or a build error, is left unchanged.
+    This repeats a run that lost points, which takes a few seconds. Advice on a crash or a build
+    error is left unchanged.
     """
     shown = next((scenario for scenario in scenarios if scenario.name == standing.scenario), None)
     if shown is None or standing.next is None or standing.next.kind:
@@ -261,8 +261,8 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
 def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:
     """Repeat a run of a student's code, and return the defects that made `check` lose points.
 
-    If the code raises an error, only that error is returned. The result is empty if the run has no
-    student's code or is not one of the course's tests.
+    If the code crashes, the result has one item: the crash, or an earlier defect that may explain
+    it. The result is empty if the run has no student's code or is not one of the course's tests.
     """
     if inputs.scenario.code is None or course_test(inputs.scenario) is None:
         return []
@@ -284,7 +284,7 @@ def _record_run(inputs: RunInputs) -> LiveRun:
 def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     """Return the causes of the first check that lost points, or of the check with the id `only`.
 
-    If the student's code raised an error, only that error is returned.
+    If the code crashed, the one cause is the crash, or an earlier defect that may explain it.
     """
     if run.errors:
         return [explain_crash(_cause_of_error(run.errors[0]), run)]

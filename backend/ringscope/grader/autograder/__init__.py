@@ -52,8 +52,8 @@ class Platform(NamedTuple):
     def time_per_run(self, options: BatchOptions, kinds: Iterable[Assignment]) -> float:
         """Return the CPU time limit for one run, in seconds.
 
-        This is the limit in `options`, lowered if necessary so that even a program that always
-        hangs is graded within the platform's time limit.
+        This is the limit in `options`. It is lowered, though not below one second, if a program
+        that always hangs would otherwise exceed the platform's time limit.
         """
         tests = sum(
             len(program_tests(kind, is_node=True, edition=options.edition, own=options.tests))

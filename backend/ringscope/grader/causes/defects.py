@@ -198,7 +198,7 @@ OLD_VALUES = Defect("old-values", "Old values come back")
 
 
 def not_sent(kind: str) -> Defect:
-    """Return the defect for coordinators that never send operations of `kind`, such as "read"."""
+    """Return the defect for coordinators that do not send operations of `kind`, such as "read"."""
     return Defect(f"{kind}-not-sent", f"{kind.title()}s are not sent", link="sent")
 
 

@@ -120,11 +120,9 @@ def _is_possible(reason: str, live: LiveRun | None) -> bool:
 
 
 def _with_location(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
-    """Return `cause` with its location in the student's code added, if that can be found.
+    """Return the diagnosis `cause` with its location in the student's code, and its final wording.
 
-    Args:
-        is_proven: Whether the reason for the lost points was observed directly. If not, and `cause`
-            has just one reason, that reason is reworded as a guess ("Perhaps ...").
+    If `cause` suggests a single mistake and `is_proven` is false, it is worded as "Perhaps ...".
     """
     place, origin, reasons = cause.place, "", [*cause.reasons]
     if cause.line and not place:

@@ -213,9 +213,10 @@ class LiveCppRun(LiveRun):
         return "".join(map(str, places[:1]))
 
     def caller(self, place: str) -> str:
-        """Return the `file:line` that calls the code at `place`, a line that sends messages.
+        """Return the `file:line` from which the function that sends at `place` was called.
 
-        Returns "" unless the run had exactly one caller. The template's main loop also gives "".
+        Returns "" if the run had no such line or several, or if it is in the course's own main
+        loop.
         """
         stacks = map(
             self.code.lines.of, {sent.stack for sent in (*self.gossip, *self.store_messages)}

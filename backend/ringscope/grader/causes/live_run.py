@@ -326,7 +326,7 @@ class LiveRun:
         return Function(name)
 
     def handler(self, task: Task | str, message: Sent) -> Function:
-        """Return the student's `on_<kind>` method that handles `message`. Only C++ uses `task`."""
+        """Return the student's method that handles `message`, such as `on_ping`. Ignores `task`."""
         return self.function(f"on_{message.kind}")
 
     def sender(self, message: Sent | Refused) -> str:
@@ -352,11 +352,11 @@ class LiveRun:
         return ""
 
     def decider(self, record: Record) -> str:
-        """Return the `file:line` that decided a logged result. It is "" except in C++ runs."""
+        """Return "". For C++, this is the `file:line` that chose to log success or failure."""
         return ""
 
     def caller(self, place: str) -> str:
-        """Return the only `file:line` that calls the code at `place`. It is "" except for C++."""
+        """Return "". For C++, this is the `file:line` that called the function at `place`."""
         return ""
 
     def lines_with(self, pattern: str) -> Sequence[Line]:
@@ -364,7 +364,7 @@ class LiveRun:
         return []
 
     def with_branch(self, cause: Cause) -> Cause:
-        """Return `cause` unchanged. C++ runs override this to add the branch that explains it."""
+        """Return `cause` unchanged. For C++, this adds which `if` or jump is at fault."""
         return cause
 
     def origin(self, line: LogEvidence) -> tuple[str, str]:

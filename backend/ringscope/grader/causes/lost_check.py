@@ -1,7 +1,7 @@
 """The input (`LostCheck`) and output (`LossCause`) of the functions that diagnose lost points.
 
-The *finding* of a cause states only what the log shows. Its *reasons* list all the usual mistakes
-that produce such a log. So a cause has a single reason only if the log rules out the others.
+The *finding* of a cause states what the log shows. Its *reasons* should list all the usual mistakes
+that produce such a log, because a single reason may be shown to the student as the cause.
 """
 
 from collections.abc import Iterable, Iterator, Sequence, Sized
@@ -114,7 +114,7 @@ class LostCheck(NamedTuple):
 
     @classmethod
     def of(cls, log: CourseLog, check: Check, names: Names = CPP_NAMES) -> "LostCheck":
-        """Create a `LostCheck`, deriving `is_official` and `part` from the id of `check`."""
+        """Bundle a `check` that lost points with its `log`, as the input for a diagnosis."""
         is_official = not check.id.startswith("strict.")
         part = check.id.split(".", 1 if is_official else 2)[-1]
         return cls(log, check, is_official, part, names)
@@ -233,9 +233,10 @@ def request_cause(
     telling: Evidence = (),
     peers: Iterable[int] | None = None,
 ) -> LossCause:
-    """Create a diagnosis about `request`, with all its log lines as evidence.
+    """Create a diagnosis that blames `defect` for `request`, with its log lines as evidence.
 
-    The other arguments are those of `LossCause`. `peers` defaults to the request's coordinator.
+    `finding` says what the log shows, and `reasons` are the mistakes that could explain it. The
+    first line of `telling` is quoted to the student. `peers` defaults to the request's coordinator.
     """
     involved = [request.coordinator] if peers is None else peers
     return LossCause(defect, finding, reasons, request.lines(), involved, telling=telling)

@@ -181,7 +181,7 @@ def _last_joins(lost: LostCheck, observers: list[int]) -> list[LogLine]:
 
 
 def late_joins(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect joins that are logged only after a peer has failed. Only strict checks mind this."""
+    """Detect joins logged after the test's first crash, unless the check is an official one."""
     group = lost.log.group
     first = min(
         (failure.tick for failure in group.failures), default=lost.log.conditions.crash_tick
@@ -252,10 +252,7 @@ def no_removals(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
-    """Return the possible reasons why a failed peer is not removed, as phrases for the student.
-
-    `likely` are the caller's reasons. General reasons that fit the log are added to them.
-    """
+    """List the mistakes that could keep a failed peer from being removed, including `likely`."""
     log = lost.log
     reasons = [*likely, wording.STAYS_FRESH, wording.UNLOGGED_REMOVAL]
     if not any(len(added) > 1 for peer, added in log.group.joins.items() if peer != INTRODUCER):
@@ -266,10 +263,9 @@ def _why_not_removed(lost: LostCheck, *likely: str) -> list[str]:
 
 
 def _kind_of_silence(lost: LostCheck) -> CauseKind:
-    """Return "unseen-stop" if the program may have stopped early without a trace, or else "".
+    """Return "unseen-stop" if the log has no line from late in the run, and otherwise "".
 
-    A membership log is quiet after the joins. Only a line that is logged late in the run proves
-    that the program kept running.
+    Without such a line, we cannot tell a program that had nothing to log from one that crashed.
     """
     records = lost.log.records
     may_have_stopped = not records.of(TimeRecord) and records.last_tick < TIME_LINE_INTERVAL
@@ -410,9 +406,9 @@ def _is_listed_twice(lost: LostCheck, removed: RemovedRecord) -> bool:
 
 
 def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str, Sequence[str]]:
-    """Return a sentence on what the removals of live members share, and their possible reasons.
+    """Look for a pattern in wrong removals, such as one peer making them all.
 
-    `pairs` has a (removing peer, removed member) pair for each removal. The sentence may be empty.
+    `pairs` has (removing peer, removed member). Returns (a sentence or "", possible mistakes).
     """
     group = lost.log.group
     observers, victims = ({pair[side] for pair in pairs} for side in (0, 1))

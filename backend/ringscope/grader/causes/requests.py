@@ -70,9 +70,9 @@ _REPLIES_LOST = (
 
 
 def finished(lost: LostCheck) -> list[tuple[LoggedRequest, str]]:
-    """Return the requests that may have lost points and that the program had time to answer.
+    """Return (request, description) for the client requests that may explain the lost points.
 
-    Each request is paired with its description for messages.
+    Requests that the program had no time to answer before it stopped are left out.
     """
     return [
         (request, name)
@@ -179,7 +179,7 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect a replica that answers so late that its line is counted for a later request."""
+    """Detect a replica that logs its answer so late that the test's next request has begun."""
     steps = [step for step in lost.log.steps.values() if step and step.replies]
     if request not in steps:
         return
@@ -360,7 +360,7 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def _lacks_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
-    """Return whether fewer replicas logged the expected outcome than the check needs."""
+    """Return whether too few replicas answered `request` correctly to pass the check `lost`."""
     right = sum(reply.ok != (request.key == INVALID_KEY) for reply in request.replies)
     return right < lost.replies_needed(request)
 
@@ -455,7 +455,7 @@ def _added_again(lost: LostCheck, request: LoggedRequest) -> list[JoinedRecord]:
 
 
 def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect a request for which neither a replica nor the coordinator logs an answer."""
+    """Yield a diagnosis if no peer logged an answer to `request`, which it describes as `name`."""
     if not request.replies and not request.results:
         yield request_cause(
             request,
@@ -472,7 +472,7 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
 
 
 def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect replicas that log with the coordinator's address. Only strict checks mind this."""
+    """Detect replicas that log with the coordinator's address. The official grader ignores this."""
     if has_one_address(request) and not lost.is_official:
         yield request_cause(
             request,
@@ -655,10 +655,9 @@ def _window_end(lost: LostCheck, request: LoggedRequest) -> int | None:
 
 
 def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that the surviving replica logs a fail after the test has crashed the other two.
+    """Detect that a key's last live replica lacks the key, after the test crashed two of three.
 
-    The official grader allows only one fail line for this request, which is the coordinator's. So
-    the surviving replica must have the key.
+    That replica logs a failure, but the official grader allows only the coordinator to log one.
     """
     fails = [result for result in (*request.replies, *request.results) if not result.ok]
     if lost.is_official and lost.must_fail(request) and request.refused and len(fails) > 1:
@@ -676,9 +675,9 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
 
 
 def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that three replicas log success, although the test has just crashed one of them.
+    """Detect that three replicas log success for a key just after one of its three has crashed.
 
-    The official grader expects exactly two.
+    The official grader expects two. Perhaps rings differ, or the replica was replaced too early.
     """
     if lost.is_official and lost.part == "2" and len(request.accepted) >= 3:
         yield request_cause(
@@ -748,7 +747,7 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
 
 
 def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that the coordinator logs success before a quorum has replied (strict checks only)."""
+    """Detect success that is logged before a quorum replied. The official grader ignores this."""
     if lost.is_official:
         return
     quorum = lost.log.conditions.quorum(request.operation.kind)
@@ -810,8 +809,8 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
 def _needs_all_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
     """Return whether the coordinator seems to require success from all replicas, not a quorum.
 
-    The sign is that its successful requests all had success from every replica, while `request` had
-    fewer.
+    The sign is that each successful test step had success from every replica, but `request` did
+    not.
     """
     log = lost.log
     steps = [step for step in log.steps.values() if step and step.successes]
@@ -820,10 +819,7 @@ def _needs_all_replicas(lost: LostCheck, request: LoggedRequest) -> bool:
 
 
 def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that a peer logs as the coordinator of a request that the client sent elsewhere.
-
-    Only strict checks mind this.
-    """
+    """Detect a coordinator's log line with another peer's address. Official checks ignore this."""
     others = [
         result
         for result in request.results
@@ -945,7 +941,10 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that too few replicas log a fail for a request whose key does not exist."""
+    """Yield a diagnosis if `request` is for a nonexistent key, but too few replicas log failure.
+
+    `lost` is the grading check that lost points, and `name` describes the request in the text.
+    """
     if request.key == INVALID_KEY and not request.accepted and _lacks_replicas(lost, request):
         replicas = f"Only {peer_set(request.refused)}" if request.refused else "No replica"
         yield request_cause(

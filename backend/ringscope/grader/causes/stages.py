@@ -54,7 +54,7 @@ class Stage(Generic[D]):
     besides: "LogStage | None" = None
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
-        """Yield the causes that this stage's detectors find, running each detector on demand."""
+        """Lazily yield diagnoses of the failed check `lost`. `live` is its run, if recorded."""
         raise NotImplementedError
 
     def _select_detectors(self, lost: LostCheck, of_any_part: bool = False) -> list[D]:
@@ -66,7 +66,7 @@ class Stage(Generic[D]):
 
 
 class LogStage(Stage[LogDetector]):
-    """A stage whose detectors examine the whole log."""
+    """A group of functions that search the whole log for the causes of lost points."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
         """Yield the causes that the detectors find in the log. `live` is not used."""
@@ -75,7 +75,7 @@ class LogStage(Stage[LogDetector]):
 
 
 class LiveStage(Stage[LiveDetector]):
-    """A stage whose detectors examine the recorded run that wrote the log."""
+    """A group of functions that search a recorded run of the code for the causes of lost points."""
 
     def causes(self, lost: LostCheck, live: LiveRun | None) -> Iterator[Found]:
         """Yield the causes that the detectors find in the recorded run `live`.
@@ -89,10 +89,10 @@ class LiveStage(Stage[LiveDetector]):
 
 @dataclass(frozen=True, kw_only=True)
 class RequestStage(Stage[RequestDetector]):
-    """A stage whose detectors examine one client request at a time.
+    """A group of functions that search single client requests for the causes of lost points.
 
-    `requests` selects the requests to examine. For a check of the official rubric, every detector
-    of the stage runs, even if it is registered only for other checks.
+    `requests` selects the requests to examine. For a check of the course's official grader, all the
+    functions run. For other checks, only those listed for that check do.
     """
 
     requests: Callable[[LostCheck], list[tuple[LoggedRequest, str]]]

@@ -53,9 +53,9 @@ def _tested(log: CourseLog) -> list[LoggedRequest]:
 
 
 def _undisturbed(log: CourseLog) -> list[LoggedRequest]:
-    """Return the test's requests for existing keys from the time when all rings should be equal.
+    """Return the test's requests that were sent before any peer failed or was wrongly removed.
 
-    That time ends when a peer fails or a live peer is removed.
+    Until then, all peers should have the same ring. Requests for the nonexistent key are left out.
     """
     changes = [*log.group.failures, *log.group.false_removals]
     end = min((change.tick for change in changes), default=log.conditions.ticks)
@@ -153,9 +153,9 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
 
 
 def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect a read that succeeds on the replicas, but that the coordinator logs as a fail.
+    """Detect a read that succeeds on the replicas, but is logged as failed and with a wrong key.
 
-    The fail line also has a wrong key. Only the wrong outcome is reported, as it matters more.
+    Both mistakes must be in the coordinator's line. The diagnosis names just the wrong outcome.
     """
     fails = {
         (result.peer, result.tick, result.transaction): result
@@ -233,7 +233,10 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
 
 
 def _is_missing_line(lost: LostCheck, result: ResultRecord, request: LoggedRequest) -> bool:
-    """Return whether `result` could be a line that `request` lacks, logged with the wrong key."""
+    """Return whether the log line `result` could be the missing answer to `request`.
+
+    Its key is not compared, because the caller suspects that the wrong key was logged.
+    """
     if not 0 <= result.tick - request.tick <= ANSWER_LIMIT:
         return False
     # The official grader matches substrings, so it does count this line.
@@ -299,10 +302,10 @@ def _in_wrong_role(log: CourseLog) -> list[ResultRecord]:
 
 
 def _is_own_reply(request: LoggedRequest, result: ResultRecord) -> bool:
-    """Return whether `result` is marked "coordinator" but is really a replica's line.
+    """Return whether the log line `result` is marked "coordinator" but is really a replica's.
 
-    A coordinator can be a replica too. The mistake is assumed if it has logged no replica line, and
-    `result` is as early as the lines of the other replicas.
+    A coordinator can be a replica too, and should then log one line in each role. We assume this
+    mistake if its replica line is missing, and `result` is no later than the other replicas' lines.
     """
     others = [reply.tick for reply in request.replies] or [request.tick + 1]
     is_missing = request.coordinator not in request.accepted | request.refused
@@ -329,7 +332,10 @@ def with_right_roles(log: CourseLog) -> CourseLog:
 
 
 def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
-    """Detect coordinators that log as servers, or replicas as coordinators (strict checks only)."""
+    """Detect log lines that confuse the roles "coordinator" and "server" (which means replica).
+
+    The official grader ignores roles, so nothing is reported for its checks.
+    """
     if not lost.is_official and (wrong := _in_wrong_role(lost.log)):
         first = wrong[0]
         who, flag = ("Coordinators", "true") if first.role == "server" else ("Replicas", "false")

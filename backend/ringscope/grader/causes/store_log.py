@@ -85,7 +85,7 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
 def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
     """Detect a read or update test whose log seems to have more than the six expected operations.
 
-    The official grader takes debug output for operations, and then searches the wrong ticks.
+    The official grader can mistake debug output for an operation, and then checks the wrong ticks.
     """
     lines = lost.lines_containing(f"{lost.log.test} operation")
     if lost.is_official and len(lines) > len(STEPS):
@@ -191,7 +191,7 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
 def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
     """Detect creates whose replicas all log the coordinator's address instead of their own.
 
-    The log then does not show which peers stored the key. Only strict checks mind this.
+    The log then does not show which peers stored the key. The official grader ignores this.
     """
     log = lost.log
     if lost.is_official or log.test == "create":

@@ -1,4 +1,4 @@
-"""Text for advice: the names of the parts of a student's code, and reasons that detectors share."""
+"""Shared text for advice to students: names of their functions, and common mistakes."""
 
 from typing import NamedTuple
 
@@ -53,13 +53,13 @@ PYTHON_NAMES = Names(
 
 
 class OfCpp(str):
-    """A possible reason for lost points that applies only to C++. Python students never see it."""
+    """A possible mistake that applies only to C++. It is hidden if we ran the student's Python."""
 
 
 class OfLog(str):
-    """A possible reason for lost points that is shown only when the log is the sole evidence.
+    """A possible mistake, such as a crash, that a log alone cannot rule out.
 
-    If the code itself was run and recorded, that run would have revealed this problem.
+    It is hidden if we ran the student's code ourselves, because we would have noticed it.
     """
 
 
