@@ -13,7 +13,7 @@ _NO_PEERS: Row = np.empty(0, np.int64)
 
 
 class HeartbeatHistory:
-    """Records, for each tick, which heartbeat of `member` each peer knew and which it sent.
+    """Records, for each tick, which heartbeat of `member` each peer knew and would have gossiped.
 
     Pass every tick of the run to `on_tick`, starting with tick 0.
     """
@@ -43,7 +43,7 @@ class HeartbeatHistory:
         return _cell(self._known, peer, tick)
 
     def known_since(self, peer: int, tick: int) -> int:
-        """Return the tick in which `peer` first had the heartbeat `self.known(peer, tick)`."""
+        """Return when `peer` received the heartbeat of `self.member` that it has after `tick`."""
         value = self.known(peer, tick)
         while tick > 0 and self.known(peer, tick - 1) == value:
             tick -= 1
@@ -73,10 +73,10 @@ class HeartbeatHistory:
         return len(self._known)
 
     def route(self, messages: Iterable[TracedMessage], peer: int, tick: int) -> list[TracedMessage]:
-        """Return the chain of messages by which a heartbeat travelled from the member to `peer`.
+        """Return the chain of messages that brought a heartbeat of `self.member` to `peer`.
 
-        The heartbeat is the newest that `peer` knew after `tick`. `messages` must contain all
-        messages sent since the member reached that heartbeat.
+        It is the newest heartbeat that `peer` has at the end of `tick`. The chain may be incomplete
+        unless `messages` goes back to the tick in which that heartbeat was created.
         """
         value = self.known(peer, tick)
         carriers: dict[int, list[TracedMessage]] = defaultdict(list)

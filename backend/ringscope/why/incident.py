@@ -29,9 +29,9 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
     tick: int
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain which actions caused the changes in this tick, and what followed from them.
+        """Explain why peers started or stopped, or faults began or ended, in this tick.
 
-        Raises `QueryError` if no peer changed and no fault began or ended in this tick.
+        The explanation also shows the consequences. Raises `QueryError` if none of this happened.
         """
         incidents, calls, later = IncidentTracker(), CallTracker(rerun.scenario), []
         last = self.tick
@@ -83,10 +83,10 @@ def _origin(rerun: Rerun, tick: int, incidents: Sequence[Incident]) -> IncidentO
 def _reactions(
     begun: Sequence[Incident], later: Sequence[AnyEvent], incidents: IncidentTracker
 ) -> Iterator[AnyFact]:
-    """Yield facts on how the other peers reacted when peers started or stopped.
+    """Describe how the other peers reacted to the peer starts and stops in `begun`.
 
-    `begun` holds these starts and stops, and `later` holds the events that followed. The facts
-    cover changes of member lists, and the copies restored before the next incident.
+    `later` holds the events that followed. The reactions are changes of member lists, and copies of
+    keys that were restored before the next start, stop or fault.
     """
     peers = [incident.peer for incident in begun if incident.peer and not incident.fault]
     if not peers:
@@ -111,9 +111,9 @@ def _reactions(
 def _other_outcomes(
     rerun: Rerun, calls: CallTracker, without: Actions, tick: int
 ) -> list[ClientGot]:
-    """Return a fact for each finished operation whose outcome depends on the actions `without`.
+    """Return the actual results of the operations that end differently if some actions are omitted.
 
-    These actions were applied in `tick`. `calls` holds the operations of the original run.
+    `without` holds these actions, all from `tick`. `calls` holds the operations of the actual run.
     """
     others = CallTracker(rerun.scenario)
     until = (

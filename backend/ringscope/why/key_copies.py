@@ -41,7 +41,7 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
     before: int | None = None
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain which peers have the key. Raises `QueryError` if no peer ever stored it."""
+        """Explain which peers have the key. Raises `QueryError` if no peer has stored it yet."""
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         copies = KeyCopies(rerun, self.key, until - 1)
         now = copies.now
@@ -54,8 +54,8 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
 class KeyCopies:
     """The history of the copies of `key` up to and including tick `last`.
 
-    `now` is a fact that says which peers have the newest copy ever stored, and which peers should
-    have it but do not. Raises `QueryError` if no peer stored the key.
+    The attribute `now` describes the final state: which peers have the newest copy, and which
+    should have it but do not. Raises `QueryError` if no peer has stored the key by then.
     """
 
     def __init__(self, rerun: Rerun, key: str, last: int) -> None:

@@ -45,10 +45,10 @@ class WhyListed(msgspec.Struct, frozen=True, tag=True):
     before: int | None = None
 
     def answer(self, rerun: Rerun) -> Explanation:
-        """Explain why the member is listed or not.
+        """Explain why `self.observer` has `self.member` in its member list, or why not.
 
         Raises `QueryError` if the peers have no member lists, both peers are the same, the observer
-        is not running, or the member never started.
+        is not running, or the member has not started yet.
         """
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         listing = Listing(rerun, self.observer, self.member, until - 1)
@@ -142,10 +142,10 @@ class Listing:
         return True
 
     def between(self) -> list[ExplanationStep]:
-        """Return the explanation steps that show why the observer lists the member, or does not.
+        """Return the middle part of the explanation of why one peer lists another, or does not.
 
-        They show the member's last start or stop, its last additions and removals, and any failed
-        attempt to join. The root causes and the final state are not included.
+        It comes between the root causes and the final state. It shows when the other peer last
+        started or stopped, when it was added or removed, and any failed attempt to join.
         """
         last_change = self._incidents.last(self._member, self._last, *STARTS, *ABSENCES)
         steps = [*incident_steps([last_change] if last_change else [], "cause")]
@@ -180,10 +180,10 @@ class Listing:
 
     @property
     def _joining(self) -> range:
-        """The ticks in which to look for a failed attempt to join, or an empty range.
+        """The first `_JOINING_TICKS` ticks after both peers have started, in which one should join.
 
-        They begin when both the observer and the member have started. The attempt has failed if the
-        member is running, but the observer has not added it since then.
+        The range ends early at `self._last`. It is empty unless the join failed: `self._member` is
+        running, but `self._observer` has not added it to its member list.
         """
         starts = (
             self._incidents.last(p, self._last, *STARTS) for p in (self._observer, self._member)

@@ -55,9 +55,9 @@ def lost_write_steps(
 
 
 def _absence(copy: CopyStored, until: int, incidents: CauseTracker) -> Iterator[Incident]:
-    """Yield the crash or leave of the peer that stored `copy`, and then its restart, if any.
+    """Yield the last crash or leave of the peer that stored `copy`, and then its restart, if any.
 
-    Only incidents after the copy was stored and up to tick `until` count.
+    Only the time from the storing of the copy to tick `until` is searched.
     """
     stop = incidents.last(copy.peer, until, *ABSENCES)
     if stop and stop.began >= copy.tick + (copy.cause == "disk"):

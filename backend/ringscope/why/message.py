@@ -274,10 +274,10 @@ class _Delivery:
     def _react_to_hand_over(
         self, message: TracedMessage, tick: ComputedTick
     ) -> Iterator[tuple[Reaction, int]]:
-        """Yield the receiver's reaction to a store message that belongs to no client operation.
+        """Yield what the receiver did with a message that moves keys between peers.
 
-        Such messages mostly move keys between peers. A reaction is a pair such as
-        `("passed-on", 3)`. The number is the peer or term number to mention, or 0 if there is none.
+        Each item is a code for the reaction and a number, which is 0 if the code needs none. For
+        example, `("passed-on", 3)` means that the receiver forwarded the message to peer 3.
         """
         peer, node = message.target, tick.cluster.store_node(message.target)
         sent = tick.cluster.network.store_sent

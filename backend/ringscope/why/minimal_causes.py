@@ -25,12 +25,11 @@ _Item = TypeVar("_Item")
 
 
 class Causes(NamedTuple):
-    """The result of a search for the causes of an effect.
+    """The causes of an effect, such as a timeout, found by rerunning without some actions.
 
     Attributes:
-        roots: The proven root causes.
-        doubtful: Actions whose removal also prevents the effect, but perhaps only because the
-            random draws of the run change.
+        roots: The faults, crashes and starts without which the effect does not happen.
+        doubtful: Actions whose removal also prevents the effect, but perhaps only by coincidence.
     """
 
     roots: list[Incident]
@@ -45,21 +44,20 @@ def all_causes(
     is_luck: Callable[[Actions, Sequence[Incident]], bool] = lambda *_: False,
     endings: Iterable[Action] = (),
 ) -> Causes:
-    """Search for the root causes of an effect, including causes that its trace does not show.
+    """Search thoroughly for the faults, crashes and starts that cause an effect, such as a timeout.
 
-    For example, a trace shows the crash after which keys must move to another peer, but not the
-    network cut that blocks the move. So after `minimal_causes`, this function also tries leaving
-    out each of the other actions.
+    The search begins with the likely causes, and then tries leaving out the other actions. This
+    finds hidden causes, such as a network cut that keeps keys from moving after a crash.
 
     Args:
         happens_without: Reruns without some actions, and returns whether the effect happens.
-        near: The incidents that visibly contributed to the effect.
-        active: The incidents that were active during the effect. They are also left out together.
-        every: All incidents up to the effect.
-        is_luck: Called with further candidate actions and the causes found first. If it returns
-            True, the candidates may be a coincidence, and do not become root causes.
-        endings: Actions that end a fault, such as `HEAL`. They can only appear in
-            `Causes.doubtful`.
+        near: The likely causes, which visibly contributed to the effect.
+        active: The candidates that were active during the effect. The search also leaves them out
+            all at once, in case several of them would each cause the effect.
+        every: All candidates up to the time of the effect.
+        is_luck: Gets further actions and the causes found first. If it returns True, these actions
+            may matter only by coincidence, and do not become root causes.
+        endings: Actions that end a fault, such as `HEAL`. They are at most reported as doubtful.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     first = minimal_causes(happens, near, every)
@@ -134,9 +132,9 @@ def minimal_causes(
 
 
 def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Action]) -> Actions:
-    """Return a small subset of `actions` without which an effect does not happen.
+    """Return a small subset of `actions` whose removal prevents a problem, or an empty set.
 
-    This is `minimal_causes` for actions instead of incidents.
+    `happens_without` reruns without some actions, and returns whether the problem still happens.
     """
     happens = cache(lambda missing: not missing or happens_without(missing))
     found = _fewest(happens, actions)
@@ -146,7 +144,7 @@ def minimal_actions(happens_without: Callable[[Actions], bool], actions: list[Ac
 
 
 def all_have_impact(actions: Iterable[Action], *impacts: FaultImpact) -> bool:
-    """Return whether every action is a fault with one of these impacts, such as "starts"."""
+    """Return whether every action is a `Fault` whose category, `Fault.does`, is in `impacts`."""
     return all(isinstance(action, Fault) and action.does in impacts for action in actions)
 
 
@@ -168,10 +166,10 @@ def actions_of(causes: Iterable[Incident]) -> list[Action]:
 def _with_substitutes(
     happens: Callable[[Actions], bool], found: Actions, near: list[Action], every: list[Action]
 ) -> Actions:
-    """Return the causes `found`, plus the actions in `near` that are equally to blame.
+    """Return the causes `found`, plus the actions in `near` that could replace one of them.
 
-    For example, if two crashes together break a quorum, leaving out either one helps, so the search
-    finds only one of them. This adds the other. `every` only gives the order of the actions.
+    If a timeout needs two crashes, the search finds only one, and this adds the other. `happens`
+    returns whether the problem remains without some actions. `every` only sets the order of tries.
     """
     rests = [found - {action} for action in every if action in found]
     more = found.union(

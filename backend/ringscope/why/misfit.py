@@ -23,16 +23,16 @@ def explain_misfit(
     events: Sequence[AnyEvent],
     without: Sequence[AnyEvent],
 ) -> tuple[CheckOutgrown, list[ExplanationStep]]:
-    """Find out which assumption of the course's test the run broke.
+    """Find out why a grading check failed although the protocol behaved correctly.
 
     Args:
-        operation: The operation that the failed check is about, or None if it is about member
-            lists.
+        fact: The description of the failure, still without a reason.
+        operation: The operation that the check is about, or None if it is about member lists.
         events: The events of the actual run.
-        without: The events of the run without the root causes, in which the check passes.
+        without: The events of a run without the actions that made the check fail.
 
     Returns:
-        `fact` with the broken assumption filled in if it was found, and steps that show it.
+        `fact` with the reason filled in if one was found, and the evidence to show the user.
     """
     if operation is None:
         return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []

@@ -29,12 +29,12 @@ class MissingMessages:
         self.incidents = [*dict.fromkeys(self.incidents)]
 
     def steps(self, transaction: int = 0, meanwhile: bool = False) -> Iterator[ExplanationStep]:
-        """Yield one step for each group of messages with the same delivery outcome.
+        """Yield one line of explanation per group of messages that failed for the same reason.
 
         Args:
-            transaction: The number of the operation that the messages belong to, if it is to be
-                named.
-            meanwhile: Describe the messages as "sent meanwhile", independently of an operation.
+            transaction: If not 0, the text says that the messages belong to this operation.
+            meanwhile: Word the text for unrelated messages that were sent while the operation being
+                explained was running.
         """
         for fate, sent in self._by_fate.items():
             fact = replace(
@@ -52,8 +52,8 @@ class MissingMessages:
     def _fate(self, message: TracedMessage) -> MessagesMissed:
         """Return the reason why `message` was not handled, for use as a key to group messages by.
 
-        The result is an incomplete fact, which `steps` fills in. The incidents responsible are
-        added to `self.incidents`.
+        Fields such as the tick and the peers are left blank. The faults, crashes or leaves that
+        stopped the message are added to `self.incidents`.
         """
         fate = MessagesMissed(0, (), (), (), 0, self._until, "down")
         if message.arrival is None or message.arrival > self._until:

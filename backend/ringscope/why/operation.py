@@ -105,7 +105,7 @@ def _explanation(traced: TracedOperation) -> Explanation:
 
 
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
-    """Return a fact on what an unfinished operation is waiting for, and its steps so far."""
+    """Explain an unfinished operation: return what it is waiting for, and what happened so far."""
     if traced.run.has_handlers:
         from ringscope.why.nodes import node_outcome
 

@@ -140,7 +140,7 @@ def trace_logged_operation(operation: OperationView) -> OperationTrace:
 
 
 def _allows(round_: Round, reply: Reply, started: OperationStarted) -> bool:
-    """Return whether a reply confirms a write, or has a copy that allows the operation."""
+    """Return whether a reply lets the operation succeed. For example, a read needs a value."""
     current = reply.copy.value if reply.copy else None
     return not round_.is_query or OPERATIONS[started.kind].allows(current, started.operands)
 

@@ -1,4 +1,4 @@
-"""Build a `.conf` file for the same run without its root causes, so that a user can open it."""
+"""Build a `.conf` file that repeats a run without the actions that an explanation blames."""
 
 from collections.abc import Collection
 

@@ -47,14 +47,14 @@ _MAX_RESTARTS_TRIED = 4
 
 
 class OutcomeCauses(NamedTuple):
-    """The root causes of an operation's outcome.
+    """The reasons why a client operation ended as it did, for example with a timeout.
 
     Attributes:
-        faults: The incidents that are proven root causes.
-        decided: Sentences about other causes: earlier client operations, or exceptions in nodes.
-        otherwise: The same operation in the run without `faults`. None if there are no faults, or
+        faults: The faults, crashes and starts without which the operation ends better.
+        decided: Sentences on what else decided the outcome: earlier operations, or exceptions.
+        otherwise: The same operation in a rerun without `faults`. None if there are no faults, or
             if the operation does not start in that run.
-        over: The tick in which the last of `faults` ended. Only set if the operation started long
+        over: The tick from which all `faults` were over. Only set if the operation started long
             after that and still timed out.
     """
 
@@ -65,14 +65,14 @@ class OutcomeCauses(NamedTuple):
 
 
 class ExplainedOutcome(ABC):
-    """Base class that explains a finished operation with an answer, steps and notes.
+    """Base class that explains why a finished client operation ended as it did.
 
     The attribute `wrong` describes how the operation's result contradicts other operations. It is
     None if the result is not wrong.
 
     Args:
-        found: The causes, if they are already known. Otherwise they are searched for.
-        is_stuck: Whether the operation timed out although it should have got an answer.
+        found: The faults to blame, if they are already known. Otherwise they are searched for.
+        is_stuck: Whether the operation timed out although it should have been answered.
     """
 
     def __init__(
@@ -88,7 +88,7 @@ class ExplainedOutcome(ABC):
 
     @abstractmethod
     def between(self) -> list[ExplanationStep]:
-        """Return the steps between the root causes and the effect."""
+        """Return the middle of the explanation: what led from the faults to the client's result."""
 
     @abstractmethod
     def _mechanism(self) -> OutcomeFact:
@@ -161,12 +161,12 @@ class ExplainedOutcome(ABC):
         return ClientGot(ended.tick, (ended.coordinator,), *about, logged=ended.logged)
 
     def notes(self) -> list[AnyFact]:
-        """Return caveats about the root causes, and other changes that would have helped."""
+        """Return the explanation's closing notes: caveats, and fixes such as a longer timeout."""
         luck = doubt_facts(self._found, self._ended.tick, self._ended.transaction)
         return [*self._lasting(), *luck, *self._needed_disks[1], *self.cures()]
 
     def left_out(self) -> list[AnyFact]:
-        """For a wrong answer, return facts about peers whose data it failed to take into account.
+        """If the client got a wrong result, describe the peers whose data the store overlooked.
 
         The base class returns an empty list.
         """
@@ -210,12 +210,12 @@ class ExplainedOutcome(ABC):
     ) -> bool:
         """Return whether leaving out `actions` may improve the outcome only by coincidence.
 
-        `near` holds the incidents that visibly affected the operation. If all `actions` are behind
-        those, return False. Otherwise return True in these cases:
+        `near` holds the faults that visibly affected the operation. If each action caused one of
+        them, it is no coincidence. Otherwise it may be one in these cases:
 
         - Without the actions, the operation gets a different coordinator.
         - The only action is the restart of a peer whose crash did not affect the outcome.
-        - A root cause in `roots` loses or delays messages at random.
+        - One of the known causes, `roots`, loses or delays messages at random.
         """
         if actions <= {*actions_of(near)}:
             return False
@@ -235,7 +235,7 @@ class ExplainedOutcome(ABC):
         return [stop] if stop else []
 
     def _is_as_bad_without(self, actions: Actions) -> bool:
-        """Rerun without `actions`, and return False if the operation then has a better outcome."""
+        """Return whether the operation still fails, is slow or is wrong without `actions`."""
         # Getting no answer is better than getting a wrong answer. So a fault also counts as a cause
         # if, without it, the operation times out or is still waiting at the end. Restarts are the
         # exception: a peer that stays down cannot answer, but that is no reason to blame its
@@ -267,15 +267,14 @@ class ExplainedOutcome(ABC):
 
     @property
     def takes_all(self) -> bool:
-        """Whether there are two to six root causes, and leaving out any one of them helps."""
+        """Whether the bad outcome has two to six causes and needs all of them together."""
         return takes_all(self._is_as_bad_without, actions_of(self._faults))
 
     @cached_property
     def _long_over(self) -> int | None:
-        """The tick in which the last root cause ended, if the operation timed out long after that.
+        """For a timeout whose causes had ended long before, the tick in which the last one ended.
 
-        "Long" means that the peers had time to recover before the operation started. Otherwise
-        None.
+        None unless the peers had time to recover between that tick and the operation's start.
         """
         ends = [incident.ended for incident in self._faults]
         if self._ended.outcome != "timeout" or not ends or None in ends:
@@ -285,7 +284,7 @@ class ExplainedOutcome(ABC):
 
     @property
     def _is_fault_free_timeout(self) -> bool:
-        """Whether the operation timed out although no fault, or only a long-past one, caused it."""
+        """Whether the operation timed out with no recent fault to blame."""
         return self._ended.outcome == "timeout" and (
             self._long_over is not None or not self._faults
         )
@@ -297,9 +296,9 @@ class ExplainedOutcome(ABC):
     # --- other runs ------------------------------------------------------------------------------
 
     def _lasting(self) -> Iterator[AnyFact]:
-        """Yield a note if the operation timed out because of faults that had already ended.
+        """For a timeout, yield at most one note on when the faults to blame were active.
 
-        The note says that all root causes were long over, or else names those still active.
+        It says that all had ended long before the operation, or that only some were still active.
         """
         if self._ended.outcome != "timeout":
             return
@@ -315,10 +314,10 @@ class ExplainedOutcome(ABC):
 
     @cached_property
     def _needed_disks(self) -> tuple[list[Incident], list[AnyFact]]:
-        """The restarts in which keeping the disk (`KEEP`) would have given a good answer.
+        """The restarts that spoiled the operation by wiping a disk, and a note that tells the user.
 
-        The value is (restarts, facts that say so). Both lists are empty if `KEEP` does not help.
-        Only the last few restarts are tried.
+        They are found by rerunning with the disks kept (`KEEP`) in the last few restarts. Both
+        lists are empty if that does not help, or if no crash is to blame.
         """
         last, capabilities = self._ended.tick, self._run.rerun.scenario.capabilities
         is_by_crash = any(incident.kind == "crashed" for incident in self._faults)
@@ -342,10 +341,10 @@ class ExplainedOutcome(ABC):
         return needed, [fact]
 
     def _with_more_time(self) -> Iterator[AnyFact]:
-        """Yield a fact that suggests a longer `OPERATION_TIMEOUT`, if that gets an answer.
+        """Suggest a longer `OPERATION_TIMEOUT`, if the operation is answered in a rerun with it.
 
-        A generous timeout is tried first. It is then lowered to the ticks that the operation took,
-        if that still works.
+        The first rerun uses a generous timeout. A second checks whether the number of ticks that
+        the operation then took is enough as a timeout.
         """
         timeout = self._run.timeout
         active = self._traced.incidents.faults_during(self._started, self._ended.tick)
@@ -368,7 +367,7 @@ class ExplainedOutcome(ABC):
         return (other.ended or 0) - other.started if other and other.answered else 0
 
     def _without_faults(self) -> Iterator[AnyFact]:
-        """Yield a fact on how the operation would have ended without the root causes."""
+        """Describe how the operation ends in a rerun without the faults blamed for its outcome."""
         other, ended = self.causes.otherwise, self._ended
         if other is None or other.outcome is None or other.ended is None:
             return

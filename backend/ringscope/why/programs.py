@@ -1,4 +1,4 @@
-"""Add printed output and times in seconds to explanations of peers that are ordinary programs."""
+"""Add printed output and times in seconds to an explanation, if peers run standalone programs."""
 
 from collections import defaultdict
 from dataclasses import replace as other_rerun
@@ -21,7 +21,7 @@ _STEPS, _LINES, _OBSERVATIONS = 4, 2, 3
 def with_output(explanation: Explanation, rerun: Rerun) -> Explanation:
     """Add the peers' printed output, and times in seconds, to an explanation.
 
-    This applies only if the peers run an ordinary program, whose ticks stand for real time. The
+    This applies only if the peers run a standalone program, whose ticks stand for real time. The
     output goes next to the last few steps. Recent observations of the simulated operating system
     are added as notes.
     """

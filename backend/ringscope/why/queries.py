@@ -1,4 +1,4 @@
-"""All queries that can be made about a run. Each query has an `answer` method."""
+"""Queries about a run, such as why an operation failed. Each query has an `answer` method."""
 
 from typing import TypeAlias
 

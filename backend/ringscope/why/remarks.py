@@ -8,11 +8,11 @@ from ringscope.simulation.rerun import QueryError
 
 
 class Remarks(NamedTuple):
-    """The notes that the failure search reports with a violation.
+    """Text that explains a violation, for the report of the failure search (`ringscope hunt`).
 
     Attributes:
-        headline: The headline of the explanation, or empty if there is no explanation.
-        steps: The steps as text. They go into the finding's file, but not into its summary.
+        headline: The cause and the effect in one sentence. Empty if there is no explanation.
+        steps: What led to the violation, line by line. The report's short summary omits them.
         judged: Sentences on what the violation means for the author of the code.
     """
 
@@ -22,11 +22,11 @@ class Remarks(NamedTuple):
 
 
 def explain_violation(inputs: RunInputs, name: str) -> Remarks:
-    """Explain why the property `name` is violated, as a headline and a line for each step.
+    """Explain why a run violates the property `name`, as a headline and a timeline in text.
 
-    The text is for a report of the failure search, which already shows the verdict and the root
-    causes. So those steps are left out, except for a crash in the middle of a handler. The result
-    is empty if the run has no such violation.
+    The timeline omits the violation and the faults to blame, because the caller's report already
+    shows them. It keeps a crash inside a handler, to show where the handler stopped. The result is
+    empty if the run has no such violation.
     """
     from ringscope.why.programs import with_output
     from ringscope.why.violation import WhyProperty

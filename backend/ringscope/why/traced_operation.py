@@ -43,7 +43,7 @@ class Writer(NamedTuple):
 
 
 class TracedRun:
-    """Computes a run once, and traces the given operations until they or the run end.
+    """Computes a run again, and traces the given operations until they or the run end.
 
     Raises `QueryError` if an operation does not exist. `max_work` is the work budget for further
     reruns (see `Alternatives`).
@@ -98,9 +98,9 @@ class TracedRun:
 
     @cached_property
     def write_handlers(self) -> "HandlerTracker":
-        """The handler calls made during the earlier writes that conflict with a wrong answer.
+        """The handler calls made during the writes that a traced operation's result contradicts.
 
-        Recording them costs one rerun.
+        An example is the write that a stale read missed. Recording the calls costs one rerun.
         """
         from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 
@@ -116,10 +116,9 @@ class TracedRun:
 
     @cached_property
     def story_handlers(self) -> "HandlerTracker":
-        """A detailed record of the handler calls in the ticks before each operation ended.
+        """The handler calls leading up to each operation's end, with variables and executed lines.
 
-        It includes changed variables and source lines, from which an explanation's steps are
-        selected. Recording it costs one rerun.
+        The function `story_ticks` decides how far back they go. Recording them costs one rerun.
         """
         from ringscope.why.nodes.story import record_story, story_ticks
 
@@ -138,10 +137,7 @@ class TracedRun:
                 self.created[event.key].append(event)
 
     def _follow(self) -> None:
-        """Compute the run until the results of all traced operations are final.
-
-        Each operation receives only the ticks from just before its start to its end.
-        """
+        """Compute the run, and record each traced operation, until all their results are final."""
         rerun, calls = self.rerun, self.calls
         coming = sorted(self.traced, key=lambda operation: -operation.started.tick)
         pending: list[TracedOperation] = []
@@ -244,7 +240,7 @@ class TracedOperation:
         return Writer(newest[1], self.run.operations[newest[1]].kind, tick)
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Record the next tick. Call this from the tick before the operation's start to its end."""
+        """Record one tick. Call this in every tick of the operation, and in the tick before it."""
         self.copies[tick.number] = dict(_copies(tick.cluster, self.started.key))
         if tick.number == self.started.tick:
             before = takewhile(lambda event: event != self.started, tick.events)

@@ -73,12 +73,12 @@ class WhyProperty(msgspec.Struct, frozen=True, tag=True):
 
 
 class _Subject(NamedTuple):
-    """The parts of an explanation that depend on the kind of violation.
+    """The parts of a violation's explanation that depend on the kind of violation.
 
     Attributes:
-        steps: The steps that led to the violation.
-        summary: Facts to use in the answer instead of the property's verdict, if any.
-        ends: Facts to use as the final steps, if any.
+        steps: The timeline of what led to the violation.
+        summary: Statements to open the explanation with, instead of the checker's message.
+        ends: Statements to close the timeline with, such as the final values of the peers.
     """
 
     steps: Sequence[ExplanationStep] = ()
@@ -132,15 +132,15 @@ class ExplainedViolation:
 
     @property
     def causes(self) -> Causes:
-        """The faults, crashes and starts without which the property holds."""
+        """The causes of the violation, such as crashes. Leaving them out prevents it."""
         return self._search[0]
 
     @cached_property
     def _search(self) -> tuple[Causes, int]:
-        """The causes of the violation, and the tick up to which the property holds without them.
+        """The causes of the violation, and the tick up to which a rerun without them was checked.
 
-        The search first requires the property to hold for the whole run. That can fail because a
-        later fault violates it again. The search then repeats with only the ticks before that
+        Normally that is the end of the run. But a later fault may violate the property again and
+        hide the causes. So if none are found, the search repeats with reruns that stop before that
         fault.
         """
         rerun, every = self._rerun, self._incidents.until(self.tick)
@@ -235,7 +235,7 @@ class ExplainedViolation:
         return _Subject(steps, ends=[outcome.summary()], notes=outcome.cures())
 
     def _pair(self) -> tuple[int, int] | None:
-        """Return (observer, member) for a wrong list entry that shows the violation, or None."""
+        """Return peers (a, b) such that a's member list wrongly has or lacks b, or else None."""
         kind, peers = self._verdict.kind, self._verdict.peers
         if kind == "still-listed" and self._is_outsider(peers[1]):
             return peers[1], peers[0]
@@ -280,10 +280,10 @@ class ExplainedViolation:
     def _check_property(
         self, spans: Iterable[ComputedTick], incidents: CauseTracker | None = None
     ) -> tuple[PropertyChange | None, Sequence[AnyEvent]]:
-        """Check the property over `spans`, and return (first violation, events of that span).
+        """Check the property `self._name` over a run, and stop at its first violation.
 
-        If there is no violation, return the last verdict (or None) and no events. If `incidents` is
-        given, each span is also passed to it.
+        Each item of `spans` covers one or more ticks, and is also passed to `incidents` if given.
+        Returns the latest verdict or None, and the events of the span with the violation, if any.
         """
         monitor, needed = new_monitor(self._rerun.scenario, only=self._name)
         dispatcher, last = EventDispatcher(needed), None
@@ -304,8 +304,8 @@ class ExplainedViolation:
 
         - There was nothing to check, for example because the read was never answered.
         - A write is missing, but is still on the disk of a crashed peer.
-        - `actions` is a single action such as a crash. A restart or `HEAL` does not qualify,
-          because a property can stay undecided for ever without it.
+        - Just one action was left out, and it neither starts a peer nor ends a fault. Leaving out a
+          restart or `HEAL` proves nothing, because the property can then stay undecided for ever.
         """
         change, _ = self._check_property(self._rerun.spans_without(actions, 0, until))
         if change and change.kind == "missing-write" and change.peers:

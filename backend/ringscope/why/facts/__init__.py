@@ -1,9 +1,9 @@
 """The facts that explanations are made of.
 
 A fact is a typed statement about a run, such as "peer 3 crashed at tick 40". Each kind of fact is a
-subclass of `Fact` whose `text` property builds the sentence. The rest of `why` works with the
-fields, and never parses a sentence. `AnyFact` is the union of all kinds. Facts are sent to clients,
-so their names and fields must not change.
+subclass of `Fact` whose `text` property builds the sentence. Other code should read the fields
+instead of parsing the sentence. `AnyFact` is the union of all kinds. Facts are sent to clients, so
+their names and fields must not change.
 
 A test checks each kind against the events of random runs, and fails if a kind has no such check.
 Start with `fact`. `headline` combines several facts into one summary sentence.

@@ -12,12 +12,12 @@ KeyState: TypeAlias = Literal["absent", "exists", "differs"]
 
 
 class ClientAsked(Fact, frozen=True):
-    """A client sent an operation to a peer.
+    """States that a client sent an operation to a peer.
 
     Attributes:
-        request: The text of the request, if it belongs to a workload.
-        round: The kind of the first round, for the built-in store only. That round is sent to
-            `replicas`, and needs `quorum` replies.
+        request: The request as text, if the user defined this kind of operation.
+        round: What the built-in store did first: "query" the `replicas` for their values, or
+            "write" to them. It needed `quorum` replies. Empty for a user's code.
     """
 
     transaction: int
@@ -44,11 +44,11 @@ class ClientAsked(Fact, frozen=True):
 
 
 class ClientGot(Fact, frozen=True):
-    """A client's operation ended with this `outcome`.
+    """States that a client's operation ended with this `outcome`.
 
     Attributes:
         got: The result as displayed, if it matters for the explanation.
-        name: A label for the operation, used when the explanation is about something else.
+        name: The request, such as `read x`. If it is set, the text names the operation.
         logged: For a timeout, what a student's C++ logged instead of a valid result.
     """
 
@@ -77,16 +77,16 @@ class ClientGot(Fact, frozen=True):
 
 
 class WrongResult(Fact, frozen=True):
-    """An operation returned a result that contradicts other operations.
+    """States that an operation returned a result that contradicts other operations.
 
     Attributes:
         asked: The request, as displayed.
         got: The result, as displayed.
-        refusal: The words that complete "answered that the key ..." if the operation was refused.
+        refusal: What a refusal of this operation says about the key, such as "does not exist".
         others: The transaction numbers of the contradicted operations.
         reason: The checker's description of the contradiction.
-        after: The kind, such as "update", of the last contradicted write that had been confirmed
-            when this operation began. Empty if there is none.
+        after: The kind of a contradicted write, such as "update". It is the last one that was
+            confirmed before this operation began. Empty if there is none.
     """
 
     transaction: int
@@ -100,7 +100,7 @@ class WrongResult(Fact, frozen=True):
 
     @property
     def deed(self) -> str:
-        """What the peer did, as a clause without a subject: `answered “read x” with 'a'`."""
+        """Words for the peer's wrong answer, to follow "Peer 3", such as `confirmed “delete x”`."""
         asked = f"“{self.asked}”"
         if self.outcome == "failure":
             return f"answered that the key {self.refusal}" if self.refusal else f"refused {asked}"
@@ -132,7 +132,7 @@ class NeverWritten(Fact, frozen=True):
 
     @property
     def caption(self) -> str:
-        """The sentence to use in the caption of a story's scene."""
+        """A short sentence for the user, which says that no client had written the key."""
         return self.text
 
 
@@ -159,7 +159,7 @@ class KeyInTheWay(Fact, frozen=True):
 
     @property
     def caption(self) -> str:
-        """The sentence for the caption of a story's scene, without operation number and tick."""
+        """A short sentence for the user on the key's state, such as "The key existed already." """
         is_deleted = self.writer and self.state == "absent"
         return f"{self._state}{', because a client had deleted it' if is_deleted else ''}."
 
@@ -222,7 +222,7 @@ class CopiesNow(Fact, frozen=True):
 
 
 class NoCopySent(Fact, frozen=True):
-    """From tick `since` to `tick`, no message about `key` was sent to these peers."""
+    """States that no message about `key` was sent to `peers` from tick `since` to `tick`."""
 
     key: str
     since: int

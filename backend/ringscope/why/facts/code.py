@@ -67,10 +67,10 @@ class StateChange(msgspec.Struct, frozen=True):
 def _change_clauses(
     changes: Sequence[StateChange], is_restart: bool, said: LongValues
 ) -> Iterator[str]:
-    """Yield a clause without a subject for each change, such as `set term to 3`.
+    """Describe changes to a node's variables in phrases such as `set term to 3`.
 
-    Changes of the same kind with the same long values share one clause. `said` holds the long
-    values that the sentence has already shown, so that they are not repeated.
+    Variables that changed in the same way share a phrase if their values are long to print. `said`
+    shortens repeated values to "the same". With `is_restart`, verbs such as "lost" are used.
     """
     alike: dict[object, list[StateChange]] = defaultdict(list)
     for change in changes:
@@ -89,12 +89,12 @@ def _change_clauses(
 
 
 class Unusual(msgspec.Struct, frozen=True):
-    """The reasons why a handler call is marked as suspicious.
+    """Why a handler call is marked as suspicious. `reasons` holds codes such as "restart".
 
     Attributes:
-        field: For the reason `stale`, the message field, such as `term`, whose value is lower than
-            the peer's variable of the same name.
-        place: For the reason `lowers`, the dict entry that got an older version.
+        field: For "stale" (an outdated message), the message field that is lower than the peer's
+            variable of the same name, such as `term`.
+        place: For "lowers" (a version went down), the dict entry that holds the version.
         since: Always 0. It is kept for clients of release 0.10.
     """
 
@@ -127,17 +127,17 @@ class Sending(msgspec.Struct, frozen=True):
     def clause(self, said: LongValues) -> str:
         """Return the message and its receivers in words, such as `vote(term=3) to peer 2`.
 
-        `said` holds the long values that the sentence has already shown, to avoid repeating them.
+        `said` remembers earlier values, so that a lengthy one is printed as "the same" next time.
         """
         content = said.call(self.name, self.fields) if self.fields else self.content
         return f"{content} to {peer_set(self.targets)}"
 
 
 class Answering(msgspec.Struct, frozen=True):
-    """A handler's answer to a client, which ended an operation.
+    """Describes how a handler call ended a client's operation.
 
-    `asked` and `got` are the request and the result, as displayed. For a timeout, `logged` says
-    what a student's C++ logged instead of a valid result.
+    `asked` and `got` are the request and the result, as displayed. If a student's C++ logged an
+    invalid result, `logged` says which kind, and the outcome counts as a timeout.
     """
 
     transaction: int
@@ -148,7 +148,7 @@ class Answering(msgspec.Struct, frozen=True):
 
     @property
     def clause(self) -> str:
-        """The answer as a clause without a subject, such as `refused operation 3`."""
+        """Words for what the handler did, such as `answered operation 3 with 'a'`."""
         operation = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
         if self.outcome != "success":
             logged = "a fail" if self.logged == "fail" else "no clear result"
@@ -159,7 +159,7 @@ class Answering(msgspec.Struct, frozen=True):
 
 
 class Trigger(msgspec.Struct, frozen=True):
-    """The reason why a handler was called: a message, a client's request, a timer or a restart.
+    """The reason why a handler was called, such as a message, a client's request or a timer.
 
     Attributes:
         sender: The peer that sent the message, or 0 if the call was not for a message.
@@ -181,7 +181,7 @@ class Trigger(msgspec.Struct, frozen=True):
 
     @property
     def clause(self) -> str:
-        """The trigger as a clause without a subject: `handled vote(term=3) from peer 2`."""
+        """Words for what caused the handler call, such as `handled vote(term=3) from peer 2`."""
         return self.clause_in(LongValues())
 
     def clause_in(self, said: LongValues) -> str:
@@ -199,13 +199,13 @@ class Trigger(msgspec.Struct, frozen=True):
 
 
 class HandlerRan(Fact, frozen=True):
-    """Each of these peers ran a handler with the same trigger and the same effects.
+    """States that each of `peers` ran a handler with the same trigger and the same effects.
 
     Attributes:
         changes: The changes to variables. After a restart, they are relative to the state before
             the crash.
-        timers: The handlers for which the call set a timer.
-        cancelled: The handlers whose timers the call cancelled.
+        timers: The handlers for which the call set a timer. Left empty for most calls, for brevity.
+        cancelled: The handlers whose timers the call cancelled. Also left empty for most calls.
         kept: Variables that help to understand the call, such as those that it tested. Each is a
             pair (name, value before the call).
         error: The location and text of the exception that the call raised, if any.
@@ -265,9 +265,9 @@ class StepsOmitted(Fact, frozen=True):
 
 
 class TrailEnded(Fact, frozen=True):
-    """Peer `member` failed to get into a member list, and the attempt ended in this handler call.
+    """Names the handler call at which a failed attempt to add `member` to a member list stopped.
 
-    `trigger` is the reason for the call. Only the first few calls of an attempt are traced.
+    It is found by following the join messages for a few hops. `trigger` says why the handler ran.
     """
 
     member: int
@@ -281,9 +281,9 @@ class TrailEnded(Fact, frozen=True):
 
 
 class PeerAnswered(Fact, frozen=True):
-    """A peer ended an operation in a handler call with this `trigger`.
+    """States that a peer's handler ended a client's operation with `outcome`.
 
-    `helpers` lists all peers that took part in the operation.
+    `trigger` says why the handler ran. `helpers` lists the peers that worked on the operation.
     """
 
     transaction: int
@@ -299,13 +299,13 @@ class PeerAnswered(Fact, frozen=True):
 
 
 class NoResult(Fact, frozen=True):
-    """No peer had answered an operation by this tick.
+    """States that no peer had answered a client's operation by this tick.
 
     Attributes:
-        no_answer: The start of the sentence, worded to suit the kind of peer.
+        no_answer: The words with which `text` begins. They depend on the kind of peer.
         is_over: Whether the operation timed out in this tick. Otherwise it is still running.
-        last: The tick of the last handler call for the operation, if any. `peers` made that call.
-        trigger: The reason for that last call.
+        last: The tick of the last handler call for the operation, if any. `peers` holds its peer.
+        trigger: Why that last handler ran, for example because of a message.
     """
 
     transaction: int

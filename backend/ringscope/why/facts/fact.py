@@ -1,4 +1,4 @@
-"""The base class of all facts, and helpers for phrases that several facts share."""
+"""`Fact`, the base class for the statements in an explanation, and helpers to word them."""
 
 import re
 from collections.abc import Mapping, Sequence
@@ -89,9 +89,10 @@ def because(lines: Sequence[str], deeds: Deeds) -> str:
 
 
 def written_and_done(lines: Sequence[str], deeds: Deeds) -> tuple[str, str]:
-    """Split `lines` into two phrases: the scenario's own lines, and what the user injected.
+    """Return two lists in words: the actions from the scenario file, and those the user added.
 
-    `deeds` has the wording for each injected line, such as `crashed peer 2 at tick 1`.
+    `lines` are actions such as `AT 1 FAIL 2`. An action that is a key of `deeds` goes into the
+    second text, worded as given there, such as `crashed peer 2 at tick 1`.
     """
     written = [line for line in lines if line not in deeds]
     done = [deeds[line] for line in lines if line in deeds]

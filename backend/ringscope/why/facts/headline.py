@@ -57,15 +57,15 @@ _VIOLATIONS = {
 
 
 class Headline(NamedTuple):
-    """The inputs from which `text` builds the one-sentence summary of an explanation.
+    """Builds the one-sentence summary of an explanation from its statements (`Fact` objects).
 
     Attributes:
-        said: The facts of the answer, followed by the facts of the notes.
-        roots: The facts of the steps that are root causes.
-        steps: The facts of all steps.
-        injected: The actions that the user injected, by scenario line.
-        operation: The operation that the explanation is about, if any.
-        takes_all: Whether leaving out any single root cause prevents the effect.
+        said: The statements of the explanation's opening text, and then of its closing notes.
+        roots: The statements about the root causes, such as a crash.
+        steps: The statements of the whole timeline, in order.
+        injected: The actions that the user added during the run, by scenario line.
+        operation: The client operation that the explanation is about, if any.
+        takes_all: Whether the problem needs all root causes together.
     """
 
     said: Sequence[Fact]
@@ -79,7 +79,7 @@ class Headline(NamedTuple):
     def text(self) -> str:
         """The headline, usually of the form "<cause>, so <effect>."
 
-        If the answer's first fact cannot be worded as an effect, this is that fact's own text.
+        If `self.said[0]` cannot be worded as an effect, the headline is simply its text.
         """
         first = self.said[0]
         effect = self._effect(first.detail if isinstance(first, OperationBehind) else first)
@@ -148,10 +148,7 @@ class Headline(NamedTuple):
             yield deed.replace("one message", count(times, "message"))
 
     def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
-        """Group crashes, starts and leaves by their peers, so that one phrase can cover a group.
-
-        The keys are phrases such as `peers 1 and 2`. Facts of the same kind are merged first.
-        """
+        """Merge changes of one kind, such as crashes, and key them by text like `peers 1 and 2`."""
         found: dict[str, list[PeersChanged]] = {}
         for change in dict.fromkeys((fact.change, bool(fact.within)) for fact in facts):
             alike = [fact for fact in facts if (fact.change, bool(fact.within)) == change]
@@ -163,7 +160,10 @@ class Headline(NamedTuple):
         return found
 
     def _name(self, peers: Sequence[int]) -> str:
-        """Return `two of x's three replicas` for replicas of the operation's key, or `peer 3`."""
+        """Return a name for `peers`, such as `peer 3`.
+
+        Replicas of the operation's key, say x, are usually called `two of x's three replicas`.
+        """
         asked = self.operation
         if asked and {*peers} <= {*asked.replicas} and not self._find(CoordinatorLost):
             replicas = count(len(asked.replicas), "replica")
@@ -246,9 +246,9 @@ class Headline(NamedTuple):
         return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
-        """Return a clause such as `peer 1 removed peer 2` for the last suspicion or removal.
+        """Describe the explanation's last suspicion or removal, as in `peer 1 removed peer 2`.
 
-        `is_wrong` adds the word "wrongly". Returns "" if the facts contain neither.
+        Returns "" if there is none. `is_wrong` adds the word "wrongly".
         """
         found = [fact for fact in (*self.steps, *self.said) if isinstance(fact, MemberDetected)]
         if not found:

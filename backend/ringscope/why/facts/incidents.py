@@ -20,13 +20,13 @@ _VERBS: dict[PeerChange, str] = {
 
 
 class FaultActive(Fact, frozen=True):
-    """A lasting fault, such as message loss or a partition, began in this tick.
+    """States that a lasting fault, such as message loss or a partition, began in this tick.
 
     Attributes:
         line: The scenario line of the fault.
         says: A clause that describes what the fault does.
-        deed: What a user does by adding this line, such as `split the network`.
-        named: The peers that `deed` names.
+        deed: The fault as a user's action, to follow "you", such as `split the network`.
+        named: The numbers of the peers that appear in the text of `deed`, if any.
     """
 
     line: str
@@ -86,7 +86,7 @@ class PeersChanged(Fact, frozen=True):
 
     @property
     def manner(self) -> str:
-        """Words to follow `verb` if the peers lost their disks or crashed inside a handler."""
+        """Extra words on how the peers crashed or restarted, such as ` without its disk`, or ""."""
         if self.within:
             return f" {self.within.clause}" if len(self.peers) == 1 else " within a step"
         return f" without {verb(len(self.peers), 'its disk', 'their disks')}" * self.lost_disk
@@ -115,10 +115,10 @@ class PeersChanged(Fact, frozen=True):
 
 
 class LineApplied(Fact, frozen=True):
-    """The run contains the action `line`, which is neither a lasting fault nor a start or stop.
+    """States that the run applied a one-off action, such as a client operation.
 
-    `is_operation` says whether it is a client operation. `deed` describes the action in words that
-    follow "you", such as `sent READ x`.
+    Crashes, starts and lasting faults have their own classes. `line` is the action as a scenario
+    line, and `deed` is the action in words, such as `sent READ x`.
     """
 
     line: str
@@ -151,8 +151,8 @@ class IncidentOrigin(Fact, frozen=True):
         injected: The actions that the user added during the run.
         written: The actions that are written in the scenario.
         of_test: The actions that the course's test generates.
-        by: `lines` if one of these actions is responsible, `code` for an exception in the peers'
-            code, or `settings` if the scenario's settings schedule the change.
+        by: The kind of origin. It is "lines" for the actions above, "code" for an exception in the
+            peers' code, and "settings" for the scenario's settings.
     """
 
     injected: Sequence[str]

@@ -1,4 +1,4 @@
-"""Avoid repeating long values in a sentence about a handler, which often forwards its input."""
+"""Keep the sentences of an explanation short, by writing "the same" for a repeated long value."""
 
 from typing import TypeAlias
 

@@ -1,7 +1,7 @@
-"""Facts about member lists.
+"""The statements about member lists that an explanation can contain.
 
-The *observer* is the peer that keeps the list, and is usually in `peers`. `member` is the peer that
-the entry is about.
+The *observer* is the peer that keeps the list, and is usually in the inherited field `Fact.peers`.
+The *member* is the peer that an entry of the list is about.
 """
 
 from collections.abc import Sequence
@@ -18,16 +18,16 @@ _LIMITS = {"suspect": "T_fail", "remove": "T_cleanup"}
 
 
 def _when_and_where(trigger: str, place: str) -> str:
-    """Return a phrase such as `, when it ran tick, in node.py:7`, to append to a sentence.
+    """Return a sentence ending such as `, when it handled ping from peer 2, in node.py:7`.
 
-    `trigger` says what the peer was handling, and `place` is a code location. Either may be empty.
+    `trigger` says what the peer was doing, and `place` is a code location. Either may be empty.
     """
     place = place.removeprefix(f"{trigger.removeprefix('ran ')}, ")
     return (f", when it {trigger}" if trigger else "") + (f", in {place}" if place else "")
 
 
 class LastHeartbeat(Fact, frozen=True):
-    """The observer received its last new heartbeat of `member`, relayed by the peers `via`."""
+    """States when a peer last got a newer heartbeat of `member`, relayed by the peers `via`."""
 
     member: int
     via: Sequence[int]
@@ -39,17 +39,17 @@ class LastHeartbeat(Fact, frozen=True):
 
 
 class NoHeartbeat(Fact, frozen=True):
-    """The reason why no newer heartbeat of `member` reached `observer`.
+    """States why peer `observer` got no newer heartbeat of peer `member`.
 
     `why` is one of:
 
-    - `hindered`: messages to the observer were late or lost, as counted in `fates`.
+    - `hindered`: messages to the observer were late or lost. `fates` counts them.
     - `stopped`: the member did not increase its heartbeat.
     - `unlisted`: the member did not list the observer.
-    - `far`: messages to peers that could have relayed the heartbeat were late or lost.
+    - `far`: messages to peers that could have relayed it were late or lost. `fates` counts them.
     - `all-shun`: all peers with a newer heartbeat suspected the observer or did not list it.
-    - `most-shun`: the same, but for at least half of the chances to gossip.
-    - `chance`: the peers `knowing` had a newer heartbeat, but randomly chose other targets.
+    - `most-shun`: those peers suspected or did not list the observer at least half of the time.
+    - `chance`: the peers in `knowing` had a newer heartbeat, but randomly gossiped to others.
     """
 
     observer: int
@@ -100,12 +100,12 @@ class MemberSilent(Fact, frozen=True):
 
 
 class MemberDetected(Fact, frozen=True):
-    """The observer suspected or removed `member`.
+    """States that a peer suspected `member`, or removed it from its member list.
 
     Attributes:
         since: The tick of the last new heartbeat, if a built-in protocol timed the member out.
-        limit: The most ticks of silence that are allowed, if a timeout decided it.
-        trigger: For a user's code, a clause on what the observer was handling.
+        limit: The timeout in ticks that the member exceeded, if that was the reason.
+        trigger: For a user's code, what the peer was doing, such as `handled ping from peer 2`.
         place: For a user's code, the location of the line that did it.
         by_goodbye: Whether the member's goodbye message caused the removal.
     """
@@ -134,14 +134,14 @@ class MemberDetected(Fact, frozen=True):
 
 
 class DetectionJudged(Fact, frozen=True):
-    """Whether a suspicion or removal of `member` was correct.
+    """States whether a peer was right to suspect `member`, or to remove it from its member list.
 
     Attributes:
-        down: The member's crash or leave. None if it was up, so that the observer was wrong.
+        down: The member's crash or leave. None if the member was up, so that the peer was wrong.
         is_cause: Whether that crash or leave caused the suspicion or removal.
         back: The tick of the member's recent restart, if it was up again.
-        lines: The scenario lines of the proven causes, unless another fact names them.
-        stands_alone: Whether the sentence must name the peers, because no earlier fact does.
+        lines: The scenario lines to name as causes. Empty if the explanation names them elsewhere.
+        stands_alone: Whether `text` names both peers and the tick, so that it needs no context.
     """
 
     verb: DetectionVerb
@@ -195,7 +195,7 @@ class LastNews(Fact, frozen=True):
 
 
 class NoNews(Fact, frozen=True):
-    """From `tick` to `until`, the observer handled no message from `member`."""
+    """States that a peer handled no message from peer `member` from `tick` to tick `until`."""
 
     member: int
     until: int
@@ -227,13 +227,13 @@ class ListChanged(Fact, frozen=True):
 
 
 class ListState(Fact, frozen=True):
-    """Whether a peer has `member` in its member list after this tick, and how that came about.
+    """States whether a peer has `member` in its member list after this tick, and since when.
 
     Attributes:
         is_up: Whether the member is running.
-        since: The tick in which the entry was last added or removed. None if it was never added.
-        undid: Set if the list was correct until the change at `since`. It is the tick in which the
-            list had become correct, for example by removing a crashed member.
+        since: The tick of the last addition or removal. None if there was none since `started`.
+        undid: The tick of a correct change that the last change wrongly reversed, or None. For
+            example, a crashed member was removed at `undid` and added again at `since`.
         started: The tick in which the peer that keeps the list last started.
     """
 
@@ -273,7 +273,7 @@ class ListSeen(Fact, frozen=True):
 
 
 class MembersNoticed(Fact, frozen=True):
-    """Between `tick` and `until`, these peers suspected, removed or added some of `members`."""
+    """States that `peers` suspected, removed or added some of `members`, from `tick` to `until`."""
 
     how: Notice
     members: Sequence[int]

@@ -56,14 +56,14 @@ _REACTIONS: dict[Reaction, str] = {
 
 
 class MessageCarried(Fact, frozen=True):
-    """A peer sent a message to `target`. This fact describes its content.
+    """Describes the content of a message that a peer sent to `target`.
 
     Attributes:
         message: The id of the message.
         name: The kind of the message.
-        content: The content in words. It is empty for a message of the built-in store, which is
-            described by `purpose`, `keys`, `has_copy` and `value` instead.
-        trigger: For a user's code, a clause on what the sender was handling.
+        content: The content in words. The built-in store instead sets `keys`, the keys concerned.
+            If it sent its copy of a key, `has_copy` is true and `value` is the copy's value.
+        trigger: For a user's code, what the sender was doing, such as `handled ping from peer 2`.
         purpose: What a message of the store is for, if `name` does not say it.
     """
 
@@ -144,10 +144,10 @@ class TargetDown(Fact, frozen=True):
 
 
 class TargetReacted(Fact, frozen=True):
-    """How a peer with a built-in protocol reacted to a message.
+    """States how a peer with a built-in protocol reacted to a message. `how` is a code for that.
 
-    `other` is a number that some reactions need: a peer for `passed-on` and `unwrapped`, and the
-    store's term for `in-term`. Otherwise it is 0.
+    `other` is the next receiver of a forwarded message ("passed-on"), or its original sender
+    ("unwrapped"). For "in-term" it is the peer's term, a kind of epoch number. Otherwise it is 0.
     """
 
     message: str
@@ -190,7 +190,7 @@ class ReplyDecided(Fact, frozen=True):
 
 
 class MessagesMissed(Fact, frozen=True):
-    """`count` messages from `sources` to these peers were not handled by tick `until`.
+    """States that `count` messages from `sources` to `peers` were not handled by tick `until`.
 
     Attributes:
         names: The kinds of the messages.
@@ -198,7 +198,8 @@ class MessagesMissed(Fact, frozen=True):
         lines: The scenario lines of the faults responsible.
         down: For "down", how and in which tick the receivers stopped. None if they had not started.
         transaction: The operation that they belong to, if it is not the operation being explained.
-        meanwhile: Whether they were merely sent while the explained operation was running.
+        meanwhile: True if they are not part of the operation being explained, but were sent during
+            it.
     """
 
     sources: Sequence[int]

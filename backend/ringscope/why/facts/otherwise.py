@@ -48,9 +48,9 @@ class OperationOtherwise(Fact, frozen=True):
 
 
 class OperationsUnchanged(Fact, frozen=True):
-    """Without the scenario `lines`, only the operations `others` would have had another outcome.
+    """States which client operations end differently if the actions in `lines` are left out.
 
-    This covers the operations that had ended by `tick`.
+    `others` has their numbers, and is empty if nothing changes. Only operations up to `tick` count.
     """
 
     lines: Sequence[str]
@@ -98,7 +98,7 @@ class ViolatedAnyway(Fact, frozen=True):
 
 
 class ListOtherwise(Fact, frozen=True):
-    """Whether the observer would list `member` after this tick without the scenario `lines`."""
+    """States whether a peer would list `member` if the actions in `lines` were left out."""
 
     member: int
     is_listed: bool
@@ -114,7 +114,7 @@ class ListOtherwise(Fact, frozen=True):
 
 
 class CheckOtherwise(Fact, frozen=True):
-    """Without the scenario `lines`, the grading check would have passed."""
+    """States that a failed grading check would pass if the actions in `lines` were left out."""
 
     lines: Sequence[str]
     check: str
@@ -128,13 +128,13 @@ class CheckOtherwise(Fact, frozen=True):
 
 
 class MaybeLuck(Fact, frozen=True):
-    """Leaving out any one of the scenario `lines` helps, but perhaps only by coincidence.
+    """States that omitting any one action in `lines` avoids the problem, perhaps by coincidence.
 
     Attributes:
-        has_roots: Whether there are also proven root causes.
+        has_roots: Whether the explanation also names definite causes.
         transaction: The operation that is being explained, or 0.
         name: The property that is being explained, or empty.
-        peers: If a suspicion or removal is being explained, the observer and the member.
+        peers: If a suspicion or removal is being explained, the peer that made it and its target.
     """
 
     lines: Sequence[str]
@@ -183,7 +183,7 @@ class WithDisks(Fact, frozen=True):
 
 
 class StillInForce(Fact, frozen=True):
-    """Only the root causes in `lines` were still active while the operation ran."""
+    """States that only some faults blamed for a timeout, those in `lines`, were still active."""
 
     lines: Sequence[str]
     transaction: int
@@ -195,7 +195,7 @@ class StillInForce(Fact, frozen=True):
 
 
 class LongOver(Fact, frozen=True):
-    """The root causes in `lines` had all ended by `tick`, long before the operation started."""
+    """States that the faults in `lines` caused a timeout, but had ended long before, by `tick`."""
 
     lines: Sequence[str]
 
@@ -219,9 +219,9 @@ class CauseUnknown(Fact, frozen=True):
 
 
 class FailsAnyway(Fact, frozen=True):
-    """The grading check also fails without the scenario's `AT` lines and the injected actions.
+    """States that the grading check `check` still fails if the actions in `lines` are left out.
 
-    `lines` lists all these actions.
+    These are the scenario's `AT` lines and the actions that the user added during the run.
     """
 
     lines: Sequence[str]

@@ -1,4 +1,4 @@
-"""Facts about the rounds of the built-in store, and about writes that it missed or lost."""
+"""Statements about the built-in store: its requests and replies, and writes it missed or lost."""
 
 from collections.abc import Sequence
 from typing import Literal, TypeAlias
@@ -96,7 +96,7 @@ class ReplicasDown(Fact, frozen=True):
 
 
 class RoundHindered(Fact, frozen=True):
-    """Messages between the coordinator and `replicas` arrived late (`is_late`) or not at all."""
+    """States that an operation's requests to `replicas`, or their replies, were late or lost."""
 
     transaction: int
     replicas: Sequence[int]
@@ -121,10 +121,11 @@ class NoReplyReason(msgspec.Struct, frozen=True):
 
     Attributes:
         why: A code for the reason. It determines the meaning of the other fields.
-        named: For `not-replica`, the key's replicas according to this replica's own member list.
-            For `hand-over` and `outage`, the peers that this replica was waiting for.
-        writer: For `lease`, the operation that held the lease on the key.
-        asked: For `not-replica`, the key's replicas according to the request.
+        named: For "not-replica", the key's replicas according to this replica's own member list.
+            Otherwise the peers that it awaited, to get keys ("hand-over") or after crashes
+            ("outage").
+        writer: For "lease", the operation for which the replica had reserved the key.
+        asked: For "not-replica", the key's replicas according to the request.
     """
 
     why: Literal[
@@ -256,9 +257,10 @@ def _share(replicas: int, of: int) -> str:
 
 
 class RefusalDecided(Fact, frozen=True):
-    """An operation failed because a quorum of replies showed that `key` was in this `state`.
+    """States that the store refused an operation, such as a read of a key that does not exist.
 
-    `writer` is the operation that put the key into that state, or 0 if none is known.
+    `state` is what the replicas reported: the key is "absent", "exists" already, or "differs" from
+    the expected value. `writer` is the operation that caused this, or 0 if none is known.
     """
 
     transaction: int
@@ -278,10 +280,10 @@ class RefusalDecided(Fact, frozen=True):
 
 
 class NoTimeLeft(Fact, frozen=True):
-    """An operation timed out because its last round began too late, after `took` ticks.
+    """States that an operation timed out because its last request to the replicas began too late.
 
-    `is_first_write` is true if that round was a write round that followed a query round. Otherwise
-    it was a repeated round.
+    That was `took` ticks after the operation's start. `is_first_write` is true if the request was
+    the write that follows reading the replicas' values. Otherwise it was a retry.
     """
 
     transaction: int
@@ -351,7 +353,7 @@ class ReplicasEmpty(Fact, frozen=True):
 
 
 class StoreWaits(Fact, frozen=True):
-    """The store does not answer because it is waiting for these peers.
+    """States that the store does not answer because it is waiting for `peers`.
 
     `statement` describes the wait, and `advice` says how to end it. `goes_on` is the tick in which
     the store stops waiting by itself, or None if it never does.
@@ -367,10 +369,10 @@ class StoreWaits(Fact, frozen=True):
 
 
 class WriteStored(Fact, frozen=True):
-    """Peers stored the value that the operation `transaction` wrote.
+    """States that `peers` stored the value that the operation `transaction` wrote.
 
-    `quorums` is normally empty. It holds the quorum sizes of this write and of the operation being
-    explained if these quorums are so small that they need not share a replica.
+    `quorums` is empty unless a later operation could miss the write because the quorums are too
+    small to overlap. It then holds the quorum sizes of the write and of that operation.
     """
 
     transaction: int
@@ -388,10 +390,10 @@ class WriteStored(Fact, frozen=True):
 
 
 class WriteMissed(Fact, frozen=True):
-    """These peers had not stored the write of operation `transaction` by tick `until`.
+    """States that the replicas in `peers` had not stored the write `transaction` by tick `until`.
 
-    `tick` is the tick in which the write was sent. If it was not sent to these peers at all,
-    `replicas` are the peers to which `coordinator` did send it.
+    `tick` is the tick in which the write was sent. If `why` is "not-sent", `replicas` are the other
+    peers to which `coordinator` sent it instead.
     """
 
     transaction: int
@@ -418,9 +420,9 @@ class WriteMissed(Fact, frozen=True):
 
 
 class WriteLost(Fact, frozen=True):
-    """Peers lost their copy of `key`, which had this `value`.
+    """States that `peers` lost their copy of `key`, which had this `value`.
 
-    If a copy with a `higher` or `lower` version replaced it, `by` is the value of that copy.
+    If `how` is "higher" or "lower", a newer or older version overwrote it with the value `by`.
     """
 
     key: str
@@ -488,13 +490,13 @@ class CopyObtained(Fact, frozen=True):
 
 
 class CopyRepaired(Fact, frozen=True):
-    """A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
+    """States that a peer wrote an existing `value` of `key` again, with a new version (a repair).
 
-    A repair can override a *promise*, by which the replicas had reserved the key for a write.
+    A repair makes a quorum hold the value. It can override a write that had reserved the key.
 
     Attributes:
-        repairer: The operation that needed the repair, or None if a replica began it by itself.
-        promised_to: The write that held the overridden promise, or None if it is not known.
+        repairer: The number of the operation that needed the repair. None if a replica began it.
+        promised_to: The number of the overridden write, or None if it is not known.
         promised_outcome: How that write had ended by then, or None if it had not ended.
     """
 

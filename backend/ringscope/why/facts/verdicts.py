@@ -75,9 +75,9 @@ class CheckJudged(Fact, frozen=True):
 
 
 class OperationBehind(Fact, frozen=True):
-    """The client operation that a failed grading check is about.
+    """Names the client operation that a failed grading check is about.
 
-    `asked` is its request as displayed, and `detail` is the fact that explains its outcome.
+    `asked` is its request as displayed, and `detail` says why it ended as it did.
     """
 
     transaction: int
@@ -102,14 +102,14 @@ class LogLine(Fact, frozen=True):
 
 
 class CheckOutgrown(Fact, frozen=True):
-    """A check failed only because `lines` create a situation that the test does not expect.
+    """States that a grading check failed because the course's test does not expect some actions.
 
-    The protocol behaved correctly, since the `properties` hold so far. `how` says what was
-    unexpected:
+    `lines` has these actions as scenario lines. The protocol seems correct, since the `properties`
+    hold so far. `how` says what was unexpected:
 
-    - `joins`, `removals`: the peers logged other joins or removals.
+    - `joins`, `removals`: the log has different joins or removals than the test expects.
     - `quorum`: an `operation` that should fail still had a quorum. `peers` are its new replicas.
-    - `count`: the replicas `peers` logged the `operation`, but the test expects `usual` of them.
+    - `count`: `peers` logged the `operation`, but the test expects `usual` replicas to log it.
     - empty: something else in the log.
     """
 
@@ -122,7 +122,7 @@ class CheckOutgrown(Fact, frozen=True):
 
     @property
     def clause(self) -> str:
-        """A clause that says what the test did not expect."""
+        """Words for why the grading check failed, such as a different number of logged replies."""
         if self.how == "quorum":
             new = f"{peer_list(self.peers)} took over the key, and " if self.peers else ""
             return f"{new}the {self.operation} that the test needs to fail still had a quorum"

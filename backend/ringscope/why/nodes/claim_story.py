@@ -1,4 +1,4 @@
-"""Build the steps for a false invariant or liveness condition, or for an exception in a node."""
+"""Explain how a user's code came to break an invariant or liveness condition, or to raise."""
 
 from collections.abc import Collection, Iterator
 
@@ -56,7 +56,7 @@ def claim_steps(
 
 
 def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[HandlerCall]:
-    """Yield the handler calls that last changed the values in `found`, latest first."""
+    """Yield the calls that last changed the variables that make a condition false, latest first."""
     for change in reversed(found.last_changes(_CHANGES)):
         names = {*map(stem, change.places())}
         calls = [
@@ -69,7 +69,7 @@ def _symptoms(handlers: HandlerTracker, found: Counterexample) -> Iterator[Handl
 
 
 def error_steps(rerun: Rerun, peer: int, tick: int) -> list[ExplanationStep]:
-    """Return steps for the call in which `peer` raised an exception, and those that led to it.
+    """Explain an exception of `peer` in `tick`: show the failed handler call and earlier calls.
 
     The list is empty if no call of `peer` failed in `tick`.
     """

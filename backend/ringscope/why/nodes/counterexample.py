@@ -4,12 +4,12 @@ A condition (a `Claim`) is an invariant or a liveness condition. It is arbitrary
 only observe it:
 
 1. It is called with proxies instead of nodes, which record the attributes that it reads.
-2. Peers, dict keys and set elements are hidden from it for as long as it stays false.
-3. Hiding alone can make an invariant false, for example if it counts a majority. So with the same
-   things hidden, it must still be true for the previous tick.
+2. For an invariant, we hide peers, dict keys and set elements for as long as it stays false.
+3. Hiding can itself break an invariant, such as one that counts a majority. To rule that out, we
+   hide the same things one tick earlier, and check that the invariant is still true there.
 
-A liveness condition may never have been true. Then we look for the largest group of peers for which
-it is true, and blame the others.
+A liveness condition may never have been true. Then we look for a large group of peers for which it
+is true, and blame the others.
 """
 
 from collections import defaultdict
@@ -46,10 +46,10 @@ _NAMED = 6
 
 
 class ValueChange(NamedTuple):
-    """A change, in `tick`, of those variables of `peer` that a user's invariant reads.
+    """A change of the variables of `peer` that a user's invariant or liveness condition reads.
 
-    The same goes for a liveness condition. `old` is None if the peer had just started. `sets` maps
-    the label of a set element, such as `3 in votes`, to the name of its set.
+    `old` and `new` map labels such as `role` to values. `old` is None if the peer had just started.
+    `sets` gives the set that a label refers to, as in `{"3 in votes": "votes"}`.
     """
 
     tick: int
@@ -59,7 +59,7 @@ class ValueChange(NamedTuple):
     sets: Mapping[str, str]
 
     def as_fact(self) -> ValuesHeld:
-        """Return a fact with the new or changed values, and the entries that have disappeared."""
+        """Describe the change for the user: the peer's new values, and the entries it lost."""
         old = self.old or {}
         new = {name: value for name, value in self.new.items() if old.get(name) != value}
         return ValuesHeld(
@@ -95,9 +95,9 @@ class Counterexample(NamedTuple):
         return [*dict.fromkeys([*self.values, *(peer for peer, _ in self.remains)])]
 
     def held(self) -> list[ValuesHeld]:
-        """Return facts that state the peers' values, at most `_NAMED` of them.
+        """Describe the variables that make the condition false, in at most `_NAMED` items.
 
-        Peers with equal values share one fact.
+        Each item covers one peer, or several peers with equal values.
         """
         every = [
             *((*item, True) for item in self.remains),
@@ -113,7 +113,7 @@ class Counterexample(NamedTuple):
         return merge_facts(facts)[:_NAMED] if places else []
 
     def last_changes(self, most: int) -> list[ValueChange]:
-        """Return the last `most` changes of each of the first few peers, in order of time."""
+        """Return the last `most` variable changes of each of `self.peers[:_NAMED]`, by tick."""
         peers = self.peers[:_NAMED]
         last = [
             change for p in peers for change in [c for c in self.changes if c.peer == p][-most:]
@@ -151,12 +151,12 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
 
 
 class _Scene:
-    """The nodes after one tick, for evaluating a user's condition on a subset of their state.
+    """The nodes after one tick, on which a user's invariant or liveness condition can be tested.
 
     Attributes:
         nodes: The running nodes, by peer. If the condition also takes crashed nodes, they are
             included with the keys -1, -2 and so on.
-        read: The values that the condition read in the last `refute` call, by attribute name.
+        read: The node attributes that the condition read when `refute` last tested it, by name.
     """
 
     def __init__(self, claim: Claim, cluster: Cluster, tick: int, is_invariant: bool) -> None:
@@ -172,14 +172,15 @@ class _Scene:
         self.read: dict[str, list[object]] = {}
 
     def refute_directly(self) -> str | None:
-        """Like `refute`, but evaluate the condition on the real nodes instead of proxies."""
+        """Test the user's condition on the real nodes. Return None if true, else "" or an error."""
         return self._evaluate(self.nodes)
 
     def refute(self, peers: Sequence[int], kept: _Kept) -> str | None:
-        """Evaluate the user's condition on `peers` only, hiding all but the `kept` keys.
+        """Test the user's invariant or liveness condition on the nodes of `peers` only.
 
-        `kept` lists the dict keys and set elements that stay visible, or is None to show all.
-        Returns None if the condition is true, "" if it is false, or the text of its exception.
+        In their dicts and sets it sees only the keys in `kept`, or all keys if that is None.
+        Returns None if the condition holds. Otherwise returns an error message, or "" if it is
+        simply false.
         """
         self.read = defaultdict(list)
         visible = (peer for peer in sorted(peers, key=abs) if peer in self.nodes)
@@ -194,7 +195,7 @@ class _Scene:
 
 
 class _NodeProxy:
-    """A proxy for a node that records attribute reads and hides all but the `kept` keys."""
+    """A proxy that logs reads of a node's attributes, and limits dicts and sets to `kept` keys."""
 
     def __init__(self, node: Node, kept: _Kept, read: dict[str, list[object]]) -> None:
         self.__node, self.__kept, self.__read = node, kept, read
@@ -209,10 +210,10 @@ class _NodeProxy:
 
 
 def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept]:
-    """Return a minimal set of peers and dict keys that still shows an invariant's violation.
+    """Find a few peers, and a few keys of their dicts and sets, that suffice to break an invariant.
 
-    With only these visible, the invariant is true in `before`, and fails with `error` in `after`.
-    The keys are None if none can be hidden.
+    If it sees nothing else, the invariant must still hold in `before` and fail with `error` in
+    `after`. Returns (peers, keys), where None instead of the keys means no restriction.
     """
 
     def shows(peers: Sequence[int], kept: _Kept) -> bool:
@@ -231,11 +232,11 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
 
 
 def _find_unsatisfied(scene: _Scene) -> list[int]:
-    """Return the peers that make a liveness condition false, or all peers if that is unclear.
+    """Return the peers to blame for a false liveness condition, or all peers if that is unclear.
 
-    We form a group of the peers for which the condition is true, and blame each peer whose addition
-    makes it false. This works for "every peer has had its turn". It does not work for "there is a
-    leader", which may be true for no peer.
+    The condition takes a list of nodes. We start with the peers that satisfy it alone, add the
+    others one by one, and blame those that make it false. This works for "every peer has had its
+    turn", but not for "there is a leader", which may be true for no peer.
     """
     everyone = [*scene.nodes]
     if len(everyone) > _MAX_TRIED:
@@ -278,12 +279,12 @@ def _hide_other_keys(value: Any, kept: Collection[object], depth: int = _DEPTH) 
 
 
 class _View:
-    """Formats the attributes `names` of a node for display, showing only the `kept` dict keys.
+    """Formats the attributes `names` of a node for display.
 
-    A long list is shown from the first index at which it differs between `nodes`.
+    Unless `kept` is None, dicts and sets show only the keys in it. A long list is shown from the
+    first index at which it differs between `nodes`.
 
-    Attributes:
-        sets: Maps the label of a shown set element, such as `3 in votes`, to the name of its set.
+    The attribute `sets` gives the set that a label refers to, as in `{"3 in votes": "votes"}`.
     """
 
     def __init__(self, names: Sequence[str], kept: _Kept, nodes: Sequence[Node]) -> None:
@@ -364,7 +365,7 @@ def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iter
 
 
 def _host(cluster: Cluster) -> NodeHost:
-    """Return the cluster's `NodeHost`. Only Python nodes can define conditions, so it has one."""
+    """Return the cluster's `NodeHost`. A run that has user-defined conditions uses this host."""
     return cast(NodeHost, cluster.hosting)
 
 
