@@ -53,7 +53,7 @@ class _Statement(NamedTuple):
 class NodeConstants(dict[str, Constant]):
     """The constants of one node class, by name.
 
-    `words` holds the string literals in the source that consist of a single word.
+    `words` has the one-word strings in the source, to correct the spelling of a scenario's values.
     """
 
     def __init__(self) -> None:

@@ -1,8 +1,8 @@
 """Crash a peer in the middle of a handler, at a `send` or a reply.
 
-Raising an exception would not work, because the handler could catch it. Instead the node is copied
-at that moment, and only the copy is kept. The handler continues on the original without any effect
-on the run, which reveals the sends and disk writes that the crash prevented.
+Raising an exception would not work, because the handler could catch it. Instead, a copy of the node
+saves its state at the crash. The handler then runs to its end on the original node, which is thrown
+away. Its later sends and disk writes are only reported, as prevented by the crash.
 """
 
 import sys
@@ -22,7 +22,7 @@ _MISSING = object()
 
 
 class Interrupted(BaseException):
-    """Raised to end a peer's turn after the handler in which the peer crashed has returned."""
+    """Ends the turn of a peer that had a simulated crash in the middle of a handler."""
 
 
 class Cut(NamedTuple):
@@ -42,9 +42,9 @@ class Cut(NamedTuple):
 
 
 class CrashedRunner:
-    """Replaces a node's `NodeRunner` after a crash in a handler, so that the rest has no effect.
+    """Lets a handler run to its end after a simulated crash, without any effect on the run.
 
-    It discards all output, messages and timers. `remains` is a copy of the node at the crash.
+    It replaces the node's runner and discards its output. `remains` is the node as it crashed.
     """
 
     def __init__(self, node: Node, cut: Cut) -> None:
@@ -79,8 +79,7 @@ class CrashedRunner:
     def send(self, to: Any, kind: Any, fields: dict[str, Any]) -> None:
         """Discard a message that the node sends after its crash.
 
-        For the report, the targets are recorded for the first kind of message that was lost this
-        way.
+        The targets of the first lost kind of message are saved, to show the user who missed it.
         """
         name, targets = kind_name(kind, self._runner.code.members), [*targets_of(to)]
         self._unsent = self._unsent or (name if targets else "")

@@ -44,9 +44,9 @@ class RingLayout:
 
 
 class _Code(Protocol):
-    """The methods of `NodeCode` that `CheckedLayout` uses.
+    """The user's loaded code, as far as this module needs it: to find the line of an error.
 
-    The object must also have a `layout` attribute, from which a pickled layout is restored.
+    For unpickling, the object must also hold the `CheckedLayout` in its attribute `layout`.
     """
 
     def locate(self, error: BaseException, handler: object) -> tuple[str, int]: ...
@@ -76,7 +76,7 @@ class CheckedLayout:
         return (self._position("peer", int(peer)),)
 
     def of_key(self, key: str) -> int:
-        """Return the position of a key."""
+        """Return the position of `key` on the ring, scaled to the range 0 to `FULL_CIRCLE`."""
         return self._position("key", key)
 
     def _compute_position(self, kind: str, *arguments: object) -> int:

@@ -14,7 +14,10 @@ MAX_CELLS = 24
 
 
 class CellView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """One cell of a peer's row. `column` is its key in a dict, or its number in a list."""
+    """One cell of a dashboard table, which shows a list or dict of each peer as a row.
+
+    `column` is the entry's key in the dict, or its number in the list.
+    """
 
     column: str | int
     text: str
@@ -24,7 +27,7 @@ class CellView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class RowView(msgspec.Struct, frozen=True, gc=False):
-    """The visible cells of one peer. `title` is the title of its `Look`, or the name of a list."""
+    """One peer's row in a dashboard table, such as its log. `title` names the table."""
 
     title: str
     cells: Sequence[CellView]
@@ -39,16 +42,16 @@ class TimerView(msgspec.Struct, frozen=True, gc=False):
 
 
 class LookView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """How to draw one peer that runs a user's node. See `Look`.
+    """How the dashboard draws one peer of a user's node. The node's `_look_` method can set this.
 
     Attributes:
         label: The lines of text beside the peer, or null if the node has no `_look_` method.
         arc: The timer to draw as an arc around the peer.
         timers: The timers that are due first.
-        row: The cells that `_look_` returned.
-        lists: One row for each of the node's first few list attributes.
+        row: The peer's row in the table beside the ring, if the node defines one.
+        lists: The contents of the node's first few list attributes, each as a table row.
         error: The location and message of an exception, if drawing has failed.
-        pointers: Maps each peer that this peer points to, to the name of the pointer.
+        pointers: The peers that this one refers to, such as its successor, each with a label.
     """
 
     label: Sequence[str] | None = None

@@ -1,6 +1,6 @@
-"""Build the `LookView` of a node from its `_look_` method, its timers and its lists.
+"""Work out how the dashboard draws a user's node: its label, colour, timers and table rows.
 
-Only snapshots use this module, so it costs nothing in a run that nobody watches.
+The node's optional `_look_` method can choose these. It is not called unless someone watches.
 """
 
 from collections import deque
@@ -91,7 +91,7 @@ def _view(runner: NodeRunner, now: int, peers: int) -> LookView:
 
 
 class _OnlyLooking:
-    """Replaces a node's runner and `random` during `_look_`, so that drawing has no side effects.
+    """Stops a node from sending, setting timers or using `random` while the dashboard renders it.
 
     It supports `replicas`, and raises `RuntimeError` for everything else.
     """
@@ -161,9 +161,9 @@ def _arrows(to: Any, peers: int) -> list[int]:
 
 
 def _pointers(to: Any, peers: int) -> dict[int, str]:
-    """Convert `Look.pointers` to a dict that maps each target peer to the pointer's name.
+    """Return {peer: label} for `to`, a list of peers or a dict such as `{"successor": 3}`.
 
-    The first pointer to a peer wins, and pointers that are None are skipped.
+    `peers` is the size of the group. A peer's first label wins, and None is skipped.
     """
     if isinstance(to, str) or not isinstance(to, Iterable):
         raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")

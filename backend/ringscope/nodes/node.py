@@ -35,7 +35,7 @@ class Node:
 
     **Settings.** A class attribute with an upper-case name is a setting if its value is a number, a
     boolean or a single word. A scenario can override it. Constants of a module or of a workload are
-    not settings.
+    not settings. Neither is a word that repeats its own name, as in `LEADER = "leader"`.
 
     **Default drawing.** Without `_look_`, the peer's colour depends on a string attribute called
     `role`, `state`, `status` or `phase`. An attribute called `term`, `current_term`, `epoch`,
@@ -132,8 +132,8 @@ class Node:
         """Report what this peer is doing, in a sentence that the dashboard shows.
 
         The sentence is cut to 120 characters, and becomes an event. Up to twelve sentences also
-        become captions in the story, which presents the run as a series of scenes. The story picks
-        the first sentence after each fault, and the first of each wording, ignoring numbers.
+        become captions in the story, which presents the run as a series of scenes. New sentences
+        have priority over repetitions after a fault. "Term 1" and "Term 2" count as the same.
         """
         self._runner.say(sentence)
 

@@ -1,7 +1,7 @@
 """Stop a run in which a student's code sends or logs far too much, and explain the cause.
 
 The limits count messages and log lines instead of time, so a run stops at the same point on every
-machine. Call stacks are recorded only once a limit is exceeded, so correct code is not slowed down.
+machine. Call stacks are examined only once a limit is exceeded, so correct code is not slowed down.
 """
 
 import re
@@ -45,13 +45,13 @@ def scale_of(peers: int, keys: int) -> int:
 
 
 class ExcessOutput(NamedTuple):
-    """A message that `peer` sent, or a line that it logged, after the limit was exceeded.
+    """A message or log line of `peer`, after the peers had already sent or logged too much.
 
     Attributes:
-        kind: The kind of the message that was sent.
+        kind: The kind of the message, or "" for a log line.
         places: The call stack in the student's code, innermost first.
-        call: Identifies the handler call. It differs for each message that the peer handles.
-        handled: The kind of the message that was being handled, or "" if there was none.
+        call: A value that is the same for all output caused by one incoming message.
+        handled: The kind of that incoming message, or "" if there was none.
     """
 
     peer: int
@@ -79,7 +79,7 @@ class Allowance:
 
     @property
     def is_spent(self) -> bool:
-        """Whether the run must stop: the limit is exceeded, and enough evidence is collected."""
+        """Whether the run must stop, because 1,000 messages or lines too many were recorded."""
         return len(self.deeds) >= _TRACED_EXCESS
 
     def end_tick(self) -> None:
@@ -140,10 +140,10 @@ class Allowance:
 
 
 def dominant_stack(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
-    """Return the call stack that is responsible for most of `stacks`.
+    """Return the longest chain of outer calls that more than half of `stacks` have in common.
 
-    This is the longest chain of outer calls that more than half of them share. If there is none, it
-    is the most frequent chain. All stacks list the innermost call first.
+    For example, `(a, b, main)` and `(c, b, main)` give `(b, main)`: the innermost call comes first.
+    If no chain has a majority, the most frequent one is returned.
     """
     counts = Counter[tuple[Caller, ...]]()
     for stack, count in Counter(stacks).items():
@@ -176,9 +176,9 @@ def _is_helper(code: NodeCode, place: Caller) -> bool:
 
 
 class Failures:
-    """Collects the crashes of the user's code in one run, and decides when to stop the run.
+    """Collects the errors in the user's code during one run. Each error crashes its peer.
 
-    If `has_limits` is True, the second peer that enters an endless loop stops the run.
+    Endless loops waste time, so if `has_limits` is True, the second one stops the whole run.
 
     Attributes:
         peers: The peers that crash at the end of this tick.
@@ -193,8 +193,8 @@ class Failures:
     def add(self, error: NodeFailed, emit: Emit, is_endless: bool) -> None:
         """Emit `error`, and mark its peer to crash at the end of the tick.
 
-        `is_endless` means that the error is an endless loop. With limits, a second endless loop
-        stops the whole run instead. After a stop, errors are ignored.
+        `is_endless` means that the error is an endless loop. A second one may stop the whole run
+        instead, to save time. After a stop, errors are ignored.
         """
         if self.stop:
             return
@@ -209,7 +209,7 @@ class Failures:
     def end_tick(self, now: int, running: Callable[[], list[int]], emit: Emit) -> Sequence[int]:
         """Return the peers that crash in this tick because their code failed.
 
-        If the run was stopped, all running peers crash, and a failure is emitted for each.
+        If the code sent, logged or looped too much, the run is ended by crashing all running peers.
         """
         if stop := self.stop:
             for peer in sorted(running(), key=lambda peer: peer != stop.peer):

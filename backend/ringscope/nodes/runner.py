@@ -213,7 +213,7 @@ class NodeRunner:
         return describe((vars(self.node), self.disk, self._store.store, timers, random_state))
 
     def fingerprint(self) -> object:
-        """Return a value that changes whenever the node's state changes.
+        """Return a summary of the node's state. Compare two of them to detect a change.
 
         It is fast to compute, but only comparable within one process.
         """
@@ -332,11 +332,11 @@ class NodeRunner:
     # --- handlers ---------------------------------------------------------------------------
 
     def _own_class(self) -> type[Node]:
-        """Return the class for this peer's node, so that peers share no mutable class attributes.
+        """Return the node's class, or a subclass with this peer's own copies of class attributes.
 
-        If the user's class has mutable values other than lists, dicts and sets, the result is a
-        subclass with copies of them. Copying them to the instance would alter the events and hashes
-        of stored runs. Under the oldest `RULES`, the peers do share these values.
+        Mutable values are copied, except lists, dicts and sets, which `_start` copies to the
+        instance. Doing that for all values would change the hashes of stored runs. Runs from the
+        oldest releases get no subclass.
         """
         cls, state = self._host.node_class, self._code.class_state
         if state and self._host.features.are_observed:
@@ -463,8 +463,8 @@ class NodeRunner:
     def _check_has_run(self, handler: Callable[..., object], results: list[Any]) -> None:
         """Report a handler that returned a generator or coroutine which will never run.
 
-        `results` is a list with just the handler's result, so that we can drop our only reference
-        to it. If the result is still alive then, the node has kept it and may run it later.
+        There is no report if the node has kept the result to run it later. To find that out, we
+        drop our reference to it. That is why the result is passed as the only item of `results`.
         """
         compiled = _find_unstarted_code(results[0])
         if compiled is None:
@@ -624,7 +624,7 @@ class NodeRunner:
             self._crash_if_due("", 0)
 
     def say(self, sentence: object) -> None:
-        """Implement `Node.say`: emit the sentence as an event if the run is being watched."""
+        """Emit the node's sentence for the dashboard, unless this run is not being displayed."""
         if self._host.is_watched and (text := " ".join(as_text(sentence).split())):
             self._host.emit(NodeSaid(self._now, self._peer, shorten(text)))
 

@@ -59,7 +59,10 @@ def _is_refused(call: ClientCall, current: str | None) -> bool:
 
 
 class StoreWatcher:
-    """Emits events for one node's `store`. `copies` holds the contents as last reported."""
+    """Turns one node's reads and writes of its `store` into events, such as `CopyStored`.
+
+    `copies` holds the contents as last reported.
+    """
 
     def __init__(self, peer: int, clients: NodeClients, emit: Emit) -> None:
         self.store = WatchedStore()

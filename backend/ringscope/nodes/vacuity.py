@@ -78,10 +78,10 @@ class VacuityTracker:
     def check(
         self, running: list[NodeRunner], paused: Collection[int], crashed: Sequence[Node]
     ) -> bool:
-        """Remove the invariants whose inputs have changed from `unchanged`. Call this every tick.
+        """Find the invariants for which a value that they read has changed. Call this every tick.
 
-        Returns whether the caller should report `unchanged`, which is on the first call and after a
-        removal. Returns False if `unchanged` was already empty.
+        They are removed from `self.unchanged`. Returns whether that dict should be reported: on the
+        first call and after a removal, unless it was already empty.
         """
         if not self.unchanged:
             return False
@@ -118,7 +118,7 @@ class VacuityTracker:
 
 
 class _ValueChanged(BaseException):
-    """Aborts a trial call of an invariant when it reads a value that has changed in the run.
+    """Stops the recording of an invariant's reads early, since one changed value is enough.
 
     This is a `BaseException` so that `except Exception` in the user's code does not catch it.
     """
@@ -174,10 +174,10 @@ class _ReadSet:
                 raise _ValueChanged
 
     def read(self, node: Node, path: _Path, baseline: object) -> object:
-        """Record a read of `path` in `node`, and return its initial value `baseline`.
+        """Record that the invariant reads a value of `node`, and return what it should see.
 
-        A dict or an instance of a user's class is returned as a proxy, which records the keys and
-        fields that are read. That way, a change to one that is never read does not count.
+        `path` locates the value, such as `disk["term"]`. The invariant sees the initial value,
+        `baseline`. A dict or a user's object is wrapped, to record which of its parts are read.
         """
         proxy_class = _find_proxy_class(cast(type, type(baseline)))
         if proxy_class is None:
@@ -211,7 +211,7 @@ def _get_type(value: object, *_: object) -> type:
 
 
 class _Proxy:
-    """Acts like a node, or an object inside it, as it was initially, and records all reads."""
+    """Shows an invariant the initial state of a node (or of a part), and records what it reads."""
 
     # One slot with an unusual name, so that it does not hide an attribute of the user's class.
     __slots__ = ("_of_",)
@@ -293,7 +293,10 @@ class _DictProxy(_ObjectProxy):
 
 @lru_cache(maxsize=256)
 def _find_proxy_class(cls: type) -> type[_ObjectProxy] | None:
-    """Return the proxy class for values of type `cls`, or None if they are compared as a whole."""
+    """Return the wrapper class that records which keys or fields of a `cls` value are read.
+
+    Returns None for types such as lists, where any read counts as a read of the whole value.
+    """
     if issubclass(cls, Node):
         # `_ReadSet.record` catches this and counts the invariant as exercised.
         raise TypeError("cannot record reads through a reference to a live node")
@@ -304,9 +307,9 @@ def _find_proxy_class(cls: type) -> type[_ObjectProxy] | None:
 
 
 def _copy_node(node: Node, class_state: Iterable[str]) -> Node:
-    """Return a deep copy of the state of `node`, without calling its `__init__`.
+    """Return a deep copy of `node`, including the class attributes named in `class_state`.
 
-    A value that cannot be copied is replaced by a unique object, so it always counts as changed.
+    A value that cannot be copied is replaced by a new object, which equals no later value.
     """
     clone = object.__new__(type(node))
     for name in (*class_state, *vars(node), "disk", "members", "store"):

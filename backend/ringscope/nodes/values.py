@@ -53,7 +53,7 @@ def describe(value: object, depth: int = _DEPTH, room: int = sys.maxsize) -> str
 
 
 def _is_like_repr(value: Any) -> bool:
-    """Return whether `value` is a short container of scalars, which `repr` describes faster."""
+    """Return whether `value` is a short, flat container, for which plain `repr` is good enough."""
     kind = type(value)
     if kind is dict and len(value) <= _MAX_REPR_ELEMENTS:
         return _PLAIN.issuperset(map(type, (*value, *value.values())))
@@ -104,8 +104,8 @@ def short_text(value: object) -> str:
 class SetText:
     """Formats one large set repeatedly as short text, without converting all elements each time.
 
-    The text shows the elements that sort first. While the set only grows, only the new elements
-    have to be converted.
+    The text shows the elements that sort first. While the set only gains strings, integers or
+    tuples of them, only the new elements have to be converted.
     """
 
     def __init__(self) -> None:
@@ -174,8 +174,8 @@ def describe_error(error: BaseException) -> str:
 def kind_name(kind: object, members: Container[str]) -> str:
     """Return the name of the message kind `kind`, such as "vote" for the handler `on_vote`.
 
-    For an enum member, the candidates are its string value and its name. The first one that has a
-    handler in `members`, the attribute names of the node's class, is preferred.
+    For an enum member, its string value and then its name are tried. `members` has the node's
+    method names, and is used to find the spelling that has a handler.
     """
     names = [f"{kind}"]
     if isinstance(kind, Enum):

@@ -126,15 +126,15 @@ class _Prober:
         self._function, self._lines, self._branches = function, lines, count(first_branch)
 
     def enter(self, body: list[ast.stmt]) -> None:
-        """Insert a probe at the start of a block, and probes into its statements."""
+        """Insert calls into `body` that record when it starts, and which branches it takes."""
         branch, first = next(self._branches), body[0]
         self._block(body, (branch,))
         body.insert(_is_docstring(first), _probe_at(first, branch))
 
     def _block(self, body: list[ast.stmt], ways: Ways) -> Ways:
-        """Add probes to the statements in `body`, and return the branches that reach its end.
+        """Insert calls that record which numbered branches are taken in the statements of `body`.
 
-        `ways` has the numbers of the branches that lead into `body`.
+        `ways` has the numbers of the branches that enter `body`. Returns those that reach its end.
         """
         statements, body[:] = [*body], []
         for statement in statements:
@@ -180,7 +180,10 @@ class _Prober:
             self.enter(otherwise)
 
     def _test(self, test: ast.expr, ways: Ways) -> tuple[ast.expr, Ways, Ways]:
-        """Return (`test` with probes, branches where it is true, branches where it is false)."""
+        """Rewrite the condition `test` so that it records its outcome as a branch number.
+
+        Returns (new condition, numbers for true, numbers for false). `ways` lead to the condition.
+        """
         match test:
             case ast.Constant():
                 return test, ways, ways
@@ -201,7 +204,7 @@ class _Prober:
         return ast.copy_location(probed, test), (true,), (false,)
 
     def _expressions(self, node: ast.AST) -> None:
-        """Put probes on the tests of conditional expressions and comprehensions in `node`."""
+        """Make each `a if c else b` and comprehension `if` in `node` record its outcome."""
         inner = [*ast.iter_child_nodes(node)]
         if isinstance(node, ast.IfExp):
             node.test, inner = self._test(node.test, ())[0], [node.body, node.orelse]
@@ -235,7 +238,7 @@ def _is_compound(statement: ast.stmt) -> bool:
 
 
 def _own_lines(statement: ast.stmt) -> range:
-    """Return all lines of a simple statement, or the header lines of a compound statement."""
+    """Return all lines of a simple statement, or the first lines of one that has a body."""
     if not _is_compound(statement):
         return range(statement.lineno, _end(statement))
     head = (child for child in ast.iter_child_nodes(statement) if isinstance(child, ast.expr))

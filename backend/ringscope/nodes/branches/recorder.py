@@ -1,6 +1,6 @@
 """Temporarily replace a node's functions with versions that record the branches they take.
 
-Only `__code__` is swapped. The user's files are not executed again, and other runs have no probes.
+Only each function's `__code__` is swapped, so the user's files are not executed again.
 """
 
 import ast
@@ -75,7 +75,7 @@ class ProbedCode:
 
 @lru_cache(maxsize=8)
 def probed_code(code: NodeCode) -> ProbedCode:
-    """Return the cached `ProbedCode` of a node."""
+    """Return the node's functions, recompiled to record their branches. The result is cached."""
     return ProbedCode(code)
 
 
@@ -123,7 +123,10 @@ def _key(code: CodeType) -> tuple[str, int]:
 
 
 def _with_recorder(code: CodeType, filename: str) -> CodeType:
-    """Return a copy of `code` in which the constant `PLACEHOLDER` is replaced by `RECORDER`."""
+    """Return a copy of `code` whose inserted calls report their branches to the real recorder.
+
+    The compiler accepts no object as a constant, so the code has a placeholder string until now.
+    """
 
     def replaced(constant: object) -> object:
         if isinstance(constant, CodeType):

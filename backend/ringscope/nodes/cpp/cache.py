@@ -53,7 +53,10 @@ def keep(draft: Path, path: Path, note: str = "") -> None:
 
 
 def read_note(path: Path) -> str | None:
-    """Return the note stored with a cached file, or None if the file is missing or damaged."""
+    """Return the text that was saved with the cached file `path`, such as compiler output.
+
+    Returns None if the file is missing or damaged.
+    """
     with suppress(OSError):
         seal = _seal_of(path).read_bytes()
         if seal[:8] == _checksum(path, seal[8:]):

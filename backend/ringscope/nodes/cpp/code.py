@@ -161,11 +161,11 @@ class CppCode(NodeCode):
         return f"{self.name} is built with {built.compiler} and {flags}."
 
     def make_error(self) -> str:
-        """Return the first error that the student's own `make` would report, or "" if none."""
+        """Return the first error of the student's own `make`, or "" if none could be found."""
         return "".join(map(str, self.review.errors[:1]))
 
     def obstacles(self) -> list[str]:
-        """Return a message for each problem that could make a submission lose points."""
+        """Return messages on why the solution may not build, or may differ, once handed in."""
         return self.review.obstacles
 
     def warnings(self) -> list[str]:

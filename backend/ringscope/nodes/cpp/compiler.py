@@ -56,10 +56,9 @@ class Compiler(NamedTuple):
 
     @property
     def flags(self) -> list[str]:
-        """The flags that make this compiler accept the same code as the course's old g++.
+        """The flags that make this compiler about as lenient as the course's old g++.
 
-        They also enable useful warnings. Put them after all other flags, so that they take
-        precedence.
+        They also enable useful warnings. Put them last, so that they take precedence.
         """
         found = _VERSION.search(self.version)
         family, major = (found[2] or "g++", int(found[4])) if found else ("", 0)

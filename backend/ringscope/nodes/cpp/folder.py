@@ -36,7 +36,7 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
         more: The names of extra source files to include if they are next to the main file.
 
     Raises:
-        ScenarioError: If `path` cannot be read, or does not hold exactly one usable solution.
+        ScenarioError: If `path` is unreadable, or has no usable solution or two for one assignment.
     """
     try:
         files = open_tree(path).files
@@ -139,7 +139,7 @@ def folder_of(sources: NodeSources, path: Path) -> Path | None:
 
 
 def files_of(sources: NodeSources, path: Path) -> dict[str, UserFile]:
-    """Return all files in the solution's folder, including those that are not compiled.
+    """Return the files in the solution's folder, compiled or not, except hidden ones.
 
     `path` is the folder or zip file that `sources` was loaded from. The keys are relative to the
     same folder as the paths in `sources`.

@@ -87,7 +87,7 @@ _MEMBER = re.compile(r"\b(?!return|else|new|delete|using)\w+(?:[ \t>*&]+)([A-Za-
 
 
 def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
-    """Yield a diagnostic for each needed file or declaration that would be lost on submission.
+    """Yield diagnostics for needed files and declarations that seem to be lost on submission.
 
     The course's script submits only the `MP1Node` and `MP2Node` files.
     """
@@ -135,7 +135,7 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
 
 
 def changes_to_run_control(sources: NodeSources) -> Iterator[tuple[str, int, str]]:
-    """Yield `(file, line, name)` for each method or macro that differs from the course's original.
+    """Yield `(file, line, name)` for methods and macros that seem to differ from the course's.
 
     Only the files that control a run are checked: `Application`, `EmulNet`, `Log` and `Params`.
     """

@@ -86,7 +86,7 @@ class CppPeer(StoreWatcher):
         return True
 
     def state_for_hash(self) -> object:
-        """Return the members and stored values. All other state is inside the C++ process."""
+        """Return the members and stored values. The C++ objects themselves are not included."""
         return sorted(self.members), self.disk
 
     def restore_from_disk(self, now: int, disk: dict[str, Any]) -> None:

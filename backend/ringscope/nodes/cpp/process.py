@@ -38,9 +38,9 @@ class Launch(NamedTuple):
     """Options for starting the process of a C++ solution.
 
     Attributes:
-        is_scrambled: Use different addresses, and different values in uninitialised memory.
-        tool: A command such as valgrind to run the program under. This relaxes the driver's limits.
-        tapes: If given, each process appends a list that records all requests sent to it.
+        is_scrambled: Randomise memory addresses and fill new memory with junk, to expose bugs.
+        tool: A command such as valgrind to run the program under. It gets more time and memory.
+        tapes: If given, the process's requests are recorded in a new list, which is added here.
         program: An instrumented executable to run instead of the solution's own.
         trace: The file to which the instrumented executable writes its trace (see `tracing.py`).
     """
@@ -110,12 +110,12 @@ class Process:
     ) -> list[Record]:
         """Execute `calls` in the C++ process at tick `now`, and return records of what happened.
 
-        `peers` is the number of peers, and `options` is a sum of the option bits in `wire`. The
-        resource limits grow with `scale`, and 0 disables them.
+        `peers` is the number of peers, and `options` is a sum of the option bits in `wire`. `scale`
+        multiplies the limits that stop runaway code. Pass 0 for no such limits.
 
         Raises:
             ProcessEndedError: If the process has exited or does not respond.
-            ScenarioError: If the machine ended the process, so that no peer is to blame.
+            ScenarioError: If the process was killed from outside, or got too little memory.
         """
         request = _encode((now, peers, options, scale, calls))
         request = len(request).to_bytes(4) + request

@@ -96,7 +96,7 @@ class LoggedClients(NodeClients):
         self._ids: dict[int, int] = {}  # The student's `transID` for each operation.
 
     def start(self, started: OperationStarted, value: str | None) -> ClientCall:
-        """Record and report a new operation."""
+        """Emit `started`, and return the new operation's record. `value` is the value to write."""
         alike = self._by_kind_and_key[started.kind, started.key]
         alike[:] = [*filter(self.recent.__contains__, alike), started.transaction]
         self._presence.start(started)
@@ -178,7 +178,8 @@ class LoggedClients(NodeClients):
         The result is "failure" in two cases:
 
         - A read, update or delete is for a key that is known to be absent.
-        - At least two replicas have answered, all have refused, and the key is stored nowhere.
+        - At least two replicas have answered, all have refused, and no running peer seems to have
+          it.
         """
         started = call.started
         exists, needs_key = self._presence.existed_during(started), started.kind != "create"

@@ -31,9 +31,8 @@ class Review(NamedTuple):
         errors: The errors with which the student's own `make` fails.
         hand_in: Reasons why the build may fail with the course's framework or standard library.
         warnings: Compiler warnings about code that may fail on another machine.
-        changes: Changes to framework files. They are lost when handing in, which may alter
-            behaviour.
-        suspects: The warnings, including likely typing mistakes, that may explain lost points.
+        changes: Changes to framework files, which are lost when handing in.
+        suspects: Hints to show if points are lost: most `warnings`, plus typos like `=` for `==`.
     """
 
     errors: Sequence[Diagnostic] = ()
@@ -44,7 +43,7 @@ class Review(NamedTuple):
 
     @property
     def obstacles(self) -> list[str]:
-        """A message for the student about each entry of `errors`, `hand_in` and `changes`."""
+        """Messages on why the solution may not build, or may behave differently, once handed in."""
         return [
             *(
                 f"It plays here, but `make` fails, so it would earn 0. {issue}"
@@ -59,7 +58,7 @@ class Review(NamedTuple):
 
 
 def review(sources: NodeSources, built: Built) -> Review:
-    """Check a solution for build and hand-in problems. Only changed files are compiled again."""
+    """Check a solution for build and hand-in problems. Files that compiled before are skipped."""
     errors, hand_in = _errors(sources), [*lost_parts(sources)]
     if errors and not _errors(sources, has_stdint=True):
         # The verdict must not depend on the library of this machine.
@@ -74,9 +73,9 @@ def review(sources: NodeSources, built: Built) -> Review:
 
 
 def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
-    """Return the first of `errors` as a diagnostic of the kind "hand-in", with `advice` appended.
+    """Turn the first of `errors` into a warning about the course's build, ending with `advice`.
 
-    The other errors are dropped, because they follow from the same missing header.
+    The errors come from a missing `#include`, so the first one is enough.
     """
     return [error._replace(kind="hand-in", text=f"{error.text} {advice}") for error in errors[:1]]
 

@@ -42,8 +42,8 @@ class Statement:
     Attributes:
         function: The name of the function, without its class.
         code: The statement's text, with comments and quoted literals masked. For an `if`, a loop or
-            a `switch` it is only the head, such as `if (x > 0)`. For a block it is empty.
-        condition: The expression that an `if`, a loop or a `switch` tests, if it has one.
+            a `switch` it is only the head, such as `if (x > 0)`. Blocks, `do` and `try` have "".
+        condition: The expression that an `if`, `for`, `while` or `switch` tests, if it has one.
         parent: The enclosing statement, or None for the body of the function.
         children: The statements that are nested directly in this one.
     """

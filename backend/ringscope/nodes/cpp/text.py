@@ -27,9 +27,9 @@ def without_comments(text: str) -> str:
 
 
 def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
-    """Return `{enum name: {value: constant name}}` for all enums in the C++ source `texts`.
+    """Return `{enum name: {value: constant name}}` for the enums in the C++ source `texts`.
 
-    A constant is left out if its value is unknown, as after `= SOME_MACRO + 1`.
+    A constant is left out if its value is already taken, or unknown, as after `= SOME_MACRO + 1`.
     """
     found: dict[str, dict[int, str]] = {}
     for text in texts:
@@ -62,7 +62,7 @@ def _evaluate(expression: str, constants: Mapping[str, int]) -> int | None:
 
 
 def methods(text: str) -> Iterator[tuple[str, int, str]]:
-    """Yield `(Class::name, first line, code)` for each method defined outside its class.
+    """Yield `(Class::name, first line, code)` for each method defined at the top level of a file.
 
     Comments, quoted literals and all whitespace are removed from the code.
     """

@@ -68,7 +68,7 @@ class Instrumented:
     """A copy of a solution with tracing calls (probes) inserted into the given `files`.
 
     Attributes:
-        statements: All statements of these files, in source order.
+        statements: The statements of these files' functions, except `constexpr` ones, in order.
         sources: The instrumented copy, ready to build.
     """
 
@@ -184,7 +184,7 @@ def _split_tests(code: str, span: Span) -> Iterator[Span]:
 
 
 def _split_operands(code: str, test: Span) -> list[Span]:
-    """Return the spans of both operands if `test` is a single comparison, and [] otherwise."""
+    """Return the spans of both operands if `test` is clearly one comparison, and [] otherwise."""
     outer = _outside_brackets(code, test)
     operators = [*_COMPARISON.finditer(outer)]
     if len(operators) != 1 or _BELOW_LOGICAL.search(outer) or _BELOW_COMPARISON.search(outer):

@@ -32,14 +32,13 @@ class FeatureUse(NamedTuple):
 
     Attributes:
         keeps_members: The node assigns `members` itself.
-        uses_members: The node reads `members` or calls `replicas`.
+        uses_members: The node depends on `members`, directly or through `replicas`.
         uses_ring: The node calls `replicas`.
         uses_disk: The node reads or assigns `disk`.
-        are_observed: False if the features were only guessed from names in the code, as release 0.8
-            did.
-        leaves_suspicion: `members` maps peers to ticks and the node sets no `suspects`, so
-            Ringscope derives the suspects from `T_FAIL`.
-        has_fixed_ring: The node calls `replicas`, but declares `uses_members = False`.
+        are_observed: False if the features were only guessed from names in the code.
+        leaves_suspicion: The node only notes when it last heard from each member. Ringscope then
+            shows a member as suspected after `T_FAIL` silent ticks.
+        has_fixed_ring: The node has chosen that `replicas` uses all peers instead of `members`.
     """
 
     keeps_members: bool
@@ -55,7 +54,7 @@ class FeatureUse(NamedTuple):
         """Create an instance from the names of the features that a node uses.
 
         The names are "members" (read), "members=" (assigned), "replicas", "disk" and "ages". The
-        last one sets `leaves_suspicion`.
+        last means that the node notes when it last heard from each member, but sets no `suspects`.
         """
         found = {*uses}
         reads = not found.isdisjoint(("members", "replicas"))
@@ -141,10 +140,9 @@ class _Trial:
         self._call(peers[1].handler("leave"))
 
     def _leaves_suspicion(self, node: Node) -> bool:
-        """Return whether Ringscope should derive the node's suspects from its `members`.
+        """Return whether the node seems to store a tick for each member, but sets no `suspects`.
 
-        That is the case if the node has no `suspects`, and `members` seems to map peers to ticks.
-        This check must not run the node's code, or count as a use of `members`.
+        Attributes are read directly, so that no user code runs and no use of `members` is recorded.
         """
         is_own = "members" in self.members
         members = getattr_static(node, "members") if is_own else vars(Node)["members"].__get__(node)
@@ -182,7 +180,7 @@ class _Trial:
 
 
 class _TrialRunner:
-    """A minimal replacement for `NodeRunner` during the trial."""
+    """Runs one node in the short test run that shows which features its class uses."""
 
     def __init__(self, trial: _Trial, cls: type[Node], peer: int, keeps: bool) -> None:
         self._trial, self._peer = trial, peer

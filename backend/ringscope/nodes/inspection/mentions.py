@@ -1,7 +1,7 @@
 """Search the bytecode of a node and its helpers for `members`, `replicas` and `disk`.
 
-The result helps to decide which features of `Node` a class uses. For runs that release 0.8 has
-stored, it is the only evidence.
+Together with a short test run, this shows which features of `Node` a class uses. Runs that release
+0.8 has stored rely on this search alone.
 """
 
 from collections.abc import Collection, Container, Iterator
@@ -56,9 +56,9 @@ class Mentions:
     def uses(self, executed: Container[tuple[object, int | None]] = ()) -> set[str]:
         """Return the features that the code names: "members", "members=", "replicas" or "disk".
 
-        "members=" means that `members` is assigned. `executed` has the (code, line) pairs that a
-        trial run has already observed. Names on those lines are skipped, unless a condition in the
-        line may have bypassed them.
+        "members=" is an assignment. `executed` has the (code, line) pairs that a test run covered.
+        They are skipped, since that run saw what they really use. A line like `x and self.disk` is
+        not skipped, because only a part of it may have run.
         """
         left = [m for m in self._found if m.is_conditional or (m.code, m.line) not in executed]
         assigned = {mention.name for mention in left if mention.is_set} | {*self._members}

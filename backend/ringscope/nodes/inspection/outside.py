@@ -37,8 +37,8 @@ class OutsideCall(NamedTuple):
 class OutsideWatch:
     """Records uses of the real clock and of unseeded randomness. It is too slow for real runs.
 
-    Pass `is_loading=True` while the user's files are imported. After a call like `random.seed(1)`,
-    uses of the `random` module are then not recorded.
+    Pass `is_loading=True` while the user's files are imported. Only in that mode does a call like
+    `random.seed(1)` make later uses of the `random` module count as seeded.
 
     Attributes:
         calls: The recorded calls, in order.
@@ -108,7 +108,7 @@ def global_generator() -> object:
 
 
 def only_prints(source: str, line: int, other_files: str = "") -> bool:
-    """Return whether the value computed on `line` of `source` is only printed or logged.
+    """Return whether the value computed on `line` of `source` seems to be only printed or logged.
 
     `other_files` is the text of the node's other files, which may read this file's globals.
     """
@@ -132,7 +132,7 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
 
 
 def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.stmt], bool]:
-    """Return a function that tells whether a statement affects nothing but printed output.
+    """Return a function that guesses whether a statement only feeds calls like `print` or `log`.
 
     `statements` has all statements of one function or module. `outer` names its variables that
     other code may read.

@@ -13,10 +13,10 @@ from typing import Any, NamedTuple
 
 
 class Label(NamedTuple):
-    """The `name` of a shared object for error messages, and hints for finding its definition.
+    """The `name` that error messages use for a variable that peers share, and where to find it.
 
     Attributes:
-        module: The module that defines the object.
+        module: The module that defines the variable.
         word: The identifier to search for in that module.
         near: A line of the enclosing function, or 0 if there is none.
     """
@@ -57,7 +57,7 @@ class MutableObject:
             return True
 
     def label_of_change(self, content: Any) -> Label:
-        """Return the label of the part that has changed since the snapshot `content` was taken."""
+        """Return the name that an error message gives to a change since the snapshot `content`."""
         return self.label
 
 
@@ -142,16 +142,16 @@ class Namespace(MutableObject):
         return self.label._replace(name=whole)
 
     def label_of_change(self, content: dict[str, Any]) -> Label:
-        """Return the label of the first entry that differs from the snapshot `content`."""
+        """Return the name and location of the first variable that differs from `content`."""
         now = self.read()
         changed = (key for key in now | content if now.get(key, now) is not content.get(key, now))
         return next(map(self.label_of, changed), self.label)
 
 
 class LibraryNamespace(Namespace):
-    """The global variables of a library module.
+    """Saves and restores a library's global variables, to detect a node that changes them.
 
-    Functions, classes and submodules are ignored, because a library may add them on first use.
+    Functions, classes and submodules are left out, because the library may add them by itself.
     """
 
     def read(self) -> dict[str, Any]:

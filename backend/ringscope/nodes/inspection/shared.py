@@ -1,4 +1,4 @@
-"""Find all objects that the peers of a node could share, by following references from its class.
+"""Find objects that the peers of a node could share, by following references from its class.
 
 All peers run in one process, so they could bypass the network through module variables, attributes
 of classes and functions, closures, default arguments, or anything inside these. Most such objects

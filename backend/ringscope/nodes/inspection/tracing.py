@@ -64,7 +64,7 @@ def _loggers() -> list[logging.Logger]:
 class _Muted:
     """Wraps a stream, which may be None, and drops writes while `is_muted` is True.
 
-    Code that keeps a reference, such as a log handler, can still write through it later.
+    It can be unmuted, because a log handler may keep using this wrapper as its stream.
     """
 
     def __init__(self, stream: Any) -> None:

@@ -173,10 +173,9 @@ class NodeCode:
             notes.append(f"{workload.name}: t{workload.judge_cure[1:-1]}")
 
     def _adopt_layout(self, variables: Mapping[str, Any], notes: list[str]) -> None:
-        """Use the class's `RingLayout`, if it has one, to place peers and keys on the ring.
+        """Use the node class's `RingLayout`, if it has one, to place peers and keys on the ring.
 
-        If a layout occurs only in a method or among the global `variables`, a warning is added to
-        `notes`.
+        A layout in a method or in the global `variables` has no effect, so `notes` gets a warning.
         """
         if found := [value for value in self.members.values() if type(value) is RingLayout]:
             self.layout = CheckedLayout(found[-1], self)  # A subclass's layout comes last.
@@ -300,10 +299,10 @@ class NodeCode:
         )
 
     def blame(self, compiled: CodeType, sentence: str, line: int = 0) -> None:
-        """Store the error message `sentence` in `self.mistake`, unless that is already set.
+        """Remember `sentence` as an error in the user's function `compiled`, or at its `line`.
 
-        The message gets the location of the function `compiled`, or of its `line` if given. The run
-        is not stopped, so that stored runs still replay the same way.
+        Only the first error is kept, to be reported later. The run continues, because stopping it
+        would change the results of stored runs.
         """
         self.mistake = self.mistake or self._with_line(compiled, sentence, line)
 
@@ -498,9 +497,9 @@ def _from_pickle(
     """Rebuild the `NodeCode` of a class that another process has pickled.
 
     Args:
-        whole: The class pickled together with the user's modules. It is slower to load, and is used
-            only if this process lacks these modules or has different versions.
-        texts: The `NodeCode.texts`, since only the notebook's process has the source of its cells.
+        cls: The pickled class, which imports the user's modules by name.
+        whole: A slower fallback that contains these modules, in case they are missing or differ.
+        texts: The source texts by file. This process cannot read those of a notebook's cells.
     """
     if reference not in LOADED:
         NodeCode(reference, _unpickled_class(reference, cls, whole), None, scenario, texts)
