@@ -61,7 +61,7 @@ class BreachTracker:
         self._check_size(0)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record any assumption that `event` violates."""
+        """Record if `event` is a fault that the user's code assumes cannot happen, like a crash."""
         assumed, now = self.assumed, event.tick
         match event:
             case FaultBegan(fault=LastingFault(may_miss=True)):

@@ -58,8 +58,7 @@ class NumberDifference(msgspec.Struct, frozen=True):
 class Comparison(msgspec.Struct, frozen=True):
     """The differences between the runs with the ids `a` and `b`.
 
-    Results are compared for the first `until` ticks. Action lines are compared for the whole
-    timelines, including later ticks.
+    Operations and marks are compared for the first `until` ticks, and action lines for all ticks.
 
     Attributes:
         differ_at: The number of ticks after which their states first differ, or None if they never

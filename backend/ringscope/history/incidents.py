@@ -66,7 +66,7 @@ class Incident:
 
     @property
     def fault(self) -> LastingFault | None:
-        """The lasting fault if this incident's kind is "fault", else None."""
+        """The injected fault, such as a partition, or None if a peer started, crashed or left."""
         if self.kind != "fault":
             return None
         assert isinstance(self.action, LastingFault)
@@ -80,9 +80,8 @@ class Incident:
 class IncidentTracker:
     """Collects the faults, starts, crashes and departures of a run in `all`, ordered by start.
 
-    The tracker should receive all event types in `handlers`. Without `RunStarted`, every peer's
-    first start counts as "joined". Without `ActionApplied`, incidents are not linked to the
-    scenario lines that caused them.
+    Pass the run's events to `on_event`. Include `RunStarted`, which identifies the initial peers,
+    and `ActionApplied`, which identifies the scenario line that caused a change.
     """
 
     def __init__(self) -> None:
@@ -193,7 +192,7 @@ class IncidentTracker:
             self.all[-1].action = leaving.action
 
     def _begin(self, kind: IncidentKind, tick: int, peer: int) -> None:
-        """Begin an incident for `peer`, and end its previous incident if that is still open."""
+        """Record that `peer` starts, crashes or leaves, and end its previous record of any kind."""
         history = self._of_peer[peer]
         if history and history[-1].ended is None:
             history[-1].ended = tick

@@ -1,7 +1,7 @@
 """Build the marks on the dashboard's timeline, such as "Peer 3 crashes." at tick 120.
 
 To keep the timeline readable, many similar changes in one tick share a mark, and only the first
-suspicion of a peer gets a mark.
+suspicion of a peer since its last start gets a mark.
 """
 
 from collections import defaultdict
@@ -50,9 +50,9 @@ _MAX_PEER_MARKS = 100
 
 
 class Mark(msgspec.Struct, frozen=True, gc=False):
-    """A notable event on the timeline, such as a crash or a failed operation.
+    """A notable event on the dashboard's timeline, such as a crash or a failed operation.
 
-    `text` is a sentence for people. Programs should read `kind` and the fields after it instead.
+    `text` is a sentence for people. Programs should use the other fields instead of parsing it.
 
     Attributes:
         peer: The peer that the mark is about, if any.
@@ -61,8 +61,8 @@ class Mark(msgspec.Struct, frozen=True, gc=False):
         count: The number of peers or operations that share the mark.
         key: The key of the operation that the mark is about, or that violates a property.
         transaction: The number of that operation.
-        detail: What distinguishes marks of the same kind: an operation's kind, a fault's verb, a
-            rejected line, a new role, a node's sentence, the failed handler, or a property's name.
+        detail: A value that depends on `kind`, such as "read" for an operation, the name of a
+            violated property, a fault's keyword, a new role, or the handler that raised.
         injected: Whether a user crashed, started or removed the peer during the run.
         brief: A shorter sentence if `text` quotes an exception or gives advice, else empty.
         file: The file in which a user's code raised an exception.
@@ -96,13 +96,13 @@ def new_mark(
     words: PeerWords = STORE_CAPABILITIES.words,
     **fields: Any,
 ) -> Mark:
-    """Create a timeline mark. `kind` selects its row on the timeline and the template of its text.
+    """Create a mark for the dashboard's timeline, using the standard sentence for its `kind`.
 
     Args:
-        told: A ready-made text for the template's `{told}` placeholder.
-        request: The client's request as text, if the mark is about a workload's operation.
-        words: Phrases for what peers do, such as joining. They depend on the code that peers run.
-        **fields: Further fields of `Mark`, which the template may also use.
+        told: Text to insert into the sentence, such as the message of an exception.
+        request: The client's request, such as `write x 3`, if the user defined the operations.
+        words: The wording for what peers do, such as joining. It depends on the peers' code.
+        **fields: Further fields of `Mark`, which may also appear in the sentence.
     """
     lane, sentence = mark_words.SENTENCES[kind]
     if "count" in fields:

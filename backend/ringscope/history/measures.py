@@ -86,7 +86,7 @@ def _find_deferred_method(cls: type[Measure]) -> str | None:
 def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
     """Create a measure that has its own copy of each mutable class attribute, such as a list.
 
-    Raises `TypeError` if one of its methods would never run because it uses `async` or `yield`.
+    Raises `TypeError` if `__init__`, `on_event` or `result` uses `async` or `yield`.
     """
     if name := _find_deferred_method(cls):
         raise TypeError(never_runs(f"{cls.__name__}.{name}"))
@@ -256,14 +256,13 @@ class messages(Measure):
 class traffic(Measure):
     """Measures the bytes sent, including those of lost messages.
 
-    Peers that are ordinary programs get the last two columns instead of the first two.
+    The built-in store's traffic is estimated. That of a user's executable program is counted.
 
-    membership_bytes: 8 bytes per heartbeat, as in the gossip paper.
-    store_bytes: 8 bytes per message, plus 8 bytes and the key's length for each key in it. Values
-    are not counted.
-    bytes: The payload of all packets, without headers.
-    bytes_per_second: The mean payload rate of one running peer, after the group has had time to
-    form.
+    membership_bytes: For the built-in store, 8 bytes per heartbeat, as in the gossip paper.
+    store_bytes: For the built-in store, 8 bytes per message, plus 8 bytes and the key's length for
+    each key in it. Values are not counted.
+    bytes: For a program, the payload of all packets, without headers.
+    bytes_per_second: For a program, the mean rate of one running peer, once the group has formed.
     """
 
     needs_messages = True
@@ -466,8 +465,8 @@ class hops(Measure):
 class staleness(Measure):
     """Counts reads that return an older value than the newest acknowledged write.
 
-    The built-in store orders writes by version. For other peers, a write is older than another if
-    it ended before the other began. Both columns are None for a workload other than `lin-kv`.
+    The built-in store orders writes by version. With a user's code, a write is older than another
+    if it ended before the other began. Only key-value operations (also as `lin-kv`) are measured.
 
     reads: The number of answered reads of keys that had an acknowledged write.
     stale: The number of those reads that returned an older value.

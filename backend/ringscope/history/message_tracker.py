@@ -158,10 +158,10 @@ def on_layer(layer: Layer) -> Callable[[MessagesSent], Iterable[int]]:
 
 
 class MessageTracker:
-    """Tracks messages from sending to arrival.
+    """Tracks messages from sending to arrival. `in_flight` holds those that may still arrive.
 
-    Call `on_tick` for every tick of a run that has message tracing enabled. `select` returns the
-    indexes of the messages to track in an event. `in_flight` holds those that may still arrive.
+    Call `on_tick` for every tick of a run that has message tracing enabled. To track just some
+    messages, pass a function `select` that takes a batch of messages and returns their indexes.
     """
 
     def __init__(
@@ -277,7 +277,7 @@ class MessageWindow(msgspec.Struct, frozen=True):
         every: The sampling step. If too many messages match, only one in `every` is listed.
         counts: The number of matching messages per tick, including those that are not listed.
         ids: Names such as `100m5`: the send tick, `m` (membership) or `s` (store), and the index
-            among the messages of that layer and tick. A duplicate has the original's id plus `+1`.
+            among the messages of that layer and tick. Its duplicates are `100m5+1`, `100m5+2` etc.
         fates: The delivery outcomes: 0 normal, 1 lost, 2 cut off, 3 held back.
         arrivals: The arrival ticks. Null means that the message has not arrived, or never will.
         keys: The first 8 keys of each message. `more_keys` has the number of further keys.

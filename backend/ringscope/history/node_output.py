@@ -45,7 +45,7 @@ class OutputTracker:
         self.handlers = dict.fromkeys((NodeSaid, NodePrinted, TickEnded), self.on_event)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record output from `print` or `Node.say`. The latter gets its mark when the tick ends."""
+        """Record the text that a user's node passes to `print` or `Node.say`."""
         match event:
             case NodeSaid() if self._sentences <= MAX_SENTENCES:
                 self._said[event.text][event.peer] = None

@@ -30,10 +30,7 @@ _MAX_STATES = 2
 
 
 class _Value(NamedTuple):
-    """The value that a node's attribute has after `time` ticks, until its next change.
-
-    `started` is the time at which the peer had last started.
-    """
+    """An attribute's new `value`, set at `time`. `started` is the time of the peer's last start."""
 
     time: int
     value: AttributeValue
@@ -41,12 +38,14 @@ class _Value(NamedTuple):
 
 
 class StateChange(NamedTuple):
-    """A lasting change of a peer's state attribute `name`, such as `role` becoming "leader".
+    """A change of a peer's attribute `name`, such as `role` going from "follower" to "leader".
+
+    Values that are replaced within 8 ticks, such as "candidate", are not changes of their own.
 
     Attributes:
-        time: The number of ticks after which the attribute has the new `value`.
-        since: The time at which the previous lasting value ended.
-        before: The previous lasting value, followed by the short-lived values in between.
+        time: The tick count at which the attribute got the new `value`.
+        since: The tick count at which it lost the old value.
+        before: The old value, followed by any short-lived values in between.
     """
 
     time: int
@@ -95,8 +94,8 @@ class NodeStateTracker:
     def states(self) -> list[str]:
         """The names of up to two attributes that act as a node's state, such as `role`.
 
-        Such an attribute switches among a few values. Attributes with string values are preferred.
-        If the node calls `Node.say`, only the names in `ROLE_ATTRIBUTES` are considered.
+        Such an attribute switches among a few values, preferably strings. If the node describes its
+        own progress with `Node.say`, only typical names such as `role` or `phase` are accepted.
         """
         values = {
             name: {entry.value for seen in peers.values() for entry in seen}
@@ -142,9 +141,9 @@ class NodeStateTracker:
         return dict(sorted(new.items(), key=lambda item: item[1] == change.peer))
 
     def changes(self) -> list[StateChange]:
-        """Return the changes of all state attributes in chronological order.
+        """Return the changes of the attributes in `states`, in chronological order.
 
-        The first value after a peer's start does not count as a change.
+        Short-lived values, and the first value after a peer's start, do not count as changes.
         """
         found = (
             change

@@ -47,13 +47,14 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     Attributes:
         value: The value written or read. If there is a `request`, it is the answer as JSON.
-        answers: What each replica did with its copy, even if it sent no reply.
+        answers: Whether each replica could carry out the operation, even if it sent no reply.
         request: The request line of a workload's operation, such as `write x 3`, else empty.
         reads: Whether this is a workload's operation that changes nothing.
         logged: For a timeout, what a student's C++ logged instead of a valid answer.
-        path: For a node with a `RingLayout`, the first 200 messages before the operation ended.
-        replies: The first reply message of each replica. Target 0 is the client. The field is left
-            out if replies were not tracked, as in the replay of a log or in a very large batch.
+        path: The operation's first 200 messages, if the user's code declares a ring layout.
+        replies: Each replica's first reply. Its `target` is 0 if it went to the client. The field
+            is left out if replies were not tracked, as in the replay of a log or a very large
+            batch.
     """
 
     transaction: int
@@ -157,10 +158,10 @@ class OperationTracker:
     def _sent(self, event: _OperationMessagesSent) -> None:
         """Record the first reply of each replica among the messages in `event`.
 
-        A message is a reply if it goes to the client, or from another peer to the coordinator. It
-        is also a reply if it goes back to the sender of a request and has a different kind. The
-        kinds must differ because two replicas may send each other the same update, and the
-        coordinator may repeat a request to itself.
+        Messages are not labelled as replies, so a message counts as one if it goes:
+
+        - to the client, or from another peer to the coordinator, or
+        - back to the sender of a request, with another kind. (Replicas may swap the same update.)
         """
         for transaction, kind, source, target in event.messages:
             if (requests := self._requests.get(transaction)) is None:

@@ -68,8 +68,8 @@ _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies",
 class HistoryBuilder:
     """Builds the `History` of a run from its events.
 
-    `placement` defines how the run places keys and peers on the ring. `outcome_texts` overrides the
-    phrases in the marks of operations that did not succeed (see `MarkBuilder`).
+    `placement` defines how the run places keys and peers on the ring. `outcome_texts` maps an
+    operation's outcome, such as "timeout", to the wording shown on the dashboard's timeline.
     """
 
     def __init__(
@@ -138,10 +138,9 @@ class HistoryBuilder:
         attributes: int,
         lines: int,
     ) -> History:
-        """Return a history that has the operations `transactions`, and skips older entries.
+        """Return a partial history, with the operations whose numbers are in `transactions`.
 
-        Each integer argument is the number of entries to skip. For example, `marks=5` omits the
-        first five marks.
+        Each other argument says how many entries to omit from the start of the list of that name.
         """
         known = self._operations.operations
         return History(

@@ -48,11 +48,11 @@ class Wait(NamedTuple):
     """A state in which the store cannot answer some clients until the `awaited` peers respond.
 
     Attributes:
-        reason: "outage" if they may have newer copies, "hand-over" if they must pass keys to new
-            replicas, or "quorum" if too few peers are running or connected.
-        down: The crashed peers that must be restarted, or given up with `FORGET`. After an outage
-            these are all crashed peers, because any of them may have the newest data.
-        can_forget: Whether the store can go on without the peers in `down`.
+        reason: "outage" if the awaited peers may have newer data, "hand-over" if they must pass
+            keys to new replicas, or "quorum" if too few peers are running or connected.
+        down: The crashed peers that the user should restart. For a hand-over, these are the
+            crashed ones in `awaited`. Otherwise they are all crashed peers.
+        can_forget: Whether the user may instead drop the peers in `down` from the group.
         wiped: The peers that restarted without their disks, and so cannot replace the awaited ones.
         ends_at: The tick in which the store stops waiting by itself, or None if it never does.
         paused: The paused peers that must resume.
@@ -127,7 +127,7 @@ class Wait(NamedTuple):
 
     @property
     def _forget_lines(self) -> tuple[str, ...]:
-        """The `FORGET` actions that give up the crashed peers, or () if that would not help."""
+        """The actions that end this wait by dropping the crashed peers, or () if none can."""
         is_enough = self.can_forget and not (self.paused or self.is_cut)
         return tuple(f"FORGET {peer}" for peer in self.down if is_enough)
 
@@ -142,9 +142,8 @@ def _abridge(lines: Sequence[str]) -> str:
 class WaitTracker:
     """Determines which peers the store needs before it can answer clients again.
 
-    It combines the reports of the individual peers. `presence` tracks which peers are up. If it is
-    given, it must receive each event before this tracker does. The attributes `roster`, `running`
-    and `crashed` are its peer sets.
+    Each blocked peer names the peers that it needs in a `WaitChanged` event. This class combines
+    those events with crashes and faults. A given `presence` must receive each event first.
     """
 
     def __init__(self, scenario: Scenario, presence: Presence | None = None) -> None:
@@ -155,7 +154,7 @@ class WaitTracker:
         self._reported: dict[int, WaitChanged] = {}
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record which peers a peer is waiting for, or drop that record when it stops."""
+        """Update the record of which peers are blocked, and which other peers they need."""
         if self._has_own_presence:
             self._presence.on_event(event)
         if isinstance(event, WaitChanged | PeerFailed | PeerLeaving):
@@ -205,9 +204,9 @@ class WaitTracker:
         reason: WaitReason | Literal["quorum"],
         obstacles: Sequence["Obstacle"] = (),
     ) -> Wait:
-        """Return a `Wait` for the `awaited` peers, with the crashes and faults that must be fixed.
+        """Describe how to unblock a store that cannot answer until the `awaited` peers respond.
 
-        `obstacles` are the active faults that block, lose or delay messages.
+        The result names the peers to restart or resume. `obstacles` are the active faults.
         """
         down = self.crashed.intersection(awaited) if reason == "hand-over" else self.crashed
         faults = [obstacle.incident.fault for obstacle in obstacles]
@@ -224,10 +223,10 @@ class WaitTracker:
 
 
 def _largest_side(peers: set[int], cuts: Sequence["Obstacle"], enough: int) -> set[int]:
-    """Return the largest group of `peers` that one of them can reach despite the `cuts`.
+    """Return the largest set of `peers` that a single peer can still reach, counting itself.
 
-    The group includes that peer, and the search stops once it has `enough` peers. All `peers` are
-    returned if there are no cuts, or too many peers to search.
+    `cuts` are the broken links and partitions. The search stops at `enough` peers. It is skipped,
+    and all `peers` are returned, if there are no cuts or too many peers.
     """
     if not cuts or len(peers) > _MAX_PEERS_FOR_CUT_CHECK:
         return peers

@@ -115,7 +115,7 @@ class OwnTests(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     def language(self) -> Language:
         """The language of submissions to accept by default.
 
-        This is "any" if some test is for Python nodes, and "auto" otherwise.
+        "any" accepts C++ and Python. "auto" does too, unless the course provides C++ starter code.
         """
         return "any" if any(test.nodes for test in self.test) else "auto"
 

@@ -193,7 +193,7 @@ def run_scenario(
     """Run the program from the folder `built` in the new folder `sandbox`, and grade its log.
 
     `program` replaces the command `./Application`. The path of the scenario is appended to it.
-    Raises `IntakeError` or `OSError` if the program cannot be started.
+    Raises `IntakeError` or `OSError` if the files cannot be copied into the sandbox.
     """
     work, printed = new_sandbox(sandbox), sandbox.with_suffix(".txt")
     copy_tree(built, work, (*_NOT_COPIED, "dbg.log"))

@@ -1,6 +1,6 @@
 """Combine several runs of a student's program into one grade.
 
-The verdict is "pass" or "fail" if all runs agree, and "lucky" if only some of them pass.
+A check's verdict is "pass" or "fail" if all runs agree, and "lucky" if only some of them pass.
 """
 
 from collections import Counter
@@ -97,12 +97,11 @@ class ProgramResults(msgspec.Struct, frozen=True):
     Attributes:
         runs: The runs of each scenario. This is empty if the program was not built.
         crashes: For each scenario that crashed, a description of the line at which it crashed.
-        unbuilt: The checks, all with zero points, if the program was not built.
+        unbuilt: If the build failed, the assignment's checks with zero points each.
         skipped: How many runs per scenario were skipped because they could not change the points.
-        lacks_mp1: Whether this is a key-value store whose membership code (MP1) is missing or
-            blank.
-        max: The full marks to report if no test applies to the submission.
-        doubt: Why the files could not be read, or "" if they could.
+        lacks_mp1: Whether this is a key-value store without finished membership code (MP1).
+        max: If the build failed, the maximum points that the submission could have earned.
+        doubt: A problem for staff to look into, such as an unreadable file, or "".
     """
 
     kind: Assignment | None
@@ -330,7 +329,7 @@ def _verdict_of_runs(failed: int, runs: int) -> PassVerdict:
 
 
 def worst_verdict(verdicts: Sequence[PassVerdict]) -> PassVerdict:
-    """Return the worst of `verdicts`, where "fail" is worse than "lucky", and "pass" is best."""
+    """Return the worst of `verdicts`: "fail", then "lucky" (passed in some runs), then "pass"."""
     if "fail" in verdicts:
         return "fail"
     return "lucky" if "lucky" in verdicts else "pass"

@@ -99,7 +99,7 @@ def program_tests(
 def _of_report(written: BinaryIO, scenario: Scenario, demands: Demands) -> Section:
     """Grade a Python node's run from the JSON `NodeReport` in the file `written`.
 
-    The result has a single check, which passes if the run meets all `demands`.
+    The single check passes if the run meets `demands`, has no exception and violates no property.
     """
     report = msgspec.json.decode(written.read(), type=NodeReport)
     faults = " ".join(report.unmet_demands(scenario, demands))

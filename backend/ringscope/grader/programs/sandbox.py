@@ -1,7 +1,7 @@
 """Run untrusted commands in a folder, isolated as well as this machine allows.
 
-Commands are isolated with bubblewrap if it is installed and works. Limits on time, memory, output
-and processes always apply. This does not stop a determined attacker. For details, see
+Commands are isolated with bubblewrap if it is installed and works. The limits in `SandboxLimits`
+apply with or without it. This does not stop a determined attacker. For details, see
 docs/reference/submissions.md.
 """
 

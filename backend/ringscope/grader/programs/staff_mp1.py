@@ -105,11 +105,10 @@ def with_staff_mp1(store: Submission, staff: Files) -> Submission:
 
 
 def account_for_mp1(store: Submission, files: Files, found: ProgramResults) -> ProgramResults:
-    """Adjust a key-value store's results `found` to the membership code (MP1) that it used.
+    """Prepare a store's results `found` for the report, given the membership code (MP1) it used.
 
-    `files` are the files from which the store was built. If their MP1 is missing or blank, that is
-    reported as the cause of the lost points. If it is the staff's MP1, the compiler's warnings
-    about it and quotations from it are removed.
+    If MP1 is missing or blank in the built `files`, that is named as the cause of lost points. If
+    the staff's MP1 was used, its source lines and warnings are hidden from the student.
     """
     built = found.build
     if store.lent:

@@ -115,15 +115,14 @@ def find_class(
     language: Language = "auto",
     roster: Path | None = None,
 ) -> FoundClass:
-    """Find all submissions in `folders`, and the student who submitted each.
+    """Find the submissions in `folders`, and the student who submitted each.
 
-    Every student in a class gets a submission, even if there is nothing to build.
+    A student whose folder has nothing to build still gets a `Submission`.
 
     Args:
         folders: Folders or archives, each with one submission or with those of a class.
         skeleton: The assignment's original files, for submissions that do not include them.
-        student: The student who submitted everything. If given, even an empty folder counts as a
-            submission.
+        student: The student who submitted everything. If given, even an empty folder counts.
         language: Which kinds of submission the course accepts.
         roster: The table of the enrolled students.
 
@@ -209,7 +208,7 @@ def read_skeleton(path: Path | None) -> Skeleton:
 def submissions_in(
     tree: FileTree, origin: Path, skeleton: Skeleton, student: str | None = None
 ) -> list[Submission]:
-    """Return only the list of submissions that `class_in` finds in `tree`."""
+    """Return the students' submissions in `tree`, the files read from the path `origin`."""
     return class_in(tree, origin, skeleton, student).submissions
 
 
@@ -438,9 +437,9 @@ class _Layout:
                 yield f"{found[0]} is not graded; it must be {solution} in the submission's folder"
 
     def submission(self, path: str, origin: Path, student: Student, home: str) -> Submission:
-        """Return the submission for the program at `path`, which is in the student's folder `home`.
+        """Create the `Submission` for the program at `path`, within the student's folder `home`.
 
-        A program that is alone in an archive is named after the archive.
+        `origin` is the folder or archive that the file tree was read from.
         """
         archives = (up for up in upwards(path) if ARCHIVE_ENDING.search(up or origin.name))
         shown = next((up for up in archives if self.programs[up] == [path]), path)
@@ -479,9 +478,9 @@ class _Layout:
 
 
 def _for_skeleton(submitted: Sequence[Submission], skeleton: Skeleton) -> list[Submission]:
-    """Select one student's submissions for the assignments that `skeleton` has starter code for.
+    """Keep one student's submissions for the assignments whose starter code is in `skeleton`.
 
-    A folder with both solutions may become two submissions. If no submission fits, all are kept.
+    A folder with MP1Node.cpp and MP2Node.cpp may be used twice. If nothing matches, all are kept.
     """
     only = next(iter(skeleton)) if len(skeleton) == 1 else None
     found = [work._replace(kind=only) for work in submitted if work.is_node]

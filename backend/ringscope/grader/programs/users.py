@@ -1,7 +1,7 @@
 """Reserve Unix user ids under which students' programs run, if the grader runs as root.
 
-Programs that run at the same time must not share a user. The process limit applies per user, and
-all processes of the user are killed when a program ends.
+Programs that run at the same time must not share a user. The process limit applies per user.
+Without bubblewrap, all processes of the user are also killed when a program ends.
 """
 
 import os
@@ -34,9 +34,9 @@ class Users:
         self.close = weakref.finalize(self, _close, self._locks)
 
     def of(self, slot: int) -> int | None:
-        """Return the user id for `slot`, reserving one on first use, or None if we are not root.
+        """Return the Unix user id under which worker number `slot` runs students' programs.
 
-        Raises `GraderError` if no user id can be reserved.
+        It is None unless the grader runs as root. Raises `GraderError` if no id can be reserved.
         """
         if os.geteuid() != 0:
             return None

@@ -21,7 +21,7 @@ _TOOLS = ("make", "g++", "gcc", "clang++")
 class Visible:
     """Computes the bubblewrap options that mount the system read-only and hide `secrets`.
 
-    `secrets` are files and folders. The current folder and the home folder count as secrets too.
+    The current and home folders are secrets too. A folder that contains the compiler is not hidden.
     """
 
     def __init__(self, secrets: Iterable[Path] = ()) -> None:

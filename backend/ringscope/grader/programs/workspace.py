@@ -81,9 +81,10 @@ def included_files(root: str, files: Files) -> Iterator[str]:
 
 
 def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
-    """Return notes on how the `files` that were built differ from the student's `own` files.
+    """Return notes for a student whose `own` files were merged with the course's starter code.
 
-    Files that were left out or replaced are only mentioned if the build failed.
+    `files` is the merged result. The notes name the solution files that the student did not submit.
+    If the build failed, they also name the student's files that were left out or replaced.
     """
     from_skeleton = [name for name in SUBMITTED_FILES if name in files and name not in own]
     notes = (

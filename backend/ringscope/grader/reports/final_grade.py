@@ -16,11 +16,11 @@ class FinalGrade(NamedTuple):
     Attributes:
         kind: The assignment, or None if it cannot be recognised from the submission.
         max: The full marks.
-        source: The path and assignment of the submission that counts. The path is "" if nothing was
-            submitted.
-        earned: The points before any correction, or None if there is a `doubt` or no submission.
+        source: The (path, kind) that identifies the graded submission. The path is "" if none.
+        earned: The points from automatic grading, or None if there is a `doubt` or no submission.
         doubt: A problem that staff must solve before points can be given, or "".
-        submissions: The number of the person's submissions for this assignment. The best counts.
+        correction: A grade that staff entered by hand. It replaces `earned`.
+        submissions: How many submissions the person made. The one with the most points is used.
     """
 
     kind: Assignment | None

@@ -58,8 +58,8 @@ class StudentRow(NamedTuple):
 
     Attributes:
         label: A name for the student that is unique in the book.
-        grades: For each assignment, the grade of the program that counts, with the final points.
-        sets: The same grades as `GradedLogSet`s, in the same order.
+        grades: The detailed results of the student's best program for each assignment.
+        sets: The same results, converted to the type that the report writers accept.
     """
 
     label: str
@@ -206,7 +206,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def sets(self) -> list[GradedLogSet]:
-        """The final grade of each student for each assignment, in the form that reports take."""
+        """A flat list of each student's final grades, to pass to writers such as `write_junit`."""
         return [graded for row in self.rows for graded in row.sets]
 
     @property
@@ -227,10 +227,9 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         ]
 
     def list_scored_sets(self, row: StudentRow) -> list[GradedLogSet]:
-        """Return the student's grades that are added up for a platform that takes a single score.
+        """Return the grades that make up the student's score on a platform such as Gradescope.
 
-        Normally only the assignment with the most points counts. Both assignments count if staff
-        have selected both.
+        If staff selected several assignments, all count. Otherwise just the student's best does.
         """
         if len(row.sets) == 1 or len(self.choices.assignments) > 1:
             return row.sets

@@ -26,12 +26,11 @@ def counting_logs(
 ) -> Iterator[ProgramGrade]:
     """Yield `grades`, with new grades for the students who submitted logs instead of a program.
 
-    Logs never count if the course has added its own tests.
+    `logs` says whether such logs earn points. They never do if the course has added its own tests.
 
-    Args:
-        logs: Whether submitted logs count. None means that they count if a whole class is graded.
-            But if `options.skeleton` is set too, staff are asked to decide, because anyone can copy
-            a log.
+    With None, they earn points when a whole class is graded. But anyone can copy a log. So if the
+    course handed out starter code (`options.skeleton`), None leaves these grades for staff to
+    decide.
     """
     by_name = {submission.name: submission for submission in submissions}
     with_program = {

@@ -1,8 +1,7 @@
 """Compute the final grades of a class, whether it submitted logs or programs.
 
-A `MarkSheet` stores the points that each person has earned, and the decisions of staff. Only
-`MarkSheet.final_grades` combines the two. All reports, tables and exit codes use its result, so
-they cannot disagree.
+A `MarkSheet` stores the points that each person has earned, and the decisions of staff.
+`MarkSheet.final_grades` combines the two. Reports should use its result, so that they agree.
 """
 
 from collections import Counter, defaultdict

@@ -88,12 +88,12 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
     @property
     def problems(self) -> list[str]:
-        """The reason why the table cannot be written, or else the open questions for staff."""
+        """The messages that staff must act on before importing: `problem`, or else `doubts`."""
         return [self.problem] if self.problem else [*self.doubts]
 
     @property
     def account(self) -> list[str]:
-        """The notes for staff, followed by a sentence that lists the grades to be replaced."""
+        """Sentences on what importing the grades would do, such as overwriting existing grades."""
         if not self.changes:
             return [*self.remarks]
         has_both = len({*self.columns.values()}) > 1
@@ -194,9 +194,9 @@ def _roster_of(roster: Roster | None, form: str) -> Roster:
 
 
 def _chosen_column(asked: str, roster: Roster) -> str | None:
-    """Return the heading of the roster's column whose title or id is `asked`.
+    """Return the heading of the roster's column whose title or id is `asked`, or None for "new".
 
-    Returns None if `asked` is "new". Raises `IntakeError` if no single column matches.
+    Raises `IntakeError` if the roster has no grade columns, or if no single column matches.
     """
     if not roster.maxima:
         raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
@@ -262,7 +262,7 @@ class _Export:
         return columns
 
     def _choose_moodle_columns(self) -> dict[Assignment, str]:
-        """Map each assignment to Moodle's single grade column, which gets their sum."""
+        """Map all assignments to the same column title, because Moodle imports a single grade."""
         sheet, title = self._sheet, self._roster.words.grade
         _check_worksheet(self._roster)
         most = self._roster.maxima.get(title)
@@ -327,7 +327,7 @@ class _Export:
     def _cell(self, who: Member, grades: _Grades, title: str) -> str:
         """Return the person's new grade for the column `title`, or "" if there is none.
 
-        This also records notes about corrections that are scaled or suspiciously high.
+        It also records a note if a grade that staff entered by hand is rescaled or very high.
         """
         kinds, before = self._kinds(title), self._existing_grade(who, title)
         finals = [grades[kind] for kind in kinds if kind in grades]

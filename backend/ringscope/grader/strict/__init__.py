@@ -1,9 +1,8 @@
-"""The strict rubric, which catches what the official graders miss and accepts what they misread.
+"""The strict rubric: a more accurate way to grade a log than the course's official scripts.
 
-It checks parsed records instead of text. So debug output, other spellings, and keys or ticks that
-confuse the official graders cost no points. It also checks which peer logged what about which
-member and when, so a line count that is right by chance earns nothing. Strict points are never
-added to the official points.
+The official scripts count matching lines of text. They can pass a wrong solution by chance, or fail
+a correct one because of debug output or spelling. The strict rules parse the lines instead, and
+check the peers and ticks in them. A log's strict and official points are reported separately.
 
 `grade_strict` is the entry point. Begin reading with `StrictRule` in `rule`. The rules themselves
 are in `mp1` and `mp2`.

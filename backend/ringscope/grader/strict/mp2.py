@@ -289,9 +289,10 @@ def _stepwise(
     "written; a quarter of the points for each.",
 )
 def value(log: CourseLog) -> RuleResult:
-    """Score the share of reads or updates that succeed with the value that was written.
+    """Check that reads or updates succeed with the value that was written.
 
-    Only the four requests of the test that must succeed are counted (steps 1, 2, 3.2 and 4).
+    The course's read and update tests each have four requests that must succeed. Each earns a
+    share.
     """
     expected = "success with exactly the value written"
     return _stepwise(log, BEFORE + AFTER, _value_mistake, expected)
@@ -327,10 +328,9 @@ def stored(log: CourseLog) -> RuleResult:
     "of them that are alive, and at most one new replica.",
 )
 def holders_answer(log: CourseLog) -> RuleResult:
-    """Score the share of requests that all live replicas of the key answer.
+    """Check that each live replica of the key answers, both before and after one replica crashes.
 
-    This covers the test's first two requests: one before any crash, and one after a replica's
-    crash.
+    Each of the two requests earns half of the points.
     """
     return _stepwise(
         log, BEFORE, _holder_mistake, "an answer of each live replica that stored the key"
@@ -345,9 +345,9 @@ def holders_answer(log: CourseLog) -> RuleResult:
     "asked lacks the key.",
 )
 def repair(log: CourseLog) -> RuleResult:
-    """Score the share of requests that a full set of replicas answers again after crashes.
+    """Check that the key has its full number of replicas again after some of them crashed.
 
-    This covers the two requests that follow the replacement of lost copies (steps 3.2 and 4).
+    Two requests follow the repair. Each earns half of the points if that many replicas succeed.
     """
     expected = f"success lines of exactly {pluralize(log.copies, 'different live replica')}"
     return _stepwise(log, AFTER, _repair_mistake, expected)
@@ -377,9 +377,9 @@ def correct_answers(log: CourseLog) -> RuleResult:
     "with success.",
 )
 def must_fail(log: CourseLog) -> RuleResult:
-    """Check that the coordinator logs exactly one failure for the request that has no quorum.
+    """Check that a request fails when only one replica of its key is still alive.
 
-    That is step 3.1 of the test, when only one replica is left. Its reply does not matter.
+    The coordinator must log exactly one failure and no success. The replica's lines are ignored.
     """
     request, expected = log.steps["3.1"], "exactly one fail line of the coordinator and no success"
     if request is None:
@@ -403,10 +403,10 @@ def must_fail(log: CourseLog) -> RuleResult:
     "were needed.",
 )
 def stabilisation(log: CourseLog) -> RuleResult:
-    """Score the share of the copies made by stabilisation that replaced a lost copy.
+    """Check that the store copies keys after a crash only to replace the copies that were lost.
 
-    If the program logs no copies, it passes if a later request shows that the key has all its
-    replicas again. A run in which no copy was lost earns nothing.
+    The score is (needed copies) / (logged copies). If the program does not log its copying, it
+    passes if a later request reaches a full set of replicas. If nothing was lost, the score is 0.
     """
     lost, redundant = log.requests.redundant_copies(log.group, log.conditions.replicas)
     made = sum(map(is_copy, log.requests.unmatched))
@@ -439,7 +439,7 @@ def stabilisation(log: CourseLog) -> RuleResult:
 def invalid(log: CourseLog) -> RuleResult:
     """Check that the coordinator and a quorum of replicas refuse a request for a nonexistent key.
 
-    A quorum is enough, because the peer that crashed last may have been a replica of that key.
+    A quorum is enough, because one of the key's replicas may have crashed earlier in the run.
     """
     request = log.steps["5"]
     expected = "fail lines of a quorum of replicas, one of the coordinator, and no success"

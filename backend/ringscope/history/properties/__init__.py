@@ -120,21 +120,19 @@ class PropertyChange(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         standing: The status of the property: "holds", "open" (undecided) or "violated".
         text: A sentence that gives the reason.
-        key: A key that shows the problem, if it is about keys.
+        key: The key in the store that is affected, if any.
         cures: Suggested fixes, if the store is waiting for peers.
         kind: The type of the problem, or empty if there is none.
         peers: The peers that the verdict is about.
         transaction: The number of the operation that the verdict is about.
         claim: The user's invariant or liveness condition that is false.
         place: The `file:line` of an exception.
-        brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+        brief: A short version of `text`, without exception details or advice. It may be empty.
         advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
-        checked: How many cases, such as keys or answers, were checked. Null if they are not
-            counted.
+        checked: How many cases, such as keys or answers, were checked. Null if not counted.
         needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
-        unchanged: The user's invariants that were not exercised, because their inputs never
-            changed.
-        deadline: For an open verdict, the last tick that recovery may take, or null for no limit.
+        unchanged: The user's invariants that are untested, as the variables in them never changed.
+        deadline: The tick by which an undecided property must hold again, or null for no limit.
     """
 
     tick: int
@@ -176,16 +174,14 @@ class PropertyMonitor:
 
     Args:
         membership: Tracks the member lists. It must receive each event before the monitor.
-        copies: Tracks the stored copies. It must also receive each event before the monitor.
-        marks: The timeline marks. The monitor adds some, such as each property's first violation.
+        copies: Tracks which peers store which keys. It must also receive each event first.
+        marks: The entries of the dashboard's timeline. The monitor adds some, such as violations.
         scenario: Defaults to the scenario in the `RunStarted` event. Logs of other programs have no
             scenario and too little information, so they get no verdicts.
-        counts_along: Whether to record a change when only the number of checked cases grows, as the
-            dashboard needs. If False, the number is recorded at the end or by `record_counts`.
+        counts_along: Whether to report progress, such as "500 answers checked", during the run.
         only: The name of the only property to check, or None to check all.
-        postpones: Whether to save time by delaying the checks that cannot find a violation.
-            `changes` may then lack intermediate verdicts. It still has all violations and
-            recoveries.
+        postpones: Whether to save time by skipping intermediate verdicts. Violations and
+            recoveries are still recorded at once.
     """
 
     def __init__(
@@ -272,25 +268,23 @@ class PropertyMonitor:
         return " ".join(doc.partition("\n\n")[0].split())
 
     def standing(self, name: str) -> PropertyStatus | None:
-        """Return the current status of a property, or None if it has not been checked yet.
+        """Return the latest status of the property `name`, or None if it has no verdict yet.
 
-        An invariant whose inputs have never changed counts as "holds" here, although it is
-        untested.
+        A user's invariant that is true only because its variables never changed counts as "holds".
         """
         last = self._last.get(name)
         return None if last is None else "holds" if last.unchanged else last.standing
 
     def due_records(self) -> dict[str, DueRecord]:
-        """Return a `DueRecord` for each liveness property of a user's node, by property name.
+        """Return, by property name, whether the run was long enough to test the property.
 
-        A record shows whether the property's recovery deadline has passed, so that it could have
-        failed.
+        This covers the properties that give a user's node some time to recover after a fault.
         """
         records = {prop.name: prop.due_record(self._now) for prop in self._properties}
         return {name: record for name, record in records.items() if record is not None}
 
     def record_counts(self) -> None:
-        """Add any postponed verdicts and the latest numbers of checked cases to `changes`."""
+        """Bring `changes` up to date, by adding the updates that were held back to save time."""
         if self._postponed:
             self._due, self._postponed = self._due | self._postponed, set()
             self._judge_due(self._now)
@@ -378,7 +372,7 @@ class PropertyMonitor:
     def _is_minor_count_update(self, last: Verdict, verdict: Verdict) -> bool:
         """Return whether recording `verdict` can wait, because it is no real change from `last`.
 
-        That is so if the property still holds, and only the number of checked cases has changed.
+        The property must still hold. With `counts_along`, `checked` must have grown by under 0.5%.
         """
         if not (last.checked and verdict.checked and last.standing == verdict.standing == "holds"):
             return False
@@ -407,9 +401,9 @@ class PropertyMonitor:
 
 
 def _with_count(verdict: Verdict, last: Verdict | None, cases: int | None) -> Verdict:
-    """Return `verdict` with its number of checked cases, `checked`, set to `cases`.
+    """Return `verdict` with `checked` filled in: the old count if it repeats `last`, else `cases`.
 
-    If it otherwise equals the previous verdict `last`, it keeps the old number and so is no change.
+    Keeping the old count avoids recording a change in which nothing but the count differs.
     """
     is_same = last is not None and verdict == last._replace(checked=None)
     return verdict._replace(checked=last.checked if last and is_same else cases)
@@ -484,7 +478,7 @@ class PropertySummary(msgspec.Struct, frozen=True):
 
     @builtins.property  # In this package, `property` is the name of a module.
     def is_unchecked(self) -> bool:
-        """Whether the verdict is open only because nothing in the run has tested the property."""
+        """Whether nothing in the run has tested the property, so that it is still undecided."""
         return self.kind == "unchecked"
 
 
@@ -523,7 +517,8 @@ def new_monitor(
 ) -> tuple[PropertyMonitor, list[EventObserver]]:
     """Return a `PropertyMonitor` for `scenario`, and the observers to attach to the run.
 
-    The observers include the monitor. `only` and `postpones` are passed on to `PropertyMonitor`.
+    The observers include the monitor. `only` names a single property to check. `postpones` saves
+    time by skipping intermediate verdicts.
     """
     membership = MembershipMatrix()
     copies = CopyTracker(membership, scenario.placement)

@@ -42,8 +42,8 @@ class ObjectHistory:
 
     Attributes:
         mistakes: The wrong answers by operation number, in order of time.
-        unchecked: The tick in which checking stopped, or None if all answers are checked.
-        checked_by: One tick for each correct answer that counts as checked, in ascending order.
+        unchecked: The tick in which checking stopped, or None if it has not stopped.
+        checked_by: The ticks of the correct answers that really tested the node, in order.
         error: The message of the error in the workload's own code that stopped the check, if any.
         overlap: The concurrent operations that made the check too expensive, or None.
     """
@@ -83,11 +83,11 @@ class ObjectHistory:
 
     @property
     def has_missed_write(self) -> bool:
-        """Whether an answer was wrong, or a read after a write showed no written data."""
+        """Whether the node may be ignoring writes: an answer was wrong, or lacked written data."""
         return bool(self.mistakes or (self._checker and self._checker.has_missed_write))
 
     def order(self) -> Sequence[int]:
-        """Return operation numbers in a sequential order that explains all correct answers.
+        """Return operation numbers in a sequential order that explains the answers checked so far.
 
         The result is empty unless the workload is checked for linearizability.
         """
@@ -129,7 +129,7 @@ def _new_checker(workload: DeclaredWorkload) -> Checker:
 
 
 class AnswerTracker:
-    """Checks the answers that clients get from a node with a workload.
+    """Checks the answers of a user's node against its workload, a model of the correct behaviour.
 
     Args:
         disturbances: A shared record of faults, which must receive each event before this tracker.
@@ -273,7 +273,7 @@ WorkloadConsistency.name = "consistency"
 
 
 def object_verdict(history: ObjectHistory, key: str) -> Verdict:
-    """Return the verdict on an object that has a wrong answer, or whose check had to stop."""
+    """Return the verdict on `key` after a wrong answer, a checker error or a too costly check."""
     if history.mistakes:
         operation = history.operations[next(iter(history.mistakes))]
         text = history.describe(operation.number)
