@@ -76,10 +76,9 @@ def _tick_range(session: Session, first: int, to: int | None) -> tuple[int, int]
 
 
 def _ticks_passed(tick: int | None, after: int | None) -> int | None:
-    """Return the number of ticks after which a client wants the state, or None for the latest.
+    """Return `tick` or its synonym `after`, or None. Raises `ProblemError` if both are given.
 
-    A client may give it as `tick` or as `after`, but not both. The synonym `after` exists because
-    `tick` means one less in the dashboard's URLs.
+    The synonym exists because the dashboard's URLs count differently: their `tick=9` is `after=10`.
     """
     if tick is not None and after is not None:
         raise invalid("give either tick or after, not both")
@@ -274,7 +273,8 @@ def why(
 def read_story(server: Services, run: RunId) -> Iterator[bytes]:
     """Get the whole run as a story, which is a sequence of scenes with captions.
 
-    Each line of the response is a `Lesson` in JSON, and is more complete than the previous line.
+    Each line of the response is the story so far, in the JSON format of a lesson. It replaces the
+    previous line.
     """
     return server.runs.get_viewable(run).story()
 

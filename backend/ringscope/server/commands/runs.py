@@ -212,7 +212,8 @@ def branch(
 def list_family(server: Services, run: RunId) -> list[RunInfo]:
     """List the runs that are related to a run by branching, including itself, oldest first.
 
-    Another guest's branches are listed only if that guest owns the run or one of its ancestors.
+    Branches that other users made without the token are left out, unless those users also own this
+    run or a run that it descends from.
     """
     return server.runs.family(run, server.caller.key)
 
@@ -292,7 +293,7 @@ def unwatch(server: Services, run: str) -> Done:
 
 @event("seek", open_to="anyone")
 def seek(server: Services, run: str, tick: int) -> Frame:
-    """Get the state of `run` after `tick` ticks, as a frame without history."""
+    """Get the state of `run` after `tick` ticks. The field `history` of the response is null."""
     _check_client_keeps_up(server)
     viewable = server.runs.get_viewable(run)
     snapshot: Any = msgspec.Raw(viewable.snapshot(tick))

@@ -83,7 +83,7 @@ def json_body(request: Request) -> dict[str, Any]:
 def _decoded(data: bytes, parameters: Mapping[str, str], name: str = "the body") -> str:
     """Decode `data` to text, using any `charset` in the Content-Type `parameters`.
 
-    Guesses, such as the encoding, are reported in a response header, where `data` is called `name`.
+    If something had to be guessed, a response header says so. It refers to the data as `name`.
     """
     text, notes = decode(data, parameters.get("charset"))
     for note in notes:
@@ -220,11 +220,10 @@ def _read_confs(request: Request, _: ServerLimits) -> dict[str, Any]:
 
 
 def _without_body(request: Request) -> dict[str, Any]:
-    """Return no arguments for a request without a body, after checking that none was intended.
+    """Return `{}` for an empty body, or raise `ProblemError` if it looks like an empty upload.
 
-    An empty body with a Content-Type probably comes from an empty scenario file, and raises
-    `ProblemError`. It is accepted if the query string selects a scenario. It is also accepted as
-    JSON, because many clients set that type on every request.
+    It does if the query string selects no scenario and there is a Content-Type. JSON is exempt,
+    because many clients set that type on every request.
     """
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
     if request.mimetype not in ("", "application/json") and not is_chosen:

@@ -50,11 +50,11 @@ def read_peer_variables(
 
 
 class Remarks(msgspec.Struct, frozen=True):
-    """Notes on a node's build that its author should read before submitting it.
+    """Compiler results that a student should read before submitting a solution.
 
     Attributes:
-        built: A sentence on how the node is compiled, or an empty string if it is not compiled.
-        blocking: Reasons why it would fail to build with `make`, or after it is submitted.
+        built: A sentence on how the code is compiled, or an empty string if it is not compiled.
+        blocking: Problems that could cost points in the course, such as an error from `make`.
         warnings: The compiler's warnings.
     """
 

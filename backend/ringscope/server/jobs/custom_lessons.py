@@ -85,13 +85,12 @@ class CustomLessons:
         *,
         is_stored: bool = False,
     ) -> bytes:
-        """Run the scenario of the lesson file `text`, and return the finished `Lesson` as JSON.
+        """Run the lesson file `text`, and return the lesson as JSON, with the run's results.
 
         Raises `ProblemError` if the lesson is invalid.
 
         Args:
-            by_scenes: Whether errors should name a scene of the lesson instead of a line of the
-                file.
+            by_scenes: Whether errors should name the step of the lesson instead of the file's line.
             is_stored: Whether the lesson was stored earlier, perhaps by an older release. Parts
                 that no longer fit the run's results are then left out, instead of causing an error.
         """

@@ -48,9 +48,10 @@ def grade_seeds(
 
 
 class Decided(msgspec.Struct, frozen=True):
-    """The final reports of a grading, after any C++ code was run with the course's own driver.
+    """The final results of a grading.
 
-    `summaries` describes the outcome of these official runs in words.
+    Points for C++ are provisional until the course's own test program has run the code too.
+    `summaries` describes the outcome of those runs in words.
     """
 
     reports: Sequence[Report]
@@ -69,7 +70,7 @@ def confirm_reports(
     Args:
         scenarios: The graded scenarios, as (name, text) pairs.
         reports: The provisional reports, one per seed.
-        folders: For the reference of each solution, the path from which it was loaded.
+        folders: Maps each solution's id (`name@digest`) to the path of its source code.
     """
     from ringscope.grader import decide_grading
 

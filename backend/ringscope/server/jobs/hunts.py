@@ -36,8 +36,8 @@ def hunt_failures(
 
     Args:
         text: The base scenario, to which random faults and operations are added.
-        faults: The classes of faults to use. If empty, all classes are used.
-        promise: The names of the properties that must hold.
+        faults: The classes of faults to use. If empty, the default classes are used.
+        promise: Properties that must hold even under faults that would normally exempt them.
         seconds: The time limit of the search.
     """
     schedules = RandomSchedules(parse_scenario(text, hunt.scenario), seed, faults)
@@ -85,8 +85,8 @@ class HuntJobs(Jobs[Hunt]):
         limit.
 
         Args:
-            faults: The classes of faults to use. If empty, all classes are used.
-            promise: The properties that must hold. If empty, the store's guarantees are used.
+            faults: The classes of faults to use. If empty, the default classes are used.
+            promise: Properties that must hold even under faults that would normally exempt them.
             seconds: The time limit. It is reduced to the server's maximum.
             rules: The version of the simulation rules, or None for the scenario's version.
             allow: The node's assumptions that may be violated, or None to use `ALLOW`.

@@ -1,7 +1,7 @@
 """The task that grades uploaded logs and prepares them for storage.
 
-It always runs in a worker process with a time limit. The course's rules use the keys in a log as
-regular expressions, so a malicious log could otherwise take forever.
+The server runs it in a worker process with a time limit. The course's rules use the keys in a log
+as regular expressions, so a malicious log could otherwise take forever.
 
 A *log set* is the logs of one student or group for one assignment.
 """
@@ -139,7 +139,7 @@ class _ReadLog(NamedTuple):
     Attributes:
         listed: The summary that clients see.
         archived: The data to store, or None if the log is not stored.
-        notes: Notes about the log's replay.
+        notes: Warnings from parsing the log.
     """
 
     listed: LogOf
@@ -170,7 +170,7 @@ class UploadArchiver:
         book: GradeBook | None = None,
         sheet: MarkSheet | None = None,
     ) -> Iterator[ArchivedLog | GradedUpload]:
-        """Yield each log in its stored form, and finally the grades of the whole upload.
+        """Yield the logs that can be stored, compressed, and finally the upload's grades.
 
         `sets` pairs each submission's logs with their grade. `book` holds the grades of uploaded
         programs, and `sheet` the points of a whole class.

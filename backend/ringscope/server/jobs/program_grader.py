@@ -63,7 +63,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
     """Uploaded programs and the options for grading them, as passed to the worker process.
 
     Attributes:
-        folder: The temporary folder for all files that the grading writes.
+        folder: The temporary folder in which the grading works.
         files: For each form field, the saved paths by uploaded file name.
         most: The maximum number of submissions that the upload may contain.
         secrets: Files and folders of the server that the programs must not be able to read.

@@ -114,7 +114,10 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
     def _states(
         self, grading: ProgramGrading, results: _Results, owner: str
     ) -> Iterator[ProgramGrading]:
-        """Yield the job's progress, then store its logs and grades. A full disk fails the job."""
+        """Yield `grading` with updated progress, and at the end store the worker's `results`.
+
+        `owner` identifies the uploader. A full disk makes the job fail.
+        """
         graded = []
         for result in results:
             if isinstance(result, GradedSoFar):

@@ -98,7 +98,7 @@ def _with_paths(grading: LogGrading) -> MarkSheet:
 def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     """Apply the staff's choices to a grading, and return it in its compressed form for storage.
 
-    The result includes a separate page for each student, which has only that student's grades.
+    For a class, the result includes a separate result page for each student or group.
     """
     pages: dict[str, list[LogSetGrade]] = {}
     if sheet := grading.sheet:

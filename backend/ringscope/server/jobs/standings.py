@@ -32,9 +32,9 @@ def grade_node(context: TaskContext, node: str, membership: str | None) -> Itera
 
 
 class Standings:
-    """Provides the current grades of served nodes to the dashboard and the terminal.
+    """Grades the code files given to `ringscope serve`, for the dashboard and the terminal.
 
-    Each version of a node is graded once, and concurrent callers share the result.
+    Each saved version of a file is graded once, and concurrent callers share the result.
     """
 
     def __init__(
@@ -64,10 +64,10 @@ class Standings:
         return self._confirmations.follow(code, membership, live) if live.confirmation else live
 
     def tell(self, say: Callable[[str], object]) -> None:
-        """Call `say` with the grade of each node that has a new version or a newly confirmed grade.
+        """Call `say` with the grade of each node whose code has changed since the last call.
 
-        Only nodes that were named on the server's command line are reported, not those that were
-        found in a folder of nodes.
+        A C++ grade is provisional at first, so a later call reports its final result. Nodes that
+        were only found in a folder, and not named on the command line, are skipped.
         """
         for file in self._files.named():
             is_new = self._reported_versions.get(file.name) != file.node
@@ -90,10 +90,10 @@ class Standings:
                 say("\n".join(["", *map(escape_unprintable, lines)]))
 
     def _describe(self, file: str, standing: Standing, earlier: Standing | None) -> list[str]:
-        """Return the lines to print for the grade `standing` of the node in `file`.
+        """Return the lines that report `standing`, the grade of the code in `file`.
 
-        `earlier` is a provisional grade that was already printed, and is not repeated. If the grade
-        is still provisional, it is remembered, so that its confirmation is printed later.
+        A C++ grade is provisional until the course's own test program has run, and is remembered
+        until then. `earlier` is such a grade that was already printed, and is not repeated.
         """
         confirmation = standing.confirmation
         if confirmation and confirmation.state == "pending":

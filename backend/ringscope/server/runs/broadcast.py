@@ -184,9 +184,9 @@ class Broadcaster:
         self._streaming_runs.discard(run)
 
     def send_frame(self, run: str) -> float:
-        """Send the viewers of `run` a frame if the run has changed, and the grade if it is due.
+        """Send any changes in the state and the grade of `run` to its viewers.
 
-        Returns the number of seconds to wait before the next frame. After an error, the viewers get
+        Returns the number of seconds to wait before the next call. After an error, the viewers get
         a `gone` event and are unsubscribed.
         """
         try:
@@ -202,7 +202,7 @@ class Broadcaster:
         return 0.0
 
     def _send_grade(self, run: ViewableRun) -> None:
-        """Send the grade if it has changed, checking at most once every `_GRADE_SECONDS`."""
+        """Send the grade if it has changed, unless it was checked within `_GRADE_SECONDS`."""
         viewers, now = self._viewers.get(run.id), self._runtime.now()
         if viewers is None or now - viewers.graded_at < _GRADE_SECONDS:
             return

@@ -67,8 +67,7 @@ class FrameBuilder:
     def full(self, state: RunState) -> Frame:
         """Return a frame with the complete state and history.
 
-        It has the sequence number of the last frame from `changes`, so a new viewer can continue
-        with the next such frame.
+        It has the same sequence number as the latest update, so later updates can be applied to it.
         """
         snapshot = self._cluster.snapshot()
         history = self._history_builder.full()

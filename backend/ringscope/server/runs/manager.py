@@ -83,8 +83,8 @@ class RunManager:
     def family(self, run: str, guest: str = "") -> list[RunInfo]:
         """Return the tree of branches that `run` belongs to, oldest first, without scenario texts.
 
-        A guest's branch is included only if that guest is the caller, whose key is `guest`, or owns
-        `run` or one of its ancestors.
+        `guest` identifies a caller without the token. Other guests' branches are left out, unless
+        those guests own `run` or a run that it descends from.
         """
         if is_replay(run):
             return [self._replays.find(run).info()]

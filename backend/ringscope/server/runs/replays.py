@@ -24,7 +24,7 @@ _json = msgspec.json.Encoder().encode
 
 
 class ReplayedLog:
-    """An uploaded log, presented as a finished run with the read-only methods of a `Session`."""
+    """An uploaded log, presented as a finished run. The dashboard can view it like a `Session`."""
 
     large = False
     state: RunState = "finished"

@@ -9,7 +9,7 @@ these steps until the run is paused, finished or broken:
 4. Sleep until the next tick is due, which lets requests run.
 
 The session sends nothing to clients itself. The `Broadcaster` calls `draw` whenever it needs a
-frame. The simulation is only reached through the tasks in `engine`, which run in the server process
+frame. The live run is computed by the tasks in `engine`, which run in the server process
 or, for a large run, in a worker process. Time and scheduling come from a `Runtime`, so tests can
 use a virtual clock.
 """
@@ -327,7 +327,7 @@ class Session:
     def undo(self) -> None:
         """Remove the last injected action, if it has not taken effect yet.
 
-        Raises `ProblemError` if no injected action is still waiting for its tick.
+        Raises `ProblemError` if there is no such action, or the run has been reloaded since.
         """
         if not self._pending_lines:
             raise conflict(

@@ -184,12 +184,12 @@ def write_log(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[b
 def export(
     context: TaskContext, inputs: RunInputs, form: str, first: int, until: int, live: int
 ) -> Iterator[bytes]:
-    """Export the ticks from `first` to `until - 1`, and yield the file in chunks.
+    """Compute the run again, and yield an export of ticks `first` to `until - 1` in chunks.
 
     Args:
         form: The name of the file format, a key of `FORMATS`.
-        live: The tick before which recomputing must stop. It may be later than `until`, so that a
-            message can be followed beyond the exported ticks.
+        live: How many ticks may be computed. Ticks after `until` show whether the exported messages
+            arrive.
     """
     rerun = inputs.rerun(live, context.yield_now, checkpoints=False)
     try:

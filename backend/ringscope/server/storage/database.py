@@ -69,7 +69,7 @@ class Database:
     def write(self, change: str, *values: object) -> int:
         """Execute an SQL statement that changes data, and return the number of affected rows.
 
-        Outside a transaction, it is committed at once. Raises `StorageFullError` if that fails.
+        Outside a transaction, it is committed at once, and a full disk raises `StorageFullError`.
         """
         with self._in_use:
             if not self._connection.in_transaction:

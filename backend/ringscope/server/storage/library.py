@@ -69,7 +69,7 @@ class ScenarioLibrary:
         self._groups = {name: _group(name, path) for name, path in files.items()}
 
     def all(self) -> list[ScenarioInfo]:
-        """Return all scenarios: first the shipped, then the served, then the uploaded ones.
+        """Return all scenarios: shipped ones, local files, example nodes, and then uploads.
 
         An upload hides any other scenario of the same name until the upload is deleted.
         """
@@ -82,7 +82,7 @@ class ScenarioLibrary:
         ]
 
     def _of_files(self) -> Iterator[ScenarioInfo]:
-        """Yield the scenarios of the served files and of the shipped example nodes."""
+        """Yield the scenarios of the files given to `ringscope serve`, and of the example nodes."""
         if self._served:
             self._served.refresh(may_build=False)
             for path, scenario in list(self._served.scenarios.items()):
@@ -190,9 +190,8 @@ class ScenarioLibrary:
 
         Args:
             seed: The seed of the run, or None to use the scenario's seed.
-            shared_id: The run id from a shared link, if any. We choose the version of the
-                simulation rules that gives the run this id, or else the oldest version. A `RULES`
-                line in `text` overrides this choice.
+            shared_id: The run id from a shared link, if any. The id depends on the simulator's
+                version, so we try each version until the id matches. The fallback is the oldest.
         """
         self.check_name(name)
         if not shared_id:
@@ -213,7 +212,7 @@ class ScenarioLibrary:
         return RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
 
     def validate(self, text: str, name: str) -> CheckedConf:
-        """Return all errors in a scenario text or, if it is valid, a summary of its run."""
+        """Return the errors in a scenario text or, if it is valid, a summary of its run."""
         try:
             self._limits.check_text(text, name)
         except ProblemError as error:
@@ -252,7 +251,7 @@ class ScenarioLibrary:
 def _name_in_0_11(name: str) -> str:
     """Return the name that release 0.11 gave to an upload, such as `my-own` for `my own`.
 
-    A name that is not ASCII is returned unchanged, because that release dropped letters from it.
+    Only ASCII names are converted. That release shortened others, which could match wrongly.
     """
     return re.sub(r"\W+", "-", name).strip("-_") if name.isascii() else name
 

@@ -155,7 +155,7 @@ class LogStorage:
         return self._database.write("DELETE FROM log_gradings WHERE id = ?", grading) > 0
 
     def grading(self, grading: str) -> GzippedGrading | None:
-        """Return the grading or the student's result page with this id, or None."""
+        """Return the grades with this id, or None. The id may be of an upload or of one student."""
         query = (
             "SELECT grading FROM log_gradings WHERE id = ? "
             "UNION ALL SELECT page FROM student_pages WHERE id = ?"

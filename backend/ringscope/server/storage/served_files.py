@@ -1,7 +1,7 @@
 """Load the nodes and scenarios that were passed to `ringscope serve`, and reload them when saved.
 
-This is the only way in which new code enters a server. Each version of a node is copied to a folder
-of the server, as `name@digest.py`. Worker processes load it from there, and so do old runs after a
+Clients cannot upload nodes for live runs. Each version of a node is copied to a folder of the
+server, as `name@digest.py`. Worker processes load it from there, and so do old runs after a
 restart. Changes are detected by comparing *stamps*, which are made of file metadata.
 """
 
@@ -115,7 +115,7 @@ class ServedFiles:
     def examples(self) -> dict[str, Path]:
         """The paths of the shipped example nodes, by name.
 
-        A served file hides the example of the same name. A public server has no examples.
+        A user's file of the same name hides an example. A public server has no examples.
         """
         names = {file.name for file in self._files.values()}
         found = {} if self._offer.is_public else shipped_nodes()
@@ -150,20 +150,19 @@ class ServedFiles:
         return self._is_building or any(self._stamp(p) != self._stamps.get(p) for p in paths)
 
     def name_of(self, code: NodeCode) -> RunName:
-        """Return a `RunName` that selects the node `code` with its default scenario.
+        """Return a description of a run of the node `code` in its default scenario.
 
-        The server's choice of membership protocol applies only to nodes that were given
-        individually, and not to those found in a folder.
+        The run uses the server's `--membership` option if the node was named on the command line.
         """
         is_named = code.name in map(_name, filter(is_node_file, self._offer.files))
         return RunName(code, membership=self._offer.membership if is_named else None)
 
     def renew(self, old: Scenario) -> str:
-        """Return the text of the scenario `old`, updated with the user's latest edits.
+        """Return the text of the scenario `old`, updated with the user's latest edits on disk.
 
-        If `old` came from a served file, this is that file's current scenario. If it only uses a
-        served node, its `NODE` line is set to the latest version. Any other text is returned
-        unchanged.
+        - If `old` came from a file that the server watches, this is the file's current scenario.
+        - If only its node comes from such a file, the text is changed to use the newest code.
+        - Any other text is returned unchanged.
         """
         self.refresh()
         if path := self._origins.get((old.name, old.text)):
@@ -232,10 +231,10 @@ class ServedFiles:
             yield from sorted(folder.glob("[!.]*.py"))
 
     def _should_serve(self, path: Path) -> bool:
-        """Return whether the node file at `path` should be served.
+        """Return whether to load the node file at `path` and offer it to clients.
 
-        Of several nodes with the same name, only the first is served. An old version, named
-        `name@digest.py`, is not served, but is copied so that runs can use it.
+        Of several nodes with one name, only the first is offered. An old version, `name@digest.py`,
+        is not offered. As a side effect it is copied to `folder`, so that old runs can use it.
         """
         if path in self._offer.files or path in self._files:
             return True
@@ -299,7 +298,7 @@ class ServedFiles:
         return scenario
 
     def _load_conf(self, path: Path) -> Scenario:
-        """Load a scenario file. If its node is served, always use that node's latest version."""
+        """Load a scenario file, using the latest version of its node if the server watches that."""
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
         code = self.find_code(named[1] if named else first)

@@ -75,14 +75,12 @@ def new_run(
 
 
 def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredRun]:
-    """Return the first ancestor of `run`, followed by the runs that branched from it, oldest first.
-
-    Branches of branches are included. A guest's branch is included only if that guest is the
-    caller, or owns `run` or one of its ancestors.
+    """Return the tree of branches that `run` belongs to, oldest first, starting with its root.
 
     Args:
         runs: All stored runs, oldest first.
-        guest: The hashed key of the guest who is asking, if any.
+        guest: Identifies a caller without the token. Other guests' branches are left out, unless
+            those guests own `run` or a run that it descends from.
     """
     by_id = {stored.id: stored for stored in runs}
     root = by_id[run]

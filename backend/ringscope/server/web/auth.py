@@ -1,11 +1,12 @@
 """WSGI middleware that checks every request before the application sees it.
 
-It makes three checks:
+The main checks are:
 
-1. The Origin header, so that a page of another site cannot control this server.
+1. The Origin header of changes and of Socket.IO requests, so that another site cannot control this
+   server.
 2. The Host header, so that an attacker's host name cannot lead to this server (DNS rebinding).
-3. The token, if the server has one. A request that changes something needs the token or a guest
-   key, which is a secret that the client chooses. Each command decides what a guest may change.
+3. The token, if the server has one. A REST request that changes something needs the token or a
+   guest key, a secret that the client chooses. Each command decides what a guest may change.
 
 Behind a reverse proxy, the server has a public URL, which may include a path. The middleware
 removes that path, so the application can handle proxied and direct requests alike.
@@ -136,7 +137,7 @@ def parse_site(url: str) -> Site:
 
 @dataclass(frozen=True, slots=True)
 class AuthMiddleware:
-    """WSGI middleware that checks the Host, the Origin and the token of each request.
+    """WSGI middleware that checks a request's Host, and for a change also its Origin and token.
 
     Attributes:
         host: The address that the server listens on.
