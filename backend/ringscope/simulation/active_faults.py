@@ -115,10 +115,10 @@ class ActiveFaults:
         return faults, self._restarts, self._begun
 
     def quiet_until(self, now: int) -> int:
-        """Return the next tick after `now` that the faults prevent from being batched with `now`.
+        """Return the next tick after `now` in which a fault may do more than drop messages.
 
-        A batch of ticks can handle lost messages. It must stop when a fault may do anything else,
-        such as delay a message, restart a peer, or end.
+        For example, it may delay a message, restart a peer, or end. The cluster can compute the
+        ticks before that one together, which is faster.
         """
         rules = self._network.rules
         if (
@@ -355,10 +355,10 @@ def affected_links(effect: Effect, peers: Column) -> list[LinkGroup]:
 
 
 def _peers_of_side(side: Mask, other: Mask) -> list[int]:
-    """Return the peer numbers at one end of a `LinkGroup`, where an empty list means all peers.
+    """Return the peers at one end of some network links, or an empty list to mean all peers.
 
-    `side` and `other` are masks of the two ends. Links between peer 3 and all other peers also give
-    an empty list for those others, because no peer has a link to itself.
+    `side` and `other` are masks of the two ends. If `other` is a single peer, `side` counts as all
+    peers even without that peer.
     """
     all_peers = side.all() or (other.sum() == 1 and (side | other).all())
     return [] if all_peers else (np.flatnonzero(side) + 1).tolist()

@@ -202,11 +202,11 @@ class Cluster:
         return self.advance(self.tick + 1)
 
     def advance(self, until: int) -> list[AnyEvent]:
-        """Compute at least one tick, and return the events in order. Never go beyond tick `until`.
+        """Compute one or more ticks, stopping before tick `until`, and return the events in order.
 
         Call this repeatedly as a faster form of `step`, with the same results. When possible, it
-        runs the membership turns of several ticks at once, and their store turns afterwards. That
-        is safe because the membership protocol never reads the store.
+        runs the membership protocol for several ticks at once, and the store afterwards. That is
+        safe because the membership protocol never reads the store.
         """
         if self.tick == 0:
             self._report_start()
@@ -262,7 +262,7 @@ class Cluster:
 
         Args:
             ages: Whether to include the matrix of heartbeat ages.
-            keys: A cache to reuse between snapshots, so that only changed keys are recomputed.
+            keys: A cache to reuse between snapshots, which avoids recomputing unchanged keys.
         """
         peers = [(self.state_of(peer), self.since[peer - 1]) for peer in range(1, self.size + 1)]
         parts = self._host, self.network, self.active_faults
@@ -432,7 +432,7 @@ class Cluster:
         self.active_faults.update_network()
 
     def schedule_turn(self, peer: int, tick: int) -> None:
-        """Give `peer` a store turn in `tick`, even if no message arrives."""
+        """Make the node of `peer` run in `tick`, even if no message arrives for it."""
         if tick < self.ticks:
             self._wake_ups[tick].add(peer)
 
@@ -537,7 +537,7 @@ class Cluster:
         return None
 
     def _admit_clients(self) -> None:
-        """Prepare for the first client operation: notify the host, and give live members a turn."""
+        """Wake the live members before the first client operation, so that the store can start."""
         started_at = {peer: self.since[peer - 1] for peer in self.live_members()}
         self._host.admit_clients(started_at)
         for peer in started_at:
@@ -645,11 +645,10 @@ class Cluster:
     def _inboxes(
         self, due: Iterable[int], arriving: Sequence[StoreEnvelope]
     ) -> tuple[dict[int, Inbox], int]:
-        """Return an inbox for each peer that takes a store turn, and the total number of messages.
+        """Return the inbox of each peer that runs in this tick, and the total number of messages.
 
-        A peer takes a turn if it has `arriving` messages or is `due` for a scheduled turn. The
-        inboxes are in peer order. A peer that is down gets none, unless only its process exited and
-        its machine still responds.
+        A peer runs if it has `arriving` messages or is in `due`. The inboxes are in peer order.
+        Peers that are down are left out, except for `Host.exited_peers`.
         """
         by_target: dict[int, list[StoreEnvelope]] = {}
         for envelope in arriving:

@@ -1,6 +1,6 @@
 """Detect C++ solutions whose behaviour depends on memory addresses or uninitialised memory.
 
-Such a solution is repeatable in Ringscope, because its process always gets the same addresses.
+Such a solution is usually repeatable in Ringscope, which tries to keep its addresses constant.
 Under the course's driver it is not, so the official grade may differ. To detect this, we repeat the
 beginning of a run with different addresses and scrambled memory, and compare what the peers do. If
 valgrind is installed, we use it to find the line that is to blame.
@@ -178,10 +178,10 @@ def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
 def _difference(
     code: CppCode, first: list[_PeerRecord], second: list[_PeerRecord]
 ) -> tuple[_Effect, _Effect] | None:
-    """Return the first pair of peer actions that differ between two runs, or None.
+    """Return the first difference between two runs, such as a different message, or None.
 
-    The earlier action comes first. If the other run has no counterpart for that tick and peer, the
-    second item is a placeholder with the text "does not".
+    The pair says what a peer did in one run, and what it did in the other. If it did nothing there
+    in that tick, the second description is "does not".
     """
     for a, b in zip_longest(first, second):
         if a and b and a[:2] == b[:2] and a[2][:-1] == b[2][:-1]:

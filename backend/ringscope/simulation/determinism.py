@@ -43,12 +43,12 @@ CHECKED_TURNS, THOROUGH_TURNS = 3_000, 20_000
 
 @dataclass
 class _CheckResults:
-    """The results of checking one node, cached for the lifetime of this process.
+    """The results of checking one node for nondeterminism, cached for the life of this process.
 
     Attributes:
         complaint: The reason why the node is rejected, or None if no problem has been found.
-        harmless: Shared objects that change, but that did not affect a thoroughly examined run.
-        examined: The texts of the scenarios that have been examined thoroughly.
+        harmless: Objects, such as caches, that the peers share and modify with no effect on a run.
+        examined: The texts of the scenarios that were checked in full or for `THOROUGH_TURNS`.
         warnings: The warnings that have already been logged.
     """
 
@@ -71,7 +71,7 @@ _known: "dict[NodeCode, _CheckResults]" = defaultdict(_CheckResults)
 
 
 def check_determinism(scenario: Scenario, folder: Path | None = None) -> None:
-    """Raise `ScenarioError` if a user's node is nondeterministic or its peers share state.
+    """Raise `ScenarioError` if a user's node is nondeterministic, shares state or has a mistake.
 
     Call this before the node's first run. Under simulation rules before version 8, a failure only
     logs a warning. If `folder` is given, a passed check may be cached there for later processes.
@@ -101,8 +101,8 @@ def needs_recheck(scenario: Scenario) -> bool:
 def first_complaint(scenario: Scenario, folder: Path | None = None) -> str | None:
     """Return a message if a user's node is nondeterministic, shares state or has a known mistake.
 
-    Returns None if the node passes. Each node is examined only once per process. If `folder` is
-    given, a passed check may be cached there for later processes.
+    Returns None if the node passes. Later calls for the same node do not run it again. If `folder`
+    is given, a passed check may be cached there for later processes.
     """
     examiner = _examiner(scenario)
     return examiner.first_complaint(folder) or examiner.mistake()
@@ -161,7 +161,7 @@ class _Examiner:
 
 
 class _CodeExaminer(_Examiner):
-    """Reports the mistakes that were already found in a user's code, without running it."""
+    """Reports errors that were recorded while a user's code was loaded or run. It runs nothing."""
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
@@ -169,10 +169,10 @@ class _CodeExaminer(_Examiner):
         self.known = _known[self.code]
 
     def mistake(self) -> str | None:
-        """Return the message about an error that was found earlier in the user's code, or None.
+        """Return the error message that loading or running the user's code has recorded, or None.
 
-        If the scenario has a `RULES` line or uses older rules, this logs a warning and returns
-        None. Such a scenario may belong to a stored run, which must still open.
+        If the scenario has a `RULES` line or an older version of the simulation rules, the error is
+        only logged and the result is None. Such a scenario may be a stored run, which must open.
         """
         self.known.warn(self.code._doubts)
         scenario, mistake = self.scenario, self.code.mistake
@@ -230,7 +230,7 @@ class _PythonExaminer(_CodeExaminer):
 
 
 class _CppExaminer(_CodeExaminer):
-    """Checks a C++ solution by running it with scrambled memory. A failure is only a warning."""
+    """Warns if a C++ solution depends on memory addresses or on uninitialised memory."""
 
     def find_memory_dependence(self) -> str | None:
         from ringscope.simulation.cpp_memory import examine_memory  # Only C++ needs this import.

@@ -52,8 +52,8 @@ class Examination:
     """Runs the start of a scenario several times, to find nondeterminism and shared state.
 
     Args:
-        turns: The approximate number of peer turns in each run.
-        checked_turns: The same for the plain repetition that `complaint` makes if `twice` is True.
+        turns: The length of a run, roughly as the number of peers times the number of ticks.
+        checked_turns: The length of the run that only checks whether the first run is repeatable.
 
     Attributes:
         changed: The objects shared by all peers that the first run changed, in order of discovery.
@@ -108,9 +108,8 @@ class Examination:
     def check_claim_side_effects(self) -> Iterator[str]:
         """Yield a warning if a user's invariant or liveness condition modified a node.
 
-        If that modification changes how the peers behave, it is recorded as an error in the user's
-        code, and nothing is yielded. Call `complaint` first, which makes the run that this
-        inspects.
+        If the peers behave differently because of that, an error is stored in `NodeCode.mistake`
+        instead. This needs the results of the method `complaint`, so call that first.
         """
         if self._claims.culprit is None:
             return
@@ -198,8 +197,8 @@ class Examination:
 
         Args:
             around: Creates a context manager that is wrapped around each turn of a peer.
-            ticks: The number of ticks to run, or 0 for the full length of the examination.
-            claims: A checker to use instead of the host's own.
+            ticks: The number of ticks to run, or 0 for the length given to the constructor.
+            claims: Replaces the object that checks the node's invariants and liveness conditions.
         """
 
         class Runner(NodeRunner):
@@ -242,9 +241,9 @@ def _outward_behaviour(steps: Iterable[_Step]) -> Iterator[_Step]:
 
 
 def _content(step: tuple[int, object]) -> object:
-    """Return a value for quickly comparing an event or message between two runs.
+    """Return a key for quickly comparing an event or a message between two runs.
 
-    Equal values mean equal steps. If the values differ, the steps may still be equal.
+    Equal keys prove a match. Different keys prove nothing, so compare `_text` in that case.
     """
     match step[1]:
         case (source, target, NodeMessage() as message):

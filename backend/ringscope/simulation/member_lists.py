@@ -1,12 +1,12 @@
 """Store the member lists of all peers in arrays, and run the membership protocol on them.
 
 A protocol defines one turn of one peer (see `ringscope.protocol.membership`). The kernel
-`run_ticks` gives every running peer its turn and records how its member list changes. `MemberLists`
-owns the arrays, calls the kernel, and turns the changes into events.
+`run_ticks` gives the running peers their turns and records how their member lists change.
+`MemberLists` owns the arrays, calls the kernel, and turns the changes into events.
 
 A peer's *report* is the row that its messages carry. For each member, it holds a heartbeat or a
 marker for "suspected" or "not listed". Changes are found by comparing a report with the previous
-one. Peers are indexed from 0 in this module.
+one. Peers are indexed from 0 unless stated otherwise.
 """
 
 from collections.abc import Callable, Sequence
@@ -116,23 +116,23 @@ def run_ticks(
     facts: Codes,
     counts: Codes,
 ) -> tuple[int, Codes, Codes]:
-    """Run the membership turns of all running peers, from tick `now` to just before `until`.
+    """Run the membership protocol on the running peers, from tick `now` to just before `until`.
 
-    Tick `now` is always run. Messages arrive in the next tick. Peers that are down or skip their
-    turn receive nothing.
+    Tick `now` is always run. Messages arrive one tick after they are sent.
 
     Args:
         alert: Whether to stop early after a tick in which a member was added or removed.
         rows: The member lists of all peers, which are updated in place.
+        rules: The protocol's settings, as in `MembershipConfig`.
         arriving: The messages that arrive in tick `now`.
         reports: The member lists that those messages carry. `senders` has the sender of each.
-        effects: The compiled network faults that may drop messages, together with `ends`.
-        counts: Gets one row per tick: the messages sent, received and lost, and the number of
-            member list changes so far. The losses of the last tick are left at 0.
+        effects: The network faults that may drop messages. `ends` says which links they affect.
+        counts: Gets a row per tick: messages sent, received and lost, and list changes so far. The
+            losses of the last tick are left at 0.
 
     Returns:
-        The last tick that was run, the `outbox` with its messages, and `facts` with the member list
-        changes of all ticks. The first cell of each array is the number of entries that follow.
+        The last tick run, and two buffers that start with their number of entries. `outbox` has
+        that tick's messages, and `facts` has the member list changes of all ticks.
     """
     size = len(peers)
     first = now
@@ -324,11 +324,11 @@ def _column(values: Codes) -> Sequence[int]:
 
 
 class TickResults(msgspec.Struct, frozen=True, gc=False):
-    """The results of the membership turns of one or more consecutive ticks.
+    """What the membership protocol did in one or more consecutive ticks.
 
     Attributes:
-        counts: For each tick, the numbers of messages sent, received and lost. `MemberLists` leaves
-            the losses of the last tick at 0, for the caller to fill in.
+        counts: For each tick, the numbers of messages sent, received and lost. The last tick's
+            losses may be 0 until its messages have been passed to the network.
         changes: Maps a tick to the events that describe how member lists changed in it.
     """
 
@@ -341,10 +341,10 @@ class MemberLists:
 
     Attributes:
         heartbeat: The latest heartbeats, with one row per peer and one column per member.
-        last_seen: The ticks in which these heartbeats arrived. A negative value means not listed.
+        last_seen: The tick in which each arrived. It is negative if the member is not in the list.
         state: The state of each peer, such as `MEMBER` or `DOWN`.
         last_turn: The tick of each peer's last turn.
-        are_saved: Whether a peer's list is saved when it stops, which happens from rules 7 on.
+        are_saved: Whether a stopping peer saves its list. Simulation rules before version 7 do not.
         saved: The saved lists, by peer number (counted from 1).
     """
 
@@ -411,7 +411,7 @@ class MemberLists:
         return self._rows, peers, self._late.written, self._late.rows
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
-        """Start a peer with an empty member list.
+        """Start a peer with a member list that contains no other peer.
 
         A `founder` is a member at once, while any other peer has to join. If `seeks` is True, the
         peer sends join requests to more and more peers, not only to the introducer.
@@ -441,10 +441,7 @@ class MemberLists:
         self.invalidate_ring(peer)
 
     def has_met_others(self, peer: int) -> bool:
-        """Return whether `peer` has seen the heartbeat of another peer.
-
-        In a run that began with a single peer, the peer's own heartbeat is enough.
-        """
+        """Return whether `peer` has seen another's heartbeat. A one-peer scenario needs none."""
         return bool((self.heartbeat[peer] >= 0).sum() >= self._smallest_group)
 
     def save(self, peer: int, now: int) -> None:
@@ -490,10 +487,10 @@ class MemberLists:
         return self._turns(now, until, alert, inbox, rules or self._no_effects)
 
     def turn_with_arrivals(self, now: int, arriving: Messages, held: Messages) -> TickResults:
-        """Run the membership turns of tick `now`, when some messages may have been delayed.
+        """Run the membership protocol for tick `now`, with support for delayed messages.
 
-        `arriving` are delivered now. `held` are still delayed, so the member lists that they carry
-        are saved for later.
+        `arriving` are the messages to deliver now. `held` are still in the network, so the member
+        lists that they carry are saved for later.
         """
         inbox = self._late.inbox(now, arriving, held, self._rows[REPORT + (now + 1) % 2])
         return self._turns(now, 0, True, inbox, self._no_effects)
@@ -514,7 +511,10 @@ class MemberLists:
 
     @property
     def sent(self) -> Codes:
-        """The messages sent in the last tick."""
+        """The messages sent in the last tick.
+
+        Each is one integer that encodes its kind, sender and receiver.
+        """
         return self._outbox[1 : self._outbox.item(0) + 1]
 
     def reports(self, tick: int) -> Rows:
@@ -536,7 +536,7 @@ class MemberLists:
         return self._members
 
     def invalidate_ring(self, peer: int) -> None:
-        """Record that the member list of a peer has changed."""
+        """Mark the cached ring of `peer` as outdated, after its member list or state changed."""
         self._stale_rings[peer] = None
         self._members = None
 
@@ -629,12 +629,12 @@ class DelayedReports:
 def with_delayed(
     last: int, arriving: Messages, held: Messages, reports: Rows, written: Codes, rows: Rows
 ) -> tuple[Codes, Rows, Codes, Codes, Rows]:
-    """Look up the member lists of `arriving` messages, and save those of the delayed `held` ones.
+    """Build one tick's `Inbox`, and keep the data that the still delayed messages (`held`) need.
 
-    This is the compiled part of `DelayedReports.inbox`. `reports` holds the lists of the previous
-    tick, `last`. `rows` holds the saved older lists, and `written` their keys.
+    Each message carries its sender's member list. `reports` has the lists of the previous tick,
+    `last`. `rows` has older lists, and `written` has the tick and sender of each.
 
-    Returns the three fields of an `Inbox`, followed by the new values of `written` and `rows`.
+    Returns the inbox's messages, lists and senders, and then the new `written` and `rows`.
     """
     peers, kept = len(reports), len(written)
     carried, senders, messages = reports, np.arange(peers), arriving[CODE].copy()
@@ -652,10 +652,10 @@ def with_delayed(
 
 @kernel
 def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers: int) -> bool:
-    """Make each delayed message point to the saved copy of its sender's member list.
+    """Link each message sent before tick `last` to the member list that its sender had then.
 
-    A message is delayed if its tick in `sent` is before `last`. Its sender field is overwritten
-    with `peers` plus the copy's index in `written`. Returns whether any message was changed.
+    `written` has the tick and sender of each old list. If a message needs list i, its sender field
+    is set to ``peers + i``. Returns whether any message was changed.
     """
     found = False
     for number in range(len(messages)):
@@ -669,9 +669,9 @@ def index_delayed(messages: Codes, sent: Codes, last: int, written: Codes, peers
 
 @kernel
 def carries(messages: Codes, sent: Codes, written: Codes) -> NDArray[np.bool_]:
-    """Return a mask of the saved member lists that are still needed by one of `messages`.
+    """Return, for each stored member list, whether one of the delayed `messages` carries it.
 
-    `written` identifies each saved list by tick and sender. `sent` is the tick of each message.
+    `written` has the tick and sender of each list. `sent` has the tick of each message.
     """
     needed = np.zeros(len(written), np.bool_)
     for number in range(len(messages)):

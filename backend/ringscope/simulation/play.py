@@ -27,7 +27,7 @@ class EventDispatcher(dict[type, tuple[Callable[[Any], object], ...]]):
         self._observers = tuple(observers)
 
     def dispatch(self, events: Iterable[AnyEvent]) -> None:
-        """Pass each event to all observers, in the order in which the observers were given."""
+        """Pass each event to the observers that handle its type, in the order they were given."""
         for event in events:
             for handle in self[type(event)]:
                 handle(event)

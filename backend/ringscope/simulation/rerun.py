@@ -172,8 +172,8 @@ class Rerun:
     def spans(self, until: int | None = None, back_to: int | None = None) -> Iterator[ComputedTick]:
         """Yield the ticks before `until` in batches, which is faster if only the events are needed.
 
-        Checkpoints are saved shortly before faults. If `back_to` is given, only the checkpoint
-        needed to return to that tick can be saved.
+        It also saves checkpoints before faults, to speed up later reruns. If you will only rewind
+        to one tick, pass it as `back_to`, so that at most one checkpoint is saved.
         """
         end = self.until if until is None else min(until, self.until)
         with self.cluster_at(0) as cluster:
@@ -191,7 +191,10 @@ class Rerun:
     def spans_without(
         self, actions: Collection[Action], since: int, until: int
     ) -> Iterator[ComputedTick]:
-        """Like `ticks_without`, but yield the ticks in batches and stop before tick `until`."""
+        """Recompute the run without `actions`, and yield batches of ticks up to before `until`.
+
+        The first batch begins at tick `since` or earlier.
+        """
         with closing(self._cluster_without(actions, since)) as cluster:
             while cluster.tick < until and not cluster.finished:
                 yield _span(cluster, until)
@@ -224,10 +227,10 @@ class Rerun:
                 self.yield_now()
 
     def _record_tick(self, tick: ComputedTick, back_to: int | None = None) -> ComputedTick:
-        """Record `tick` in the cache and return it. Save a checkpoint only if a fault is near.
+        """Record `tick` in the cache and return it. Save a checkpoint only shortly before a fault.
 
         Checkpoints are slow to save, but one before a fault speeds up rerunning without that fault.
-        If `back_to` is given, only the last checkpoint before that tick is considered.
+        With `back_to`, a checkpoint is skipped unless it is the last one up to that tick.
         """
         coming = range(tick.number + 1, tick.number + 1 + _BEFORE_FAULT)
         is_due = coming.start % CHECKPOINT_INTERVAL == 0 and tick.cluster.has_fault_in(coming)

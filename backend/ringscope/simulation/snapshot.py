@@ -119,10 +119,9 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
             holds the ticks since the observer last saw a newer heartbeat of the member, at most
             254, or `NOT_LISTED` (255). For a paused observer, time stops at its last turn. The
             field is None if the matrix was too large to send this time.
-        ages_side: The side length of `ages`. It is the number of peers N, up to `AGES_SIDE`. In
-            larger clusters, each cell covers ceil(N / ages_side) observers and as many members, and
-            holds their highest value. A peer's own entry and observers that are down count only if
-            the cell covers nothing else.
+        ages_side: The side length of `ages`, normally the number of peers. Above `AGES_SIDE` peers,
+            square blocks of cells are merged into their highest value. Merging ignores a peer's own
+            entry and observers that are down, unless the block has nothing else.
         keys: The first `KEYS_SHOWN` of the `key_count` keys, in byte order. In a frame sent to the
             dashboard, None means that they are the same as in the previous frame.
         faults: The active faults, in the order in which they began.
@@ -132,11 +131,14 @@ class Snapshot(msgspec.Struct, frozen=True, gc=False):
         looks: How to draw each peer that runs a user's node. It is empty if no node has a custom
             look, a timer or a member list.
         repairs: The repair messages for `keys` that were sent in the last tick and were not lost.
-        unknown: The parts that are missing because the snapshot was reconstructed from a log. With
-            "messages", there are no messages and no faults. With "ages", a cell is either 0 for
-            listed or `NOT_LISTED`. With "positions", peers and keys are spaced evenly in order.
-            With "keys", the replicas are the peers that answered, and the holders are those that
-            reported success.
+        unknown: The parts that are missing because the snapshot was rebuilt from a log.
+
+    Each value in `unknown` has this effect:
+
+    - "messages": There are no messages and no faults.
+    - "ages": A cell of `ages` is either 0 (listed) or `NOT_LISTED`.
+    - "positions": Peers and keys are spaced evenly on the ring, in order.
+    - "keys": A key's `replicas` are the peers that answered, and its `holders` reported success.
     """
 
     tick: int
@@ -336,10 +338,10 @@ def _messages(gossip: MessageColumns, store: MessageColumns) -> MessageView:
 
 
 class KeyViewCache:
-    """Builds the `KeyView` objects of one cluster, and rebuilds only those that have changed.
+    """Builds the `KeyView` objects of one cluster, and reuses them until a key or the ring changes.
 
     Attributes:
-        newest: The newest copy of each key that exists, that is, of each key that is not deleted.
+        newest: The newest copy of each key that is not deleted.
         held: The number of copies that each peer stores, not counting tombstones.
     """
 

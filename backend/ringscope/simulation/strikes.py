@@ -14,7 +14,7 @@ from ringscope.faults.fault import LastingFault
 
 
 class Strikes:
-    """Emits one `FaultStruck` event for a fault, in the tick in which it first takes effect.
+    """Emits a `FaultStruck` event when a fault that needs a trigger first takes effect.
 
     For example, message loss takes effect only when it first drops a message.
 

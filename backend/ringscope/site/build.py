@@ -115,7 +115,8 @@ def _is_used(name: str) -> bool:
 def _write_service_worker(site: Path, page: str) -> None:
     """Write the service worker, with the site's version and the list of files to cache.
 
-    The version is the hash of `page`, because the page refers to all other files by their hashes.
+    The version is the hash of `page`, which changes with the assets because their names have
+    hashes.
     """
     paths = sorted(file.relative_to(site).as_posix() for file in site.rglob("*") if file.is_file())
     files = [path.removesuffix("index.html") or "./" for path in paths if "/demo-" not in path]

@@ -49,9 +49,9 @@ class TranslationError(Exception):
 
 
 def all_kernels() -> Iterator[Any]:
-    """Yield the compiled functions (kernels) that the browser needs as JavaScript.
+    """Yield the engine's inner loops (kernels), which the browser needs as JavaScript.
 
-    These are all `@kernel` functions except benchmarks, and each membership protocol's tick loop.
+    First come the `@kernel` functions outside `benchmarks`, then each membership protocol's loop.
     """
     package = Path(__file__).parents[1]
     for path in sorted(package.rglob("*.py")):
@@ -65,11 +65,11 @@ def all_kernels() -> Iterator[Any]:
 
 
 def translate(kernels: Iterable[Any]) -> str:
-    """Translate `kernels` and return the source of a JavaScript module.
+    """Translate the engine's inner loops (`kernels`) from Python into one JavaScript module.
 
-    The module exports a function that takes the runtime and returns the kernels, keyed by qualified
-    name. Kernels that take only integers are left out of that result, because calling them from
-    Python would cost more time than it saves.
+    The module exports a function that takes the helpers of `kernelRuntime.ts` and returns the
+    translations by name. The Python code in the browser calls these instead of the originals.
+    Functions with only integer arguments are not returned, because such a call would save no time.
     """
     functions = [getattr(kernel, "py_func", kernel) for kernel in kernels]
     names = {kernel: f"{kernel.__name__}{number}" for number, kernel in enumerate(functions)}
@@ -84,7 +84,7 @@ def translate(kernels: Iterable[Any]) -> str:
 
 
 class _Translator:
-    """Translates one kernel. Variables get the prefix "$" to avoid JavaScript's reserved words."""
+    """Translates one Python function to JavaScript. Variables get a "$" to avoid reserved words."""
 
     def __init__(self, function: Any, names: dict[Any, str]) -> None:
         self._function, self._names = function, names

@@ -51,7 +51,7 @@ def node_sources() -> dict[str, dict[str, str]]:
 
 
 def demo(app: Flask, name: str) -> dict[str, object] | None:
-    """Precompute all data that the page requests while it plays the shipped scenario `name`.
+    """Precompute the data that the page needs to play the shipped scenario `name`.
 
     Returns None if the run is too large for that.
     """

@@ -28,7 +28,7 @@ _TRACKED_EVENTS = frozenset({ActionRejected, *AnswerTracker.events})
 
 
 class _Request(NamedTuple):
-    """The scenario line of a client operation, without its coordinator."""
+    """What a client requested and when, for recognising the same operation in another run."""
 
     tick: int
     kind: str
@@ -138,9 +138,8 @@ class CallTracker:
     def actions_of(self, transaction: int) -> Actions:
         """Return the actions to cancel in order to leave one operation out of the run.
 
-        The set has the operation's scenario line twice: with and without `VIA` (the coordinator).
-        It is empty if the run has two identical such requests, which cannot be cancelled
-        separately.
+        Its scenario line may or may not name the coordinator, so the set has both spellings. The
+        set is empty if an equal request occurs in the same tick, because both would be cancelled.
         """
         tick, kind, key, operands, value = asked = self.ids[transaction].request
         if self._requests[asked] > 1:
@@ -155,11 +154,10 @@ class CallTracker:
 class Alternatives:
     """Computes and caches variants of a run, such as the run without some of its actions.
 
-    Each variant is computed at most twice, however many operations need it.
-
     Args:
-        calls: The operations of the original run.
-        wanted: All operations that will be explained.
+        calls: The client operations of the original run, with their results.
+        wanted: The operations that will be explained. A variant that is needed for more than one of
+            them is computed far enough for all.
         max_work: How many ticks may be computed in total. Each client operation in a variant counts
             as `OPERATION_TICKS` more ticks.
     """
@@ -196,9 +194,9 @@ class Alternatives:
             self._work_left, self._work_for_timeouts = for_causes, self._work_left
 
     def with_disks(self, restarts: Actions, wanted: RequestId) -> CallTracker:
-        """Run the scenario with the peers keeping their disks in `restarts`. Return its operations.
+        """Rerun with `KEEP` added to each of `restarts`, so that no disk is wiped by them.
 
-        The run may stop as soon as the result of the operation `wanted` is final.
+        Returns the run's operations. It may stop as soon as the result of `wanted` is final.
         """
         kept = {restart: restart.replace(keep=True) for restart in restarts}
         return self._calls(("KEEP", restarts), wanted, lambda: self._rerun.ticks_with(kept))

@@ -1,4 +1,4 @@
-"""Collect the possible root causes of an effect, and turn them into facts and steps.
+"""Find what may have caused something in a run, such as a timeout, and describe those causes.
 
 The candidates are *incidents*: lasting faults, and crashes, leaves and starts of peers.
 """
@@ -68,9 +68,10 @@ def lost_disk(incident: Incident) -> bool:
 
 
 def incident_steps(causes: Sequence[Incident], part: Part = "root") -> Iterator[ExplanationStep]:
-    """Yield the explanation steps that describe these incidents.
+    """Yield lines for an explanation that describe these crashes, restarts or faults.
 
-    Incidents that differ only in their peer share one step. `part` is the role of the steps.
+    Incidents that differ only in their peer share a line. `part` marks the lines as root causes
+    ("root") or as intermediate events ("cause").
     """
     leaves = {cause.action for cause in causes if cause.kind == "leaving"}
     shown = [
@@ -103,14 +104,11 @@ def lines_of(causes: Iterable[Incident]) -> tuple[str, ...]:
 def doubt_facts(
     causes: Causes, tick: int, transaction: int = 0, name: str = "", pair: Sequence[int] = ()
 ) -> list[MaybeLuck]:
-    """Return a fact that names the causes that may be a coincidence, as a list of at most one.
+    """Return a list with one warning that some `causes` may be coincidental, or an empty list.
 
-    `tick` is the tick of the effect that is being explained. Identify that effect with one of:
-
-    Args:
-        transaction: The number of an operation.
-        name: The name of a violated property.
-        pair: The (observer, member) of a suspicion or removal.
+    The other arguments say what is being explained. It happened in `tick`, and is the operation
+    `transaction`, the violated property `name`, or a suspicion or removal within `pair`, which is
+    (observer, member).
     """
     lines = tuple(map(str, causes.doubtful))
     return [MaybeLuck(tick, pair, lines, bool(causes.roots), transaction, name)] if lines else []

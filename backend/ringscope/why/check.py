@@ -105,10 +105,11 @@ class _GradedRun:
 
 
 class _Chain(NamedTuple):
-    """The facts and steps that show how a grading check came to fail.
+    """The sequence of events that shows how a grading check came to fail.
 
     Attributes:
-        right: If the protocol was correct despite the failure, the properties that show this.
+        right: Properties, such as "consistency", that prove the peers behaved correctly even though
+            the check failed. It is empty if there is no such proof.
         operation: The client operation that the check is about, if any.
     """
 
@@ -132,7 +133,7 @@ def explain_check(
 
     Args:
         is_final: Grade the run as if it ended after `until` ticks.
-        yield_now: Called after each computed tick, so that a server can handle other requests.
+        yield_now: Called between batches of ticks, so that a server can handle other requests.
         advise: Returns defects in the user's code. Called if no action is found to be the cause.
 
     Raises:
@@ -224,7 +225,10 @@ def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
 
 
 def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -> _Chain:
-    """Explain a failed check by the operation or the pair of peers that it is about."""
+    """Trace a failed grading check back to a client operation or to a wrong member list entry.
+
+    `has_causes` says whether the check would pass without some of the run's actions.
+    """
     rerun = run.rerun
     if operation := operation_behind(check, rerun.scenario, run.operations.operations.values()):
         return _operation_chain(run, operation, has_causes)

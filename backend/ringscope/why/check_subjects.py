@@ -82,8 +82,8 @@ class PairTracker:
     def pair_behind(self, check: Check, last: int) -> Pair | None:
         """Return the mistake in a member list that best explains why `check` failed.
 
-        Only ticks up to `last` count. For example, an accuracy check prefers the first removal of a
-        live peer. Returns None if no mistake fits, or if the check is not about member lists.
+        `last` must be the last tick recorded. An accuracy check, for example, prefers the first
+        removal of a live peer. Returns None if no mistake fits, or for other kinds of checks.
         """
         order = {
             "join": ("unlisted",),

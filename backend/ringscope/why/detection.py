@@ -210,10 +210,10 @@ class _HeartbeatDetection(FoundDetection):
         return new_step(self._no_gossip(tick), part)
 
     def _no_gossip(self, first: int) -> NoHeartbeat:
-        """Return a fact on why no peer gossiped a newer heartbeat to the observer.
+        """Return a statement, dated tick `first`, on why nobody passed on a newer heartbeat.
 
-        Either most of these peers suspected or had removed the observer, or it was by chance.
-        `first` becomes the fact's tick.
+        Either the peers that had one mostly suspected or had removed its receiver, or it was
+        chance.
         """
         observer, heartbeats = self._observer, self._heartbeats
         chances = [

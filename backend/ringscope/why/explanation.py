@@ -85,11 +85,11 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     Attributes:
         headline: A summary in about 20 words, with the cause first.
         answer: The exact answer, including what would have happened without the root causes.
-        faults: For a question about a message, the faults that would lose, delay or duplicate just
-            that message if they were injected in the tick of the first step.
+        faults: For a question about a message, scenario lines that you can try in order to lose,
+            delay or duplicate only that message. Inject them in the tick of the first step.
         notes: Sentences to show after the steps, such as a suggested fix.
         facts: The content of `answer` and then of `notes`, as structured data.
-        tick: The tick that decided the matter.
+        tick: The tick of the event being explained, such as the end of an operation.
         key: The key that the question is about, or empty.
         transaction: The number of the operation that the question is about, or 0.
         without: The scenario lines that are the root causes.
@@ -111,7 +111,7 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     headline: str = ""
 
     def legend(self) -> list[str]:
-        """Return a line that explains the `?` sign, or an empty list if no step has that sign."""
+        """Return a footnote saying that "?" marks an unusual event, or [] if none is marked."""
         legend = "A step with ? is unusual: look there first. The fault may be elsewhere."
         return [legend] if any(step.suspect for step in self.steps) else []
 
@@ -229,15 +229,18 @@ def _includes(step: ExplanationStep, other: ExplanationStep) -> bool:
 
 
 def without_roots(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
-    """Turn `root` and `effect` steps into plain `cause` steps.
+    """Relabel the root causes and the final effect in `steps` as ordinary intermediate events.
 
-    Use this to embed the steps in a wider explanation, which has its own roots and effect.
+    Use this to embed one explanation in a wider one, which has its own root causes and effect.
     """
     return [step if step.part == "missing" else replace(step, part="cause") for step in steps]
 
 
 def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
-    """Return `fact` reworded to address the user ("you crashed peer 3") for injected actions."""
+    """Reword a statement (`fact`) to say "you crashed peer 3" if the user caused that.
+
+    `injected` has the actions that the user added to the run, keyed by their scenario lines.
+    """
     if isinstance(fact, PeersChanged) and fact.line in injected:
         return replace(fact, is_injected=True)
     if not hasattr(fact, "deeds"):
@@ -264,12 +267,12 @@ def new_explanation(
     faults: Sequence[str] = (),
     takes_all: bool = False,
 ) -> Explanation:
-    """Build an `Explanation`, including its headline, from facts and steps.
+    """Build an `Explanation` that answers `question`, and generate its headline.
 
     Args:
-        tick: The deciding tick. Defaults to the tick of the last step.
+        tick: The tick of the event being explained. Defaults to the tick of the last step.
         without: The root causes, as actions or scenario lines.
-        takes_all: Whether leaving out any single root cause already prevents the effect.
+        takes_all: Whether the event happens only if all root causes come together.
     """
     if injected := {str(action): action for action in rerun.injected}:
         answer, notes = ([_as_deeds(fact, injected) for fact in group] for group in (answer, notes))

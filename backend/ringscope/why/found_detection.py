@@ -16,7 +16,10 @@ from ringscope.why.minimal_causes import Actions, Causes, actions_of, all_causes
 
 
 class DetectionParts(NamedTuple):
-    """The answer, the steps and the causes that explain a suspicion or removal."""
+    """An explanation of why one peer suspected or removed another.
+
+    `answer` is the summary, `steps` are the events that led to it, and `causes` its root causes.
+    """
 
     answer: Sequence[AnyFact]
     steps: Sequence[ExplanationStep]
@@ -24,10 +27,10 @@ class DetectionParts(NamedTuple):
 
 
 class FoundDetection:
-    """Base class that finds the suspicion or removal ("detection") that a query is about.
+    """Base class for explaining why peer `observer` suspected or removed peer `member`.
 
-    Raises `QueryError` if the detection never happened. If `causes` is not empty, these incidents
-    are used as the root causes instead of a search.
+    The constructor finds the last time this happened before tick `before`, or raises `QueryError`.
+    Pass the root `causes` if you know them already, to skip the search for them.
     """
 
     def __init__(
@@ -50,9 +53,9 @@ class FoundDetection:
         self._incidents.on_tick(tick)
 
     def _find(self, before: int | None, size: int) -> int:
-        """Return the tick of the last matching suspicion or removal before tick `before`.
+        """Replay the run, and return the last tick in which the suspicion or removal happened.
 
-        `size` is the initial number of peers. Each computed tick is also passed to `_on_tick`.
+        Only ticks before `before` count. `size` is the initial number of peers.
         """
         until = self._rerun.until if before is None else min(before, self._rerun.until)
         found = None
@@ -83,12 +86,12 @@ class FoundDetection:
     def _verdict(
         self, causes: Sequence[Incident], since: int, named: Sequence[Incident] = ()
     ) -> DetectionJudged:
-        """Return a fact that says whether the member was really down when suspected or removed.
+        """Return a statement on whether the suspected or removed peer was really down.
 
         Args:
-            causes: The causes found. The fact notes whether the member's stop is among them.
-            since: The fact mentions a restart of the member only if it came after this tick.
-            named: The incidents whose scenario lines the fact quotes.
+            causes: The crashes and faults that caused the suspicion or removal.
+            since: A restart of the peer is mentioned only if it came after this tick.
+            named: The crashes and faults whose scenario lines are quoted.
         """
         judged = partial(
             DetectionJudged, self._tick, (self._observer,), self._verb, self._member,
@@ -101,9 +104,9 @@ class FoundDetection:
         return judged(None, back=start.began if start and is_back else None)
 
     def _needed(self, near: Iterable[Incident]) -> Causes:
-        """Return the root causes: the incidents without which the detection does not happen.
+        """Return the crashes and faults without which the suspicion or removal would not happen.
 
-        `near` holds the incidents that visibly affected the two peers. They are tried first.
+        `near` are the most likely candidates, which are tried first.
         """
         every = self._incidents.until(self._tick)
         if self._given:
@@ -129,7 +132,7 @@ class FoundDetection:
     def _happens_without(self, actions: Actions) -> bool:
         """Return whether the suspicion or removal also happens in a run without `actions`.
 
-        It counts as happening if the observer does not list the member at all in that tick.
+        The member list is tested in the original tick. A peer missing from it counts as removed.
         """
         spans = self._rerun.spans_without(actions, self._tick, self._tick + 1)
         cluster = next(span.cluster for span in spans if span.number == self._tick)

@@ -91,7 +91,7 @@ class EventletServer:
     def _accept(self, accept: Callable[[], object]) -> object:
         """Call `accept` and return the new connection, retrying after temporary errors.
 
-        Eventlet would stop serving at any error, even if it only ran out of file descriptors.
+        Eventlet would stop serving after most errors, such as running out of file descriptors.
         """
         while True:
             try:

@@ -29,8 +29,8 @@ def parse_payload(payload: object, kind: type[S]) -> S:
 def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) -> dict[str, Any]:
     """Parse query or form parameters according to the field types of the struct `kind`.
 
-    `texts` maps each field name to all strings that were sent for it. The result maps the same
-    names to the parsed values. Raises `ProblemError` if a value is invalid.
+    `texts` maps each field name to the strings that were sent for it. Raises `ProblemError` if a
+    value cannot be parsed. List items stay strings, so pass the result to `parse_payload`.
     """
     kinds = {field.encode_name: field.type for field in msgspec.structs.fields(kind)}
     values = {}

@@ -1,8 +1,8 @@
 """Support for reverse proxies, in particular for those that the server is not configured for.
 
-Requests through an unknown proxy look like requests from an attacker's page, so they are refused.
-To help the user, the browser and the terminal show the `--public-url` that would fix this. Only the
-browser knows that URL for certain, so each page includes a script that sends it to the server.
+Requests through an unknown proxy can look like requests from an attacker's page, and are then
+refused. The browser and the terminal show the `--public-url` that would fix this. Only the browser
+knows that URL for certain, so a script in the page sends it to the server.
 
 Like `auth`, this module is imported before eventlet patches Python, so it must import no other
 Ringscope module.

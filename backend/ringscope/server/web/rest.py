@@ -51,7 +51,7 @@ _json = msgspec.json.Encoder().encode
 def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
     """Add the REST routes and error handlers to `app`.
 
-    All responses of `app` also get security headers, and large text responses are compressed.
+    This also adds security headers to Flask's responses, and compresses large text responses.
     """
     app.request_class = StrictRequest
     for route in ROUTES:

@@ -81,7 +81,7 @@ def tune_websockets(app: Wsgi) -> Wsgi:
     """Wrap `app` to disable WebSocket compression and to log socket errors only at debug level.
 
     Browsers offer compression, but it costs many times more CPU time than sending does. Socket
-    errors are routine, because every closed browser tab causes one.
+    errors are routine, because closing a browser tab can cause one.
     """
 
     def tuned(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:

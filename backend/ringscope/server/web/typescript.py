@@ -1,4 +1,4 @@
-"""Generate TypeScript types for all values that the server and the dashboard exchange.
+"""Generate TypeScript types for the messages that the server and the dashboard exchange.
 
 `make types` saves them as `frontend/src/wire.ts`. A test checks that this file is up to date.
 """

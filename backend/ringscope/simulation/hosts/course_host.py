@@ -1,4 +1,4 @@
-"""A base class for hosts that must imitate the course's driver and network."""
+"""A base class for running peers with the timing and the network of the course's C++ framework."""
 
 from abc import abstractmethod
 from bisect import bisect_left
@@ -59,9 +59,9 @@ class CourseHost(Host[NodeT]):
         self._defers_crashes = self._has_course_schedule and isinstance(fault, Crash)
 
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
-        """Return whether the crash of `peer` is postponed to the end of the tick, and record it.
+        """Return True and queue the crash of `peer` if it must wait until the end of the tick.
 
-        Only crash faults in a scenario with the course's schedule are postponed.
+        This happens in the course's tests, for faults that choose their victims (`FAIL RANDOM`).
         """
         if self._defers_crashes:
             self.deferred_crashes[peer] = group_failure
@@ -87,10 +87,10 @@ class CourseHost(Host[NodeT]):
         return TickResults([[queue.sent, received, queue.lost]], {})
 
     def _not_fetching(self, now: int, resting: PeerMask | None) -> PeerMask | None:
-        """Return a mask of the peers that receive no messages in this tick, or None if all do.
+        """Return a mask of the peers whose messages wait in the network in this tick, or None.
 
-        These are the `resting` (paused or slowed) peers and, under newer simulation rules, the
-        peers that start in this tick or later. Their messages stay in the network.
+        These are the `resting` (paused or slowed) peers. From version 10 of the simulation rules,
+        peers that start in this tick or later are included too.
         """
         if not self._start_ticks or now > self._start_ticks[-1]:
             return resting

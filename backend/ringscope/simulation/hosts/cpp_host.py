@@ -1,11 +1,12 @@
 """Run a student's C++ solution, calling its functions in the order of the course's `Application`.
 
-MP1 is the course's membership assignment, and MP2 is its key-value store. In each tick:
+MP1 is the course's membership assignment, and MP2 is its key-value store. A tick has these steps,
+of which 3 to 6 are skipped until the store starts:
 
-1. All peers receive their MP1 messages.
+1. The peers receive their MP1 messages.
 2. `nodeStart` or `nodeLoop` is called on each peer, from the last peer to the first.
 3. `updateRing` is called on each peer.
-4. All peers receive their MP2 messages.
+4. The peers receive their MP2 messages.
 5. `checkMessages` is called on each peer, from the last peer to the first.
 6. The client operations of this tick start.
 
@@ -160,7 +161,10 @@ class CppHost(CourseHost[CppPeer]):
         return wire.CONSTRUCT, peer, self.clock(peer), [b""] if node.keeps_keys else []
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer, and return the tick of its first store turn."""
+        """Start a peer, and return the first tick in which its key-value store code runs.
+
+        If `keep` is True, the peer gets back the disk that it had when it crashed.
+        """
         super().start(now, peer, keep)
         return max(now, self._store_from)
 
@@ -351,8 +355,8 @@ class CppHost(CourseHost[CppPeer]):
 class CppStoreHost(CppHost):
     """Runs only the key-value store of a C++ solution, on top of a built-in membership protocol.
 
-    That protocol fills the student's `memberList`. This host uses Ringscope's normal network
-    instead of the course's, so messages sent by `updateRing` arrive in the next tick.
+    That protocol fills the student's `memberList`. Unlike in the course's network, a message never
+    arrives in the tick in which it was sent.
     """
 
     lists, _options = MemberLists, wire.WITHOUT_MP1
@@ -365,7 +369,10 @@ class CppStoreHost(CppHost):
         """Do nothing, because the built-in protocol maintains the member lists."""
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Pass each peer its member list, call `updateRing`, and then run the store turns."""
+        """Update each peer's member list and ring, and run the student's store code on its inbox.
+
+        Returns a (peer, tick of its next turn) pair for each peer in `inboxes`.
+        """
         calls, self._crashes = self._crashes, []
         for peer in inboxes:
             node, time, ring = self.nodes[peer - 1], self.clock(peer), self.group.ring(peer - 1)

@@ -1,12 +1,12 @@
 """The interface between a `Cluster` and the code that its peers run.
 
-There is one `Host` subclass for each kind of peer: the built-in store, Python nodes, C++ solutions
+There is a `Host` subclass for each kind of peer: the built-in store, Python nodes, C++ solutions
 and socket programs. The cluster decides when peers start, stop and take turns, and which messages
-the network delivers. The host runs the peers' code, which reaches the outside only through `Ports`.
+the network delivers. The host runs the peers' code, which sends messages through `Ports`.
 
-In each tick the cluster applies the actions that are due, and then calls `own_membership_turns`,
-`turns` (if any peer needs a turn) and `end_tick`. One call covers all peers, so a host whose peers
-run in another process does not need a round trip for each of them.
+The cluster applies the actions that are due, and then calls `own_membership_turns`, `turns` (if any
+peer needs a turn) and `end_tick`. One call covers all peers, so a host whose peers run in another
+process does not need a round trip for each of them.
 
 Conventions:
 
@@ -208,7 +208,7 @@ class Host(ABC, Generic[NodeT]):
     def before_fault(self, fault: Fault | None) -> None:
         """Called with a fault just before the cluster applies it, and with None just after.
 
-        This lets `stop` and `defer_crash` find out which fault caused the call.
+        A subclass can store the fault, to find out why a peer is being stopped.
         """
 
     def defer_crash(self, peer: int, group_failure: bool) -> bool:
@@ -269,9 +269,9 @@ class Host(ABC, Generic[NodeT]):
     # --- clients and turns ----------------------------------------------------------------------
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Called once, just before the first client operation.
+        """Prepare the peers for clients. Called once, just before the first client operation.
 
-        `started_at` maps each live member to the tick in which it started.
+        `started_at` maps each live member to its start tick. The default does nothing.
         """
 
     def start_operation(

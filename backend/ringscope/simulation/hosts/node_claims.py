@@ -61,7 +61,7 @@ class ClaimChecker:
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
-        """Evaluate all conditions after tick `now`. `paused` are the peers that skipped this tick.
+        """Check the invariants and liveness conditions after tick `now`, which `paused` skipped.
 
         Returns an event for each newly violated invariant, and for each liveness condition whose
         value has changed.
@@ -93,9 +93,9 @@ class ClaimChecker:
     ) -> bool:
         """Return whether a violated invariant should be ignored because paused peers cause it.
 
-        It is ignored if it holds without the paused peers whose timers are overdue. Such a peer may
-        seem to hold an expired lease, but gives it up as soon as it resumes. An invariant that
-        takes the paused peers as an argument is never ignored.
+        For example, a paused leader cannot step down when its timer expires. So the invariant is
+        checked again without the paused peers that have an overdue timer. An invariant that takes a
+        `paused` argument is never ignored.
         """
         if not paused or claim.sees_pauses:
             return False
@@ -128,7 +128,7 @@ class WatchedClaims(ClaimChecker):
     def check(
         self, now: int, running: Sequence[NodeRunner], paused: Collection[int]
     ) -> list[InvariantViolated | EventuallyChanged]:
-        """Take a fingerprint of each node to detect modifications, then evaluate the conditions."""
+        """Do the same as `ClaimChecker.check`, and set `culprit` if a check modifies a node."""
         self._before = {} if self.culprit else {runner: runner.fingerprint() for runner in running}
         return super().check(now, running, paused)
 
@@ -158,14 +158,10 @@ def refute(
     extras: Mapping[str, object] | None,
     is_invariant: bool,
 ) -> str | None:
-    """Evaluate the invariant or liveness condition `claim` on `nodes`.
+    """Evaluate the invariant or liveness condition `claim`, and return None if it holds.
 
-    `extras` are further keyword arguments for its function. If that function returns None, an
-    invariant holds, but a liveness condition holds only if it is written with `assert` alone.
-
-    Returns:
-        None if it holds, and "" if it is false. A message with file and line if the function raised
-        an exception or returned an unsuitable value.
+    Returns "" if it is false. Returns a message with file and line if the user's function raises an
+    exception or returns an unsuitable value. `extras` are keyword arguments for that function.
     """
     try:
         function = claim.function

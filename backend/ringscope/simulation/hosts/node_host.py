@@ -75,11 +75,10 @@ class NodeHost(LocalHost[NodeRunner]):
         self._crashed: dict[int, NodeRunner] = {}  # Crashed runners, kept only for display.
 
     def _wrap_ports_for_layout(self, layout: CheckedLayout, ports: Ports) -> None:
-        """Extend `post` and `emit` for a node that defines its own positions on the ring.
+        """Add two hooks for a node that defines its own positions on the ring (its `layout`).
 
-        `post` also reports each hop of a client operation. `emit` also computes the position of
-        each key used, so that an error in the user's `layout` appears at once instead of during
-        drawing.
+        1. Sending a message of a client operation also emits an event, for drawing its route.
+        2. An event about a key computes the key's position, so a bug in `layout` appears at once.
         """
 
         def post(envelope: Envelope[Any]) -> None:
@@ -98,7 +97,7 @@ class NodeHost(LocalHost[NodeRunner]):
 
     @classmethod
     def new_lean_network(cls, scenario: Scenario) -> EmulNet:
-        """Create the faster `SmallNet`, unless a built-in membership protocol is in use."""
+        """Create a faster network if no built-in membership protocol runs, else the normal one."""
         has_no_protocol = scenario.membership == "NODE"  # Then no built-in protocol sends messages.
         return SmallNet(scenario.peers) if has_no_protocol else cls.new_network(scenario)
 
@@ -111,7 +110,7 @@ class NodeHost(LocalHost[NodeRunner]):
         return self.make_runner(self, peer)
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer and return `now`, so that its `start` handler runs in this tick."""
+        """Start a peer, with its old disk if `keep`. Return the tick of its first turn, `now`."""
         self._crashed.pop(peer, None)
         super().start(now, peer, keep)
         return now
@@ -144,14 +143,14 @@ class NodeHost(LocalHost[NodeRunner]):
     ) -> int:
         """Start a client operation, and return the tick in which `coordinator` needs its next turn.
 
-        A node with a fixed ring of all peers gets 0 as its `quorum`, because the scenario's quorum
-        sizes do not apply to it.
+        If the node's ring includes crashed peers, the scenario's quorum sizes do not apply to it.
+        The operation's start event then has the `quorum` 0.
         """
         quorum = 0 if self._is_ring_fixed else quorum
         return super().start_operation(now, coordinator, request, shown, quorum)
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
-        """Give each peer in `inboxes` a turn, recording branches or printed output if enabled."""
+        """Give each peer in `inboxes` a turn, and return (peer, tick of its next turn) pairs."""
         if self._branches is not None:
             return self._recorded_turns(now, inboxes, self._branches)
         if not self.reports_prints:
@@ -189,7 +188,7 @@ class NodeHost(LocalHost[NodeRunner]):
         self.called, self._branches = set(), defaultdict(set)
 
     def record_exercised(self, exercised: set[int]) -> None:
-        """Start adding to `exercised` the index of each invariant that reads a changing value."""
+        """From now on, add an invariant's index to `exercised` once a value it reads changes."""
         self._vacuity, self._records_exercised = VacuityTracker(self.code, exercised), True
 
     def has_exempted_pause(self) -> bool:

@@ -22,9 +22,9 @@ known_ring = lru_cache(maxsize=256)(Ring)
 
 
 class NodeLists(MemberLists):
-    """A copy of the `members` attribute of each user's node, in the format of `MemberLists`.
+    """Member lists that are copied from the `members` attribute of the nodes that users write.
 
-    If the nodes keep no member lists, each peer lists only itself, and its ring contains all peers.
+    If the nodes keep no member lists, each peer lists only itself, and `ring` contains all peers.
     """
 
     has_protocol = False
@@ -42,7 +42,10 @@ class NodeLists(MemberLists):
         self._all = known_ring(frozenset(range(1, size + 1)), *self.placement)
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
-        """Start a peer. If the nodes keep no member lists, the peer is a member immediately."""
+        """Start a peer, which is a member at once if it is the first (`founder`) or keeps no list.
+
+        `seeks` is ignored, because joining is up to the user's node.
+        """
         super().start(peer, now, founder or not self._are_kept)
         self._views[peer + 1] = set(), set()
 

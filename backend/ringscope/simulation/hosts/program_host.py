@@ -38,7 +38,7 @@ class _ViewClaims(ClaimChecker):
 
 
 class ProgramHost(NodeHost):
-    """Runs a program on each peer. Clients, member lists and invariants work as in `NodeHost`.
+    """Runs a user's Python program that uses ordinary sockets, with one process for each peer.
 
     Attributes:
         bytes_sent: The number of bytes that all peers have sent in the current tick.
@@ -59,18 +59,17 @@ class ProgramHost(NodeHost):
         self._fault = fault
 
     def start(self, now: int, peer: int, keep: bool) -> int:
-        """Start a peer, after cleaning up its previous process if that exited or was killed."""
+        """Start a peer, with its old disk if `keep`. Return the tick of its first turn, `now`."""
         if earlier := self.exited_peers.pop(peer, None):
             earlier.turn(now, (), None)  # It may not have closed its connections yet.
             earlier.close()
         return super().start(now, peer, keep)
 
     def stop(self, now: int, peer: int) -> None:
-        """Stop `peer`, simulating either the exit of its process or a power cut.
+        """Stop `peer`, simulating either a power cut or the exit of its process.
 
-        After a `KILL` fault, the machine stays up to close and refuse connections. Under newer
-        simulation rules, it also does if the program exits by itself. Otherwise it stops
-        responding.
+        After an exit, the machine stays up to close and refuse connections. A `KILL` fault is such
+        an exit. From version 10 of the simulation rules, so is a program that ends by itself.
         """
         runner = cast(ProgramRunner, self.nodes[peer - 1])
         ends = self._fault is None and runner.is_ending and self.rules >= FAITHFUL_SYSTEM
@@ -98,8 +97,8 @@ class ProgramHost(NodeHost):
     def end_tick(self, now: int) -> Sequence[int]:
         """Finish the tick, and return the peers whose program has failed or exited.
 
-        Under newer simulation rules, this may also report the bytes sent in the tick. After the
-        last tick of the run, it stops all processes.
+        This may also report the bytes sent in the tick. After the last tick, it stops all
+        processes.
         """
         if self.bytes_sent and self.is_watched and self.rules >= FAITHFUL_SYSTEM:
             self.emit(BytesSent(now, self.bytes_sent))

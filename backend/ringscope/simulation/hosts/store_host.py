@@ -1,4 +1,4 @@
-"""The host of the built-in store."""
+"""Run the built-in key-value store on the peers of a cluster."""
 
 from collections.abc import Mapping, Sequence
 
@@ -90,9 +90,9 @@ class StoreHost(LocalHost[KeyValueNode]):
         return due
 
     def _prepare_view(self, peer: int, keep: bool) -> None:
-        """Decide what a starting `peer` will find on its disk about the group.
+        """Update the saved member list and ring that `peer` will load when it starts.
 
-        `keep` says whether it gets back the disk that it had when it crashed.
+        They are discarded if the peer restarts without its old disk (`keep` is False).
         """
         roster, has_disk = self._roster, keep and peer in self.disks
         if not has_disk:
@@ -119,8 +119,8 @@ class StoreHost(LocalHost[KeyValueNode]):
     def stop(self, now: int, peer: int) -> None:
         """Stop `peer` and discard its memory.
 
-        A crashed peer keeps on disk the promises that it made to coordinators. A peer that has left
-        gracefully is taken out of service.
+        A crashed peer keeps its promises to reject older writes, because they are on its disk. A
+        peer that has left gracefully is no longer expected to come back.
         """
         node = self.nodes[peer - 1]
         del self._running[peer]
@@ -140,9 +140,9 @@ class StoreHost(LocalHost[KeyValueNode]):
         return None
 
     def roster_watchers(self) -> Sequence[int]:
-        """Return the running peers that have not yet made contact with the group.
+        """Return the running peers that need a turn when another peer is gone for good.
 
-        They may be waiting for a missing peer, so they need a turn when a peer goes out of service.
+        These peers have not reached the group yet, so they may be waiting for that peer to answer.
         """
         return [peer for peer in self._running if self._is_in_use and not self.knows_group(peer)]
 
@@ -151,10 +151,7 @@ class StoreHost(LocalHost[KeyValueNode]):
         return len(self._roster.peers) < 2 and self._roster.peers <= {peer}
 
     def knows_group(self, peer: int) -> bool:
-        """Return whether `peer` has made contact with the group.
-
-        Once the store is in use, the peer's node decides this. Before that, its member list does.
-        """
+        """Return whether `peer` has made contact with the group."""
         if self._is_in_use:
             return self.nodes[peer - 1].hand_over.knows_group
         return super().knows_group(peer)
@@ -162,7 +159,7 @@ class StoreHost(LocalHost[KeyValueNode]):
     # --- founding -------------------------------------------------------------------------------
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Activate the store nodes. The empty store is initialised when they next take turns."""
+        """Switch the store on. It does no work until the first client operation, which is next."""
         self.follows_rings = self._is_in_use = True
 
     def turns(self, now: int, inboxes: Mapping[int, Inbox]) -> list[tuple[int, int]]:
@@ -172,11 +169,10 @@ class StoreHost(LocalHost[KeyValueNode]):
         return super().turns(now, inboxes)
 
     def _found(self, now: int) -> None:
-        """Initialise ("found") the empty store on its first peers, if enough of them are ready.
+        """Start the empty store, once enough peers are ready to be its founders.
 
-        A peer is ready if it and the oldest member list each other. The ready peers start serving
-        at once, because there is no data to transfer. We wait for `FOUNDERS` ready peers (fewer in
-        a small group), but for at most `T_CLEANUP` ticks.
+        A peer is ready if it and the oldest member list each other. We wait for `FOUNDERS` ready
+        peers, or fewer in a small group. After `T_CLEANUP` ticks, any number is enough.
         """
         if self._first_founding_attempt is None:
             self._first_founding_attempt = now

@@ -1,4 +1,4 @@
-"""The host of the built-in store under versions 6 and 7 of the simulation rules, for old runs."""
+"""Run the built-in store under versions 6 and 7 of the simulation rules, to replay old runs."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Mapping
@@ -10,7 +10,7 @@ from ringscope.simulation.hosts.store_host8 import StoreHost8
 class StoreHost7(StoreHost8):
     """Runs the built-in store as in versions 6 and 7 of the simulation rules.
 
-    In those versions, a disk holds only copies of keys, and no list of peers in service is kept.
+    In those versions, a crash erases a replica's promises, and `FORGET` is not supported.
     """
 
     def disks_for_hash(self) -> object:
@@ -29,10 +29,10 @@ class StoreHost7(StoreHost8):
         return False
 
     def admit_clients(self, started_at: Mapping[int, int]) -> None:
-        """Activate the store just before the first client operation.
+        """Switch the store on, just before the first client operation.
 
-        Under version 7 of the rules, the members that have heard from the oldest member also start
-        serving at once. `started_at` maps each live member to the tick in which it started.
+        Under version 7, the oldest member and the members that have heard from it can answer at
+        once, without waiting for copies. `started_at` maps each live member to its start tick.
         """
         super().admit_clients(started_at)
         self._roster.is_founded = True

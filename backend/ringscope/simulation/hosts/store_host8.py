@@ -1,4 +1,4 @@
-"""The host of the built-in store under version 8 of the simulation rules, for old runs."""
+"""Run the built-in store under version 8 of the simulation rules, to replay old runs."""
 # ruff: noqa: D102 (the base classes say what these methods do)
 
 from collections.abc import Sequence

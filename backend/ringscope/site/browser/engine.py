@@ -141,7 +141,7 @@ class BrowserEngine:
     # --- `ClientSender` --------------------------------------------------------------------------
 
     def send(self, client: str, event: str, payload: object) -> None:
-        """Post an event for the socket `client` to the page."""
+        """Send an event from this web worker to the browser page. `client` is a connection id."""
         self._unread[client] += 1
         _post("event", client, event, _json(payload))
 

@@ -20,9 +20,9 @@ def kernel(function: Callable[..., Any]) -> Callable[..., Any]:
 
 
 def kernel_with(loop: Callable[..., Any], **functions: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the JavaScript translation of `loop` in which it calls the given `functions`.
+    """Return a Python wrapper that calls a prebuilt JavaScript version of `loop`.
 
-    For example, `turn=f` selects the version of `loop` that calls `f` wherever it says `turn`.
+    `functions` select the version. With `turn=f`, it calls `f` wherever `loop` calls `turn`.
     """
     name = "-".join([loop.__name__, *(function.__module__ for function in functions.values())])
     found = _translated(loop, name)

@@ -53,10 +53,10 @@ class InlineWorkerPool(WorkerPool):
         wanted: Callable[[], bool] = always_wanted,
         for_guest: bool = False,
     ) -> Worker:
-        """Return a worker for the kind of task `kind_name`, as `WorkerPool.start` does.
+        """Return a worker for tasks of the kind `kind_name`. The caller must close it.
 
-        Tasks that grade a node ("standings") share the limit of tasks that check a node ("checks").
-        They must not overlap, because both reset the node's module and silence its output.
+        Grading a node ("standings") and checking a node ("checks") use the same worker. They must
+        not overlap, because both reset the node's module and silence its output.
         """
         shared = "checks" if kind_name == "standings" else kind_name
         return super().start(shared, topic, wanted, for_guest)

@@ -1,12 +1,10 @@
-"""Keep a lesson working after a release has corrected a verdict that the lesson depends on.
+"""Keep old lessons working after a release has changed how a property is checked.
 
-A scenario's rules version fixes its events, but its properties are always checked by the current
-definitions. So a step that waits for `property durability is violated` may wait for something that
-no longer happens. `resolve_lesson` tries the current definitions first. If the lesson does not fit
-them, it tries the definitions of earlier releases, and adds a note with the current verdict to each
-step that differs.
+For example, a step waits for `property durability is violated`, but the new check finds no
+violation in the same run. If a lesson fails like this, `resolve_lesson` tries the checks of earlier
+releases. Each affected step gets a note with the result of the current check.
 
-When a release changes a verdict, add the previous definition to `EARLIER_STATES`.
+When a release changes a check, add the previous one to `EARLIER_STATES`.
 """
 
 import re
@@ -87,10 +85,9 @@ class _Release10State(ConditionState):
 
 
 class _Release9State(_Release10State):
-    """The state that a lesson's conditions test, with properties reported as up to release 0.9.
+    """The state of a run as lessons saw it in release 0.9 and earlier.
 
-    Those releases reported "holds" even for a property that the run had not checked. Release 0.10
-    did so only for a user's invariant or liveness condition that is always true.
+    Those releases reported "holds" even for a property that the run had not tested.
     """
 
     def standing(self, name: str) -> PropertyStatus | None:
@@ -107,10 +104,10 @@ EARLIER_STATES: Sequence[tuple[int, type[ConditionState]]] = (
 
 
 def earlier_states(lesson: ParsedLesson) -> list[type[ConditionState]]:
-    """Return the `ConditionState` classes that check properties as earlier releases did.
+    """Return classes that evaluate a lesson's conditions as earlier releases did, newest first.
 
-    Only releases that `lesson` may have been written for are included, newest first. The list is
-    empty if the lesson tests no property.
+    For example, durability used to be stricter. Releases that are too old for the lesson's
+    simulation rules are left out. The list is empty if the lesson tests no property.
     """
     if not depends_on_verdicts(lesson):
         return []
@@ -118,7 +115,7 @@ def earlier_states(lesson: ParsedLesson) -> list[type[ConditionState]]:
 
 
 def depends_on_verdicts(lesson: ParsedLesson) -> bool:
-    """Return whether a condition or a prediction of `lesson` tests a property."""
+    """Return whether a step waits for, or asks about, a checked property such as durability."""
     return any(properties_tested_by(step) for step in lesson.steps)
 
 
@@ -134,10 +131,10 @@ def properties_tested_by(step: ParsedStep) -> list[str]:
 def outdated_violations(
     lesson: ParsedLesson, step: LessonStep, changes: Sequence[PropertyChange]
 ) -> Iterator[str]:
-    """Yield each property that a step's text calls violated, although today's check disagrees.
+    """Yield the properties that a step's text calls violated but the current release does not.
 
-    Lessons that an earlier release generated from a run can contain such texts. `changes` are
-    today's results for the run. Only steps that show a failure (`step.wrong`) are checked.
+    An earlier release may have generated that text. `changes` are the current release's results for
+    the run. Only steps that show a failure (`step.wrong`) are checked.
     """
     if not step.wrong or lesson.scenario.rules > EARLIER_STATES[0][0]:
         return
@@ -149,9 +146,9 @@ def outdated_violations(
 
 
 def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], tick: int) -> str:
-    """Return a note for readers of an old lesson, with today's status of some properties.
+    """Return a note that warns the reader of a lesson about outdated property checks.
 
-    It covers the properties in `names` after `tick` ticks, as recorded in `changes`.
+    It gives the status of each property in `names` after `tick` ticks, taken from `changes`.
     """
     sentences = [NOTE_PREFIX]
     for name in dict.fromkeys(names):

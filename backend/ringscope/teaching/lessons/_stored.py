@@ -1,9 +1,8 @@
-"""Open a lesson that a server has stored, even if the current property verdicts do not fit it.
+"""Open a lesson that was shared with an earlier release, leaving out the parts that now fail.
 
-The lesson was valid when it was shared, and its address may be printed in a handout. Its readers
-cannot fix it. `_earlier_verdicts` reproduces the known changes of verdicts exactly, and this module
-is the last resort for all other changes. It is never used for a lesson that is being written or
-shared.
+A release may change how a property such as durability is checked, which can break a lesson. Its
+link may be printed in a handout, and its readers cannot fix it. So if the old checks in
+`_earlier_verdicts` do not help, we drop the failing parts. New lessons do not get this treatment.
 """
 
 from msgspec.structs import replace
@@ -18,11 +17,11 @@ _NO_CONDITION = "What it describes no longer happens in this run, so it is shown
 
 
 def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
-    """Run a stored lesson's scenario and build its steps, dropping parts that no longer fit.
+    """Like `resolve_lesson`, but tolerate steps that a newer release may have broken.
 
-    A condition that is never reached, or a question without one right answer, is replaced by a
-    note. This is done only for lessons that test a property, whose definition may have changed. Any
-    other mistake raises `LessonError`.
+    If a step waits for something that never happens, or its question has no single right answer,
+    that part is replaced by a note. This applies only to lessons that test a property such as
+    durability. Other errors raise `LessonError`.
     """
     may_be_outdated = depends_on_verdicts(lesson)
     while True:
@@ -40,10 +39,9 @@ def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
 
 
 def _simplify(step: ParsedStep, *, is_never_reached: bool) -> ParsedStep | None:
-    """Return a copy of a lesson step without the part that no longer fits the run, or None.
+    """Return `step` with its failing part replaced by a note, or None if there is no such part.
 
-    If `is_never_reached` is True, the condition that the step waits for is removed. Otherwise its
-    question is removed. None means that it has no question about the run to remove.
+    That part is the condition that it waits for if `is_never_reached`, and otherwise its question.
     """
     if is_never_reached:
         # "tick 0" is always true, so the step is shown at the same tick as the previous step.

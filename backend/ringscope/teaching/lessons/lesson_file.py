@@ -55,12 +55,12 @@ class Choice(msgspec.Struct, frozen=True):
 
 
 class QuizQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A question to answer before the run continues. Exactly one choice is right.
+    """A multiple-choice question in a lesson. Exactly one choice is right.
 
     Attributes:
         ask: The text of the question.
-        decided: The number of completed ticks at which the run reveals the answer. It is omitted
-            if that happens at the next step, or if the question is not a prediction.
+        decided: How many ticks must have run before the answer is visible. It is omitted if the
+            lesson's next step shows the answer, or if the question is not about what happens next.
     """
 
     ask: str
@@ -98,16 +98,15 @@ class LessonStep(msgspec.Struct, frozen=True):
         text: Paragraphs that may contain `*emphasis*` and code between backticks.
         question: A question that the learner must answer before the next step.
         chapter: The title of the chapter that begins here, or "".
-        since: The time from which a story animates the run up to `tick`. If null, only `tick`
-            is shown.
-        asked: The messages and answers of the highlighted operations.
+        since: The tick from which the run is animated up to `tick`, or null for no animation.
+        asked: For each highlighted client operation, its messages and the replicas' answers.
         hunt: The text of a scenario in which the learner must find a failure before the question.
         wrong: Whether the step shows a wrong answer or a mistake, and is coloured as a failure.
-        suggest: Action lines without `AT <tick>` that the learner can try in a branch from here.
+        suggest: Actions, such as `FAIL 3`, that the learner can try in a copy of the run.
         values: The copies of the highlighted key, as (peer, value) pairs.
         offers: The button label for each line of `suggest`.
-        carrier: The message that has just made the highlighted observer list the highlighted peer,
-            if any. It is known only for users' code.
+        carrier: If the step shows one peer adding another to its member list, the message that
+            caused this. It is known only for users' code.
         warnings: Warnings for the author about highlights that have no effect.
     """
 
@@ -192,16 +191,16 @@ class QuestionSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class StepSource(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A step as it is written in a lesson file.
+    """A step as it is written in a lesson file. It must have either `wait` or `hunt`.
 
     Attributes:
-        wait: The condition that the run must reach, or "" if the step has a `hunt`.
+        wait: The run advances until this condition is true, such as `peer 3 is down`.
+        hunt: The name of a buggy store in which the learner must find a failure.
         name: Lets this and later texts refer to the step's tick with the placeholder `{name}`.
         chapter: The title of the chapter that begins here.
-        span: The number of ticks that are animated before the step.
-        hunt: The name of a buggy store in which the learner must find a failure.
+        span: How many of the ticks leading up to this step are shown as an animation.
         wrong: Whether the step is coloured as a failure.
-        suggest: Action lines without `AT <tick>` that *Try it yourself* offers at this step.
+        suggest: Actions, such as `FAIL 3`, that the learner is invited to try at this step.
     """
 
     text: str
@@ -360,12 +359,12 @@ PANELS = ("selected", "faults", "grade", "properties", "operations", "timeline")
 
 
 class ParsedStep(msgspec.Struct, frozen=True):
-    """A lesson step whose condition, highlights and predictions have been parsed.
+    """A lesson step whose fields have been parsed.
 
     Attributes:
         location: Where the step is in the file, for error messages.
-        wait: The condition to wait for, or None if the step has a `hunt` instead.
-        predictions: The prediction of each choice of the step's question.
+        wait: The condition to wait for, or None if the learner must find a bug instead.
+        predictions: For each answer to the step's question, what must happen for it to be right.
     """
 
     location: StepLocation
@@ -421,9 +420,9 @@ def _parse(name: str, text: str) -> ParsedLesson:
 
 
 def _normalize_highlighted_keys(step: ParsedStep, keys: Container[object]) -> ParsedStep:
-    """Return the step with typing variations, such as quotes, removed from highlighted names.
+    """Return `step` with the keys that it highlights cleaned up: `"coffee"` becomes `coffee`.
 
-    A name that exactly matches one of the scenario's `keys` is left unchanged.
+    A key that is spelled exactly like one of the scenario's `keys` is left unchanged.
     """
     highlights = [
         highlight

@@ -58,13 +58,11 @@ _LITERAL_TICK = re.compile(r"\bticks? (\d+)")
 
 
 class TextValues(msgspec.Struct, frozen=True):
-    """The values for the placeholders in the texts of one lesson step.
-
-    Times are numbers of completed ticks. Texts show the last completed tick, which is one less.
+    """The values for placeholders such as `{tick}` in the texts of one lesson step.
 
     Attributes:
-        tick: The time of this step.
-        named: The time of each named step so far.
+        tick: How many ticks have run at this step. Ticks count from 0, so `{tick}` shows one less.
+        named: The same count for each step so far that has a `name`, by that name.
         replica_sets: The replicas of each key that occurs in a placeholder.
     """
 
@@ -204,8 +202,8 @@ class _NeverTrueError(LessonError):
 def resolve_lesson(lesson: ParsedLesson) -> Lesson:
     """Run the lesson's scenario, and determine the ticks, right answers and texts of its steps.
 
-    Raises `LessonError` if the run does not do what the lesson expects. Before giving up on an old
-    lesson, this retries with properties such as durability defined as in earlier releases.
+    Raises `LessonError` if the run does not do what the lesson expects. An old lesson is first
+    tried again with the property checks of earlier releases.
     """
     today = ConditionTracker(lesson)
     try:
@@ -220,9 +218,8 @@ def resolve_lesson(lesson: ParsedLesson) -> Lesson:
 def _resolve(lesson: ParsedLesson, tracker: ConditionTracker, today: ConditionTracker) -> Lesson:
     """Run the lesson's scenario while `tracker` observes it, and build the lesson's steps.
 
-    `tracker` may use the property definitions of an earlier release. Steps then get a note where
-    `today`, which has observed the run with the current definitions, differs. Otherwise, pass the
-    same tracker twice.
+    Normally `today` is the same object. If `tracker` uses an earlier release's property checks,
+    `today` must hold the current results. Steps then get a note where the two differ.
     """
     cluster = RunInputs.of(lesson.scenario).play([tracker])
     try:
@@ -248,9 +245,9 @@ def _with_todays_verdicts(
     tracker: ConditionTracker,
     today: ConditionTracker,
 ) -> LessonStep:
-    """Return `step`, with a note added if it relies on an outdated definition of a property.
+    """Return `step`, with a warning added if the current release checks a property differently.
 
-    `tracker` has the results that the step was built from, and `today` the current results.
+    `tracker` has observed the run with the checks used for `step`, and `today` with current ones.
     """
     changes = today.state.properties.changes
     names = list(_earlier_verdicts.outdated_violations(lesson, step, changes))
@@ -321,9 +318,9 @@ def _resolve_steps(
 
 
 def _find_carrier(rerun: Rerun, highlights: Sequence[Highlight], tick: int) -> Carrier | None:
-    """Return the message that made one highlighted peer add another to its member list, or None.
+    """Return the message that made a peer add a member to its list in `tick`, or None.
 
-    The first peer is the one highlighted as "observer". Only messages handled in `tick` count.
+    `highlights` name the two, as in "observer 2" (the list's owner) and "peer 5" (the member).
     """
     observer = next((int(h.what) for h in highlights if h.kind == "observer"), None)
     peers = {int(h.what) for h in highlights if h.kind == "peer"}
@@ -358,8 +355,9 @@ def _resolve_question(
 ) -> QuizQuestion | None:
     """Return the step's question with the right choice marked, or None if it has no question.
 
-    Exactly one choice must come true within `window`, and it must not be true at the start.
-    Otherwise this raises `LessonError`. `following` is the tick of the next step.
+    A choice is right if the event that it predicts happens within `window`. Raises `LessonError`
+    unless exactly one is right, or if there is nothing left to predict. `following` is the next
+    step's tick. If the answer shows in that tick, the result's `decided` is None.
     """
     source = step.source.question
     if source is None:

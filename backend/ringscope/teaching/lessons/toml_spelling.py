@@ -18,8 +18,8 @@ _ASSIGNMENT = re.compile(r"([\w-]+)\s*[=:]\s*(.*)")
 def read_toml(text: str, kind: type) -> object:
     """Parse TOML leniently, and convert its values to the field types of the struct `kind`.
 
-    Quotes and values are corrected only in lines that the parser rejects, so curly quotes inside a
-    lesson's texts are kept. Raises `TOMLDecodeError` if a line cannot be corrected.
+    Mistakes such as curly quotes around a value are corrected if the parser rejects them. Curly
+    quotes inside a text are normally kept. Raises `TOMLDecodeError` if a line cannot be corrected.
     """
     with suppress(tomllib.TOMLDecodeError):
         return read_as(tomllib.loads(text), kind)

@@ -1,4 +1,4 @@
-"""Build the story of a run: a lesson with one captioned step for each important event.
+"""Build the story of a run: a lesson with one captioned step (scene) for each important event.
 
 1. `StoryFacts` collects facts from the run's events.
 2. `StoryContext` chooses one key for the story to follow.
@@ -6,8 +6,7 @@
 4. The scenes are sorted by time, and the least important are dropped if there are too many.
 5. `ringscope.why` adds the causes of failures.
 
-Captions are derived only from these facts and causes, so they cannot describe something that did
-not happen. No caption depends on the name of the scenario.
+Captions are derived from what happened in the run, and not from the name of the scenario.
 """
 
 import re
@@ -80,13 +79,13 @@ def build_story(
     ticks: Iterable[ComputedTick] | None = None,
     monitor: PropertyMonitor | None = None,
 ) -> Iterator[Lesson]:
-    """Run a scenario, and yield its story: a lesson with a caption for each important event.
+    """Run a scenario, and yield a narrated replay of it, in increasingly complete versions.
 
-    Several versions are yielded. An early one may have only the opening scene, and the next has all
-    scenes. If something went wrong and the run is not too large, a last version adds the causes.
+    1. The opening caption alone, if the run gets that far.
+    2. Captions for all important events.
+    3. The same with the reasons for failures, if there are any and the run has at most 250 peers.
 
     Args:
-        rerun: The run to describe.
         ticks: All ticks of the run, if the caller computes them anyway. The caller must also record
             them in `rerun.cache`.
         monitor: A monitor that already checks the properties of these `ticks`.
@@ -226,10 +225,9 @@ def _select_scenes(found: Sequence[Scene]) -> list[Scene]:
 
 
 def _cut_short(scenes: Sequence[Scene]) -> list[Scene]:
-    """Make the scenes end in order, by cutting each one off where a later scene ends earlier.
+    """Shorten scenes so that their end ticks never decrease: 5, 9, 7 becomes 5, 7, 7.
 
-    The story would otherwise go back in time. A shortened scene loses its note, because the note
-    describes the original end.
+    A shortened scene loses the second part of its caption (`note`), which describes the old end.
     """
     ends = [*accumulate((scene.tick for scene in reversed(scenes)), min)][::-1]
     return [

@@ -20,9 +20,9 @@ _CHANGES_PER_PEER, _MAX_CHANGES = 3, 6
 
 
 def find_violations(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolation]:
-    """Return the first violation of the properties `invariant` and `eventually`, by name.
+    """Explain which of a user's invariants and liveness conditions are violated at the run's end.
 
-    A property is included only if it is still violated at the end of the run.
+    The result has at most two keys: "invariant", and "eventually" for the liveness conditions.
     """
     verdicts = summarize_properties(run.properties.changes if run.properties else ())
     return {
@@ -35,10 +35,10 @@ def find_violations(rerun: Rerun, run: StoryFacts) -> dict[str, ExplainedViolati
 def with_counterexamples(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> list[Scene]:
-    """Return the scenes, with the values added that violated an invariant or liveness condition.
+    """Return `scenes`, where the caption about a violation also shows the variables that caused it.
 
-    `claims` holds the violations, by property name. For an invariant, scenes are also added that
-    show the last changes of those values.
+    `claims` are the violated invariants and liveness conditions. For an invariant, further captions
+    show the last changes of those variables.
     """
     result = [*scenes]
     for name, violation in claims.items():
@@ -61,7 +61,10 @@ def with_counterexamples(
 def violation_causes(
     scenes: Sequence[Scene], claims: Mapping[str, ExplainedViolation]
 ) -> dict[int, Sequence[Incident]]:
-    """Return the root causes of each violation in `claims`, keyed by the index of its scene."""
+    """Map the index of each caption in `scenes` that reports a violation to its root causes.
+
+    `claims` are the violated invariants and liveness conditions of a user's node.
+    """
     found = {
         _find_scene_index(scenes, name, violation): violation for name, violation in claims.items()
     }

@@ -1,4 +1,4 @@
-"""Build the scenes of client operations: their requests, answers and timeouts."""
+"""Write the captions that narrate client operations: their requests, answers and timeouts."""
 
 from bisect import bisect_right
 from collections import Counter
@@ -68,9 +68,9 @@ def _verb(operation: OperationView) -> str:
 
 
 class ClientScenes:
-    """Builds the scenes of a story that show client operations.
+    """Builds the captioned steps (scenes) that narrate the client operations of a run.
 
-    Operations that show something new get a higher weight, so their scenes are less often dropped.
+    Scenes that show something new are marked as important, because long stories get shortened.
 
     Args:
         trace: Returns the messages and answers of an operation.
@@ -89,11 +89,7 @@ class ClientScenes:
         self._followed_until: dict[int, int] = {}
 
     def scenes(self) -> Iterator[Scene]:
-        """Yield the scenes that show client operations, mostly in the order of the operations.
-
-        If many operations start in one tick, their introduction is yielded before all other scenes,
-        and the summary of their results after all others.
-        """
+        """Yield captioned steps for the client operations. The caller must sort them by time."""
         yield from self._crowd_scenes()
         followed = [*filter(self._story.is_followed, self._story.operations)]
         covered: set[int] = set()  # Operations that an earlier scene has covered.
@@ -172,9 +168,9 @@ class ClientScenes:
             yield Scene(tick, tick + 1, title, note, MAJOR, "Many clients", highlights)
 
     def _crowd_results(self) -> Iterator[Scene]:
-        """Yield a scene that counts the unanswered operations of each large simultaneous batch.
+        """Yield a caption such as "Three of the ten clients get no answer.", where that applies.
 
-        A batch in which all operations were answered gets no scene.
+        It is about more than eight operations that start in the same tick.
         """
         for tick, crowd in self._story.crowds.items():
             unanswered = [op for op in crowd if op.outcome in ("timeout", "lost")]
@@ -369,7 +365,7 @@ class ClientScenes:
     def _written_anyway(self, operation: OperationView, end: int) -> Iterator[Scene]:
         """Yield a scene if a write that timed out at tick `end` was stored anyway.
 
-        This applies only to the one key that the story follows.
+        This applies only to the key that the story follows, and to a value that is written once.
         """
         story = self._story
         if operation.key != story.key or not OPERATIONS[operation.kind].stores:
@@ -425,7 +421,7 @@ class ClientScenes:
         )
 
     def _count_on_sides(self, operation: OperationView, sides: Sequence[Sequence[int]]) -> str:
-        """Describe how many answers the operation needs, and how many copies each side has."""
+        """Describe how many answers are needed, and how many copies each side of a split has."""
         holders = self._story.values(operation.started).keys()
         numbers = [len(holders & {*side}) for side in sides]
         copies = [count(numbers[0], "copy", "copies"), *map(number_word, numbers[1:])]

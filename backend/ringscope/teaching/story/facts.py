@@ -81,11 +81,11 @@ class ListingCounts(NamedTuple):
 
 
 class CrossSplitCounts(NamedTuple):
-    """How often peers on different sides of a partition still have each other in their lists.
+    """The number of member list entries that cross a network partition, at one moment.
 
     Attributes:
-        snapshot: The number of completed ticks at which they were counted.
-        listed: The number of member list entries that name a peer on another side.
+        snapshot: That moment, as the number of completed ticks.
+        listed: The number of entries that name a peer on another side.
         suspected: How many of these entries are marked as suspected.
     """
 
@@ -115,15 +115,15 @@ class StoredCopy(NamedTuple):
 
 
 class StoryFacts:
-    """Observes the events of a run, and collects the facts needed to narrate it in scenes.
+    """Observes the events of a run, and collects the facts needed to narrate it.
 
     A *snapshot* is a point in time, given as the number of completed ticks.
 
     Args:
         placement: How keys are placed on the ring.
-        judged: A scenario whose properties to check, or None for no checks. It can also be a
-            monitor, to which the caller must pass the events.
-        played: The scenario that is run. If None, the built-in store is assumed.
+        judged: Enables checking properties such as durability. Pass the scenario, or an existing
+            `PropertyMonitor` that you feed with the events yourself.
+        played: The scenario, which says what code the peers run. None means the built-in store.
 
     Attributes:
         offered: The capabilities of the peers.
@@ -135,7 +135,7 @@ class StoryFacts:
         false_suspicions: (snapshot, number of suspected live members), for each change.
         forgotten: (tick, peer) for each crashed peer that was declared gone for good.
         relistings: Each time that a user's node added a stopped peer back to its member list.
-        counts: The current numbers of copies, of missing copies, and of keys without any copy.
+        counts: The numbers of copies, missing copies and lost keys. All 0 if copies lack versions.
         initial_peers: The number of peers that the run starts with.
         complete: The first snapshot in which at least `initial_peers` members all list each other.
     """
@@ -228,7 +228,7 @@ class StoryFacts:
         return members
 
     def lost_keys_at(self, snapshot: int) -> int:
-        """Return the number of keys that have lost all their copies after `snapshot` ticks."""
+        """Return how many keys have lost all copies after `snapshot` ticks, as in `counts`."""
         return int(_entry_at(self._lost, snapshot)[1])
 
     def replica_set(self, key: str, snapshot: int, down: Iterable[int] = ()) -> tuple[int, ...]:

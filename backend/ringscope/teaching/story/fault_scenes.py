@@ -32,7 +32,7 @@ from ringscope.teaching.story.scene import (
 
 
 class FaultScenes:
-    """Builds the scenes for the start and the end of a fault."""
+    """Builds the captioned steps (scenes) that narrate the start and the end of a fault."""
 
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
@@ -59,7 +59,7 @@ class FaultScenes:
         yield from self._suspicions(change)
 
     def _suspicions(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scenes in which live peers are suspected or removed because of a fault."""
+        """Yield captions on the live peers that get suspected after `change` starts a fault."""
         assert change.fault is not None
         live = {*self._run.members(change.tick + 1)}
         found: dict[tuple[int, int], list[int]] = {}
@@ -99,9 +99,9 @@ class FaultScenes:
         yield Scene(time - 4, time, title, note, NORMAL, "", (("view", "members"),))
 
     def _suspected_by_some(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield a scene in which some peers suspect a live peer that the fault `change` affects.
+        """Yield a caption such as "Two of nine others suspect peer 3, although it is alive."
 
-        The scene shows the peer and the moment with the highest number of suspicions.
+        It shows the peak of suspicion against a peer that is the target of `change.fault`.
         """
         assert change.fault is not None
         found = [
@@ -201,11 +201,10 @@ class FaultScenes:
             yield Scene(tick, complete or tick + 1, title, note, NORMAL if complete else MINOR)
 
     def _merge_scenes(self, tick: int, complete: int | None, note: str) -> Iterator[Scene]:
-        """Yield the scenes that show the end of a partition in `tick`.
+        """Yield captioned steps that narrate the end of a network partition in `tick`.
 
-        Args:
-            complete: The time at which all peers list each other again, or None if not soon.
-            note: The default text for the caption of the first scene.
+        `complete` is the time at which all peers list each other again. It is None if that does not
+        happen soon. `note` is the default second sentence of the first caption.
         """
         story, key = self._story, quote_names(self._story.key)
         settled = self._settled_since(tick)
@@ -231,9 +230,9 @@ class FaultScenes:
             yield from self._winner_scenes(time, settled)
 
     def _winner_scenes(self, before: int, time: int) -> Iterator[Scene]:
-        """Yield a scene that shows which value of the story's key won after a partition.
+        """Yield a caption that says which of a key's conflicting values won after a partition.
 
-        The copies still differ at time `before`, and agree at `time`.
+        The copies of the narrated key still differ at time `before`, and agree at `time`.
         """
         story = self._story
         winner = max(story.stored(time).values(), key=lambda copy: copy.version)
@@ -261,7 +260,7 @@ class FaultScenes:
         yield Scene(time - 2, time, title, note, MAJOR, "", story.highlights())
 
     def _writer(self, copy: StoredCopy) -> OperationView:
-        """Return the operation that wrote the value of `copy`, ignoring later repairs."""
+        """Return the client operation that originally wrote the value in `copy`."""
         versions = [
             stored.version
             for _, copies in self._story.key_history

@@ -64,7 +64,10 @@ def group_scenes(story: StoryContext) -> Iterator[Scene]:
 
 
 def _describe_unchecked(story: StoryContext) -> Iterator[str]:
-    """Yield warnings about properties that the run never really tested, for the last scene."""
+    """Yield warnings about checks that prove nothing in this run, for the closing caption.
+
+    An example is an invariant whose inputs never changed.
+    """
     monitor, names = story.run.properties, {"invariant", "eventually"}
     if story.run.offered.may_crash and any(not operation.writes for operation in story.operations):
         names.add("consistency")

@@ -16,9 +16,9 @@ _TOGETHER_TICKS = 8
 
 
 def node_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield the scenes of the nodes' `say` calls, and of violated invariants.
+    """Yield captioned steps about a user's nodes: what they report, and violated invariants.
 
-    If the nodes never call `say`, their state changes get scenes instead.
+    A node reports a sentence by calling `Node.say`. If none does, state changes are shown instead.
     """
     run = story.run
     yield from said_scenes(story)
@@ -69,11 +69,10 @@ def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: i
 def describe_states(
     run: StoryFacts, peers: Sequence[int], time: int, had: str = ""
 ) -> Iterator[str]:
-    """Yield sentences such as "Peer 2 has `role = leader`." about the states of `peers` at `time`.
+    """Yield up to three sentences such as "Peer 2 has `role = leader`." about `peers` at `time`.
 
-    Only the node's first state attribute is described. Peers with the same value share a sentence,
-    and only the three smallest such groups get one. `had` is an optional verb to use instead of
-    "has" or "have".
+    They describe one attribute that acts as the node's state, with its rarest values first. Pass
+    `had="had"` for the past tense.
     """
     for name in run.nodes.states[:1]:
         by_value: dict[object, list[int]] = defaultdict(list)
@@ -96,7 +95,7 @@ def describe_failures(run: StoryFacts) -> Iterator[str]:
 
 
 def with_error(story: StoryContext, scene: Scene, crash: GroupChange) -> Scene:
-    """Return `scene`, which shows `crash`. If an exception caused the crash, describe it there."""
+    """Return `scene`, the caption of `crash`, with details added if an exception caused it."""
     errors = (story.run.nodes.errors.get((crash.tick, peer)) for peer in crash.peers)
     error = next(filter(None, errors), None)
     if error is None:

@@ -1,4 +1,4 @@
-"""Build the scenes of peers that crash, leave, join or return."""
+"""Write the captions that narrate how peers crash, leave, join or return."""
 
 from collections.abc import Iterator
 
@@ -37,11 +37,11 @@ class PeerScenes:
         self._main_crash = self._choose_main_crash()
 
     def _choose_main_crash(self) -> GroupChange | None:
-        """Choose the one crash that the story shows in full detail. Return None if no peer crashes.
+        """Choose the one crash to narrate in full detail. Return None if no peer crashes.
 
-        A *holder* is a peer with a copy of the key that the story follows. In order of preference:
+        A *holder* is a peer with a copy of the narrated key. In order of preference:
 
-        1. If an operation on that key gets no answer, the last crash of a holder before its end.
+        1. The last crash of a holder before an operation on that key ends without an answer.
         2. The first crash of a holder.
         3. The first crash of any peer.
         """
@@ -58,7 +58,7 @@ class PeerScenes:
         return next(iter([*of_holders, *crashes]), None)
 
     def crashed(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield the scene of a crash, and scenes of the other peers' reactions to it."""
+        """Yield captioned steps that narrate the crash `change` and the others' reactions."""
         story, peers, tick = self._story, change.peers, change.tick
         key = quote_names(story.key)
         before, after = story.values(tick), story.values(tick + 1)
@@ -109,7 +109,7 @@ class PeerScenes:
                 yield scene._replace(note=note, weight=NORMAL if is_main else weight)
 
     def _relisted(self, change: GroupChange) -> Iterator[Scene]:
-        """Yield a scene if a crashed peer is added to a member list again, once per story."""
+        """Yield a caption if a peer that crashed in `change` is listed again, once per run."""
         ticks = range(change.tick, self._reactions.end_of(change))
         found = [o for o in self._run.relistings if o.member in change.peers and o.tick in ticks]
         if not found or not self._story.is_new("relisted"):

@@ -1,4 +1,4 @@
-"""Build the scenes in which peers react to a crash or fault: they suspect, remove and copy."""
+"""Narrate how peers react to a crash or fault: they suspect and remove a peer, and copy keys."""
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
@@ -29,7 +29,7 @@ _MAX_IN_TITLE = 3
 
 
 class Reactions:
-    """Builds the scenes in which peers suspect or remove another peer, or copy a key."""
+    """Builds the captioned steps in which peers suspect or remove a peer, or copy a key."""
 
     def __init__(self, story: StoryContext) -> None:
         self._story, self._run = story, story.run
@@ -37,13 +37,10 @@ class Reactions:
     # --- when ------------------------------------------------------------------------------------
 
     def detection_times(self, change: GroupChange) -> tuple[int | None, int | None]:
-        """Return the times (suspected, removed) at which the group detected the peers of `change`.
+        """Return when all others suspect `change.peers`, and when all have removed them.
 
-        The first is when all other peers suspect them, and the second is when no peer lists them. A
-        time is None if that point is never reached.
-
-        In a large group, there may be no moment at which all others suspect a crashed peer. The
-        first time is then the moment with the most suspicions, provided that they are a majority.
+        `change` is a crash, leave or fault. A time is None if that point is never reached. If a
+        crashed peer is never suspected by all at once, the time of the largest majority is used.
         """
         suspected = removed = mostly = None
         greatest = 0.5
@@ -80,7 +77,7 @@ class Reactions:
         return min(ends, default=self._run.tick)
 
     def counts(self, change: GroupChange, time: int) -> list[ListingCounts]:
-        """Return how many other members list and suspect each peer of `change` at `time`."""
+        """For each peer in `change.peers`, count the members that list or suspect it at `time`."""
         found = []
         for peer in change.peers:
             known = [
@@ -94,7 +91,7 @@ class Reactions:
     # --- scenes ----------------------------------------------------------------------------------
 
     def suspected(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene in which the group suspects the peers of `change`. It ends at `time`."""
+        """Return a captioned step that shows the group suspecting `change.peers` at `time`."""
         counts = self.counts(change, time)
         others = counts[0].others
         all_ = {1: "the only other one suspects", 2: "both others suspect"}
@@ -133,7 +130,7 @@ class Reactions:
         return f" A peer that is silent for more than {count(t_fail, 'tick')} is suspected."
 
     def removed(self, change: GroupChange, time: int) -> Scene:
-        """Return the scene in which the group removes the peers of `change`. It ends at `time`."""
+        """Return a captioned step that shows the group removing `change.peers` by `time`."""
         peers, key = name_peers_again(change.peers), self._story.key
         replicas = self._run.replica_set(key, time)
         note, shown = f"The group continues without {pronoun(change.peers)}", change.peers
@@ -208,7 +205,7 @@ def ticks_after(since: int, time: int) -> str:
 
 
 def chapter_title(change: GroupChange) -> str:
-    """Return the title of the chapter about a crash or fault."""
+    """Return a heading such as "Crash of 2 and 5" for the captions about a crash or fault."""
     if change.fault:
         return f"{change.fault.name} {change.fault.label}".strip()
     return f"Crash of {short_list(change.peers)}"

@@ -24,11 +24,10 @@ _MAX_QUOTED = 2
 
 
 def said_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield scenes, at most `_MAX_SCENES`, for sentences that nodes reported with `Node.say`.
+    """Yield up to 12 captions that quote the sentences that users' nodes passed to `Node.say`.
 
-    Sentences that differ only in their numbers count as the same. The first occurrence of each
-    sentence has priority. Any remaining scenes go to repetitions after a crash, a fault or another
-    change of the group.
+    New sentences are preferred to repeated ones. Sentences that differ only in their numbers count
+    as repeats.
     """
     changes = [change.tick for change in story.run.changes]
     # The key is the sentence's form and the number of group changes before it.

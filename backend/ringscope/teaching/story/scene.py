@@ -69,8 +69,8 @@ class Scene(NamedTuple):
     def order(self) -> tuple[int, int]:
         """The key by which the scenes of a story are sorted: (time, rank among equal times).
 
-        The time is normally the scene's end. A scene that opens a chapter and shows no operation
-        uses its start. The ranks are: `Node.say` sentences, operations, other scenes, new chapters.
+        The time is `tick`, or `since` if the scene has a `chapter` heading and no operations. At
+        equal times, nodes' own sentences come first, then operations, and new headings last.
         """
         if self.is_said:
             return self.tick, -1
@@ -80,11 +80,11 @@ class Scene(NamedTuple):
 
 
 class StoryContext:
-    """The data that all scene builders of one story share, including the key that it follows.
+    """The data needed to narrate one run in captions.
 
     Attributes:
         run: The facts of the finished run.
-        key: The key that the story follows, or "" if the run has no operations.
+        key: The one key of the store that the captions focus on, or "" if there are no operations.
         key_history: (time, copies by peer) for each change of that key's copies.
         crowds: The operations of each tick in which many operations started.
         t_fail: The ticks of silence after which a peer is suspected, or 0 if unknown.
@@ -139,10 +139,10 @@ class StoryContext:
         return candidates[0].key if candidates else ""
 
     def is_followed(self, operation: OperationView) -> bool:
-        """Return whether the operation may get its own scene.
+        """Return whether the operation may get its own caption.
 
-        This is normally true. But in a large batch of operations that start in the same tick, it is
-        true only for writes of the key that the story follows.
+        If more than eight operations start in one tick, only the writes of `self.key` among them
+        may.
         """
         return operation.started not in self.crowds or (
             operation.key == self.key and operation.writes
@@ -159,7 +159,7 @@ class StoryContext:
         return {peer: copy.value for peer, copy in copies if copy.value is not None}
 
     def highlights(self, peers: Sequence[int] = ()) -> Highlights:
-        """Return highlights for the story's key, if it has one, and for the first few `peers`."""
+        """Return what the page should point out: the stored key `self.key`, and some `peers`."""
         key = [("key", self.key)] if self.key else []
         return (*key, *highlight_peers(peers))
 
@@ -171,7 +171,7 @@ class StoryContext:
 
 
 def highlight_peers(peers: Sequence[int]) -> Highlights:
-    """Return highlights for `peers`, limited to the first `NAMED` of them."""
+    """Return items such as `("peer", 3)` that make the page point out the first few `peers`."""
     return tuple(("peer", peer) for peer in peers[:NAMED])
 
 

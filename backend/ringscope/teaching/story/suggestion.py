@@ -1,4 +1,4 @@
-"""Choose the turning point of a story, and suggest actions that a viewer could try there."""
+"""Suggest actions, such as `HEAL`, that a viewer can try at a key moment of a narrated run."""
 
 from collections.abc import Sequence
 

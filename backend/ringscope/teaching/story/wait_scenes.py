@@ -13,9 +13,9 @@ _LASTING_TICKS = 20
 
 
 def wait_scenes(story: StoryContext) -> Iterator[Scene]:
-    """Yield a scene for each long wait of the store for missing peers, and for `FORGET` actions.
+    """Yield a caption for each long period in which the store is blocked by missing peers.
 
-    The `FORGET` actions of one tick share a scene.
+    Also yield one when an operator tells the store to go on without them (the `FORGET` action).
     """
     run = story.run
     changes = _progress_changes(run)

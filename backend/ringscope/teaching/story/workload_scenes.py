@@ -1,4 +1,4 @@
-"""Build the scenes of a workload's operations. Captions quote each request as it is written."""
+"""Write the captions that narrate a run's custom client requests (its workload) and answers."""
 
 from collections.abc import Iterable, Iterator
 

@@ -1,4 +1,4 @@
-"""Build the scenes of wrong answers, violated properties, and mistakes that cost a log points."""
+"""Write captions about wrong answers, violated properties and failed grading checks in a run."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -73,11 +73,12 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
 def with_wrong_scenes(
     story: StoryContext, scenes: Iterable[Scene], checks: Sequence[Check]
 ) -> Iterator[Scene]:
-    """Yield the `scenes` of client operations, plus scenes that explain what went wrong.
+    """Yield the captioned steps `scenes` of client operations, plus steps on what went wrong.
 
-    The ordinary scene of a wrong answer is dropped. The first few wrong answers, and those that
-    cost points, get an explaining scene instead. Other failed `checks` get a scene each. If no
-    answer is wrong, a violated property may get a scene too.
+    - The step of a wrong answer is dropped. The first three, and any that cost points, are
+      explained.
+    - A failed grading check gets its own step, unless it is about a wrong answer.
+    - If no answer is wrong, a violated property may get a step.
     """
     for scene in scenes:
         if len(scene.operations) != 1 or scene.operations[0].transaction not in story.wrong:
