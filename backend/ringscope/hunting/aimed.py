@@ -71,7 +71,7 @@ class AimedBuilder:
     def choose_victims(self, count: int) -> list[int]:
         """Choose up to `count` members to stop, but never all of them.
 
-        Three times out of four, the replicas of the key are chosen before other members.
+        Three times out of four, the replicas of `self.key` are chosen before other members.
         """
         first = self.sample(self.replicas, count) if self.randbelow(4) else []
         chosen = dict.fromkeys(first + self.sample(self.members, count))
@@ -144,10 +144,10 @@ class AimedBuilder:
         )))  # fmt: skip
 
     def disturb(self, before: Sequence[int]) -> None:
-        """Add a random network fault that hinders the key's move to its new replicas.
+        """Add random network faults that hinder the move of `self.key` to its new replicas.
 
-        The fault affects either all links, or links from the old replicas (`before`) to the current
-        replicas. One time in six, no fault is added.
+        They affect all links, or some links between the old replicas (`before`) and the current
+        replicas. Sometimes no fault is added.
         """
         match self.randbelow(6):
             case 0:
@@ -185,10 +185,10 @@ class AimedBuilder:
     def probe(
         self, count: int, ticks: int, via: Sequence[int | None] = (None,), kinds: Kinds = _PROBES
     ) -> None:
-        """Spread `count` client operations on the key over the next `ticks` ticks.
+        """Spread `count` client operations on `self.key` over the next `ticks` ticks.
 
-        Each has a random coordinator from `via` and a random kind from `kinds`. From tick
-        `faults_end` on, all operations are reads.
+        Each has a random coordinator from `via` and a random kind from `kinds`. Once the period for
+        faults is over, only reads are added.
         """
         for index in range(count):
             tick = self.now + 1 + (index * ticks + self.randbelow(ticks)) // count
@@ -213,9 +213,9 @@ def _crowd(builder: AimedBuilder) -> None:
 
 
 def _rejoin(builder: AimedBuilder) -> None:
-    """Stop some replicas, write the key to just a quorum, and then bring the replicas back.
+    """Add actions to `builder` that make replicas miss a write and then return.
 
-    This is done three times.
+    Three times over, some replicas stop, a write reaches just a quorum, and the replicas restart.
     """
     for _ in range(3):
         gone = builder.choose_victims(builder.choose((1, 1, 1, 2)))
@@ -361,10 +361,10 @@ def _outage(builder: AimedBuilder) -> None:
 
 
 def _severed(builder: AimedBuilder) -> None:
-    """Add a lasting network cut, in one of two ways.
+    """Add a long network cut to the scenario in `builder`, in one of two ways.
 
-    Either one link is cut permanently while the key's replicas change, or a replica is isolated and
-    then restarted.
+    Either a peer crashes, and a link of a replica is cut for the rest of the run. Or a replica is
+    cut off from all peers for a long time, and is restarted meanwhile.
     """
     if len(builder.members) < 3:
         return
@@ -401,9 +401,9 @@ def _severed(builder: AimedBuilder) -> None:
 
 
 def _haste(builder: AimedBuilder) -> None:
-    """Crash and restart replicas while writes are in progress.
+    """Add actions to `builder` that crash and restart replicas while writes are in progress.
 
-    Schedules of this class usually have a short operation timeout; see `schedules._vary_group`.
+    These scenarios usually get a short operation timeout too; see `schedules._vary_group`.
     """
     for _ in range(1 + builder.randbelow(3)):
         gone = builder.choose_victims(1 + builder.randbelow(2))

@@ -1,8 +1,8 @@
-"""Generate schedules for a student's C++ that stay within the course's assignment.
+"""Generate random test scenarios for a student's C++ that stay within the course's assignment.
 
-The only faults are crashes and lost messages, and the group keeps its full size. Clients start at
-tick 100, create each key once, and never use a key concurrently. The search tries other faults only
-if the user names them.
+The only generated faults are crashes and lost messages. No peer joins late or leaves. As in the
+course's tests, clients wait for the group to form, create each key once, and never use a key
+concurrently. Other faults are tried only if the user asks for them.
 """
 
 import re

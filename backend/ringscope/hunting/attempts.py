@@ -26,8 +26,8 @@ class Violated(NamedTuple):
     """A run that violated a guarantee, with the scenario and seed that reproduce it.
 
     Attributes:
-        number: The number of the schedule.
-        faults: The name of the schedule's fault class.
+        number: The index of the scenario among those that the search has generated.
+        faults: The kind of faults that it was generated with, such as "loss" or "crash".
         broken: The violation.
     """
 
@@ -78,7 +78,7 @@ def _count_checks(
 ) -> None:
     """Add the property `checks` of one run to the statistics in `reached`.
 
-    If `violation` is None, no violation was confirmed. A violated check then counts as not checked.
+    If `violation` is None, any violation in `checks` was a false alarm and counts as untested.
     """
     reached.checks.add_run(
         RunCheck(check.name) if check.is_violated and not violation else check for check in checks
@@ -97,10 +97,10 @@ def _draw(plan: SchedulePlan, number: int) -> Schedule | Swarm:
 def attempt(
     plan: SchedulePlan, number: int, promise: Collection[str], reached: Reached
 ) -> tuple[Schedule | Swarm, Violated | None]:
-    """Run schedule `number` of `plan`, and return the schedule and its violation, if any.
+    """Generate test scenario `number` of `plan`, run it, and return it with its violation or None.
 
     Statistics on what the run has tested are added to `reached`. `promise` names the properties
-    that must hold even under faults that normally excuse them.
+    that must hold even under extreme faults, such as the crash of all replicas.
     """
     drawn = _draw(plan, number)
     if isinstance(drawn, Schedule):
@@ -120,10 +120,10 @@ def attempt(
 def _confirm(
     plan: SchedulePlan, swarm: Swarm, number: int, promise: Collection[str], seen: Violation
 ) -> Violation | None:
-    """Check the violation `seen` by running it again, and return the violation to report.
+    """Repeat the finished run of `swarm`, to confirm its violation `seen`.
 
-    `swarm` is the schedule that chose its faults during the run and recorded them as a scenario.
-    Returns None if `seen` was a false alarm.
+    Returns the violation to report, or None for a false alarm. `promise` names the properties that
+    must hold even under extreme faults.
     """
     # The rerun takes precedence. If it passes, we report `seen`, and the finding is later marked as
     # not repeatable.

@@ -1,7 +1,7 @@
 """Choose the reads that are most likely to reveal a lost write.
 
-A schedule has too few operations to read every key at every peer. The audit therefore looks for the
-keys in the dicts of each node. This only selects the reads. Their answers are checked as usual.
+A test run has too few operations to read every key at every peer. So we look into the dicts in each
+node's attributes, and choose reads where a key is missing or has different values.
 """
 
 from collections.abc import Iterable, Iterator, Sequence

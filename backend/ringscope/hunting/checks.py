@@ -1,8 +1,8 @@
-"""Count, for each property, how many schedules of a search really checked it.
+"""Count how many runs of a failure search have really tested each property.
 
-A search without a finding means little if liveness was never due, or if most schedules were outside
-the node's fault model. A search therefore reports these counts, and does not pass if an essential
-property was never checked.
+A search that finds no bug proves little if its runs could not have shown one. For example, they may
+all have ended before the peers had to recover. A search therefore reports these counts, and does
+not pass if an essential property was never tested.
 """
 
 from collections import Counter
@@ -32,15 +32,15 @@ _PAUSE_WARNING = (
 
 
 class RunCheck(NamedTuple):
-    """Whether one run checked one property, and with what result.
+    """Whether one run tested one property, and with what result.
 
     Attributes:
         name: The name of the property.
         is_checked: Whether the run violated the property or could have violated it.
-        is_violated: Whether the run violated the property, with no exemption.
-        skipped_for: Why the run does not count in full, as a key of `REASONS` or `TOO_HARD`.
+        is_violated: Whether the run had a violation that the peers are to blame for.
+        skipped_for: The name of the reason why checking stopped, such as "too-hard", or "".
         lack: If the run gave the property nothing to check, a sentence that says what was missing.
-        due: For a liveness property, the record of whether the run reached the deadline.
+        due: For a liveness property, whether the run was fault-free for long enough to test it.
     """
 
     name: str
@@ -114,14 +114,14 @@ class CheckCounter:
 
 
 class PropertyCheck(msgspec.Struct, frozen=True):
-    """How often a search checked the property `name`.
+    """How many runs of a failure search have tested the property `name`.
 
     Attributes:
-        checked: The number of schedules that violated the property or could have violated it. For
-            liveness, these are the schedules that stayed free of faults until the deadline.
-        violated: The number of schedules that violated the property.
-        skipped: For each reason, the number of schedules that do not count in full. Most reasons
-            mean that the schedule was outside the fault model.
+        checked: The number of runs that violated the property or could have violated it. For
+            liveness, these are the runs that left the peers enough time to recover.
+        violated: The number of runs that violated the property.
+        skipped: By reason, the number of runs in which the check was skipped or stopped early. The
+            usual reason is that the run had worse faults than the peers must survive.
         text: The same in sentences, with any warnings and with advice on how to check more.
     """
 
@@ -155,13 +155,10 @@ def summarize_checks(
 
 
 def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> list[str]:
-    """Return the properties that keep a search from passing because they were never checked.
+    """Return the properties in `required` that no run has tested, so the search proves too little.
 
-    These are normally the unchecked properties in `required`, with two exceptions:
-
-    - A check of consistency also counts for durability and convergence.
-    - If the search checked at most that the code raises no exception, all unchecked properties
-      are returned.
+    If consistency was tested, durability and convergence count as tested too. If nothing was tested
+    beyond "no exception was raised", the result also has the untested ones outside `required`.
     """
     never = [check.name for check in checks if not check.checked]
     checked = {check.name for check in checks if check.checked}
@@ -187,7 +184,7 @@ def _describe_counts(name: str, counts: _Counts, schedules: int) -> str:
 
 
 def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> Iterator[str]:
-    """Yield the warnings for the property `name`, and advice on checking it in more schedules."""
+    """Yield hints for the report on property `name`, such as how to test it in more runs."""
     profile = profile_of(scenario)
     if counts.relapsed:
         yield (

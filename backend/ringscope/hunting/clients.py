@@ -1,10 +1,9 @@
-"""Generate the client operations of a swarm schedule while its run is in progress.
+"""Generate client operations during a run of the failure search, in reaction to the run.
 
 Operations come from four sources:
 
 - Random bursts provide the background load.
-- An *errand* is a client that retries until it has an answer to its read and enough confirmed
-  writes.
+- An *errand* is a client that retries its operations, until enough of them have succeeded.
 - Follow-up reads check a result through other peers as soon as it is confirmed.
 - Final operations check the data and the progress of the peers after the faults have ended.
 """
@@ -67,7 +66,7 @@ class _Errand:
 
 
 class Clients:
-    """Injects the client operations of a swarm schedule into a running cluster.
+    """Injects random client operations into a running cluster, in reaction to the run.
 
     Args:
         scenario: The scenario that the search started from.
@@ -75,12 +74,12 @@ class Clients:
         operations: The maximum number of operations to inject.
 
     Attributes:
-        absent: For each peer that the nemesis crashed or paused, the tick at which it is back.
-        cut_off: For each peer whose links the nemesis blocked, the tick at which the block ends.
+        absent: For each peer that was crashed or paused, the tick at which it is back.
+        cut_off: For each peer whose links were blocked, the tick at which the block ends.
         leaders: The peers that currently seem to lead, or None if no leader role is known.
         servers: The peers with a fixed special job, such as a configuration master.
         asked: The peers that received an operation in the last tick.
-        served: The peer that completed an errand in the last tick, as a list of at most one.
+        served: `[peer]` if the client of `send_errand` has just finished at `peer`, else empty.
     """
 
     def __init__(
@@ -137,7 +136,10 @@ class Clients:
         self._missing: set[str] = set()  # Keys that the peers reported as absent.
 
     def apply_tactic(self, tactic: Tactic, triggers: Triggers, until: int) -> None:
-        """Use the client settings of `tactic`, and spread random operations up to tick `until`."""
+        """Configure the clients, and spread their random operations over the ticks up to `until`.
+
+        `tactic` is the plan for this run. `triggers` describes the protocol under test.
+        """
         self._checks, self._eager = tactic.checks, tactic.eager
         self._audits, self._regroups = tactic.audits, tactic.regroups
         self.servers = [self._last_peers[index] for index in triggers.servers]
@@ -152,7 +154,7 @@ class Clients:
         self._peers = [other for other in self._peers if other != peer] or self._peers
 
     def give_up_on(self, peer: int) -> None:
-        """Exclude `peer` from the final operations, because it will not restart."""
+        """Exclude `peer`, which will not restart, from the operations at the end of the run."""
         self._last_peers = [other for other in self._last_peers if other != peer]
 
     def is_available(self, peer: int) -> bool:
@@ -165,10 +167,10 @@ class Clients:
         self._planned[tick].append((peer, writes))
 
     def probe_early(self, peer: int, has_restarted: bool = False) -> None:
-        """Try to reach a new leader or a restarted peer with an operation before it is ready.
+        """Try to send an operation to a new leader or a restarted peer before it is ready.
 
-        The tactic's `eager` is the probability of sending a new operation. Otherwise a new leader
-        gets the next attempt of the retrying client, if that client may use `peer`.
+        `Tactic.eager` is the chance of a new operation. If none is sent, a client that is retrying
+        an operation may be redirected to the new leader.
         """
         now = self._cluster.tick
         if self._eager and self._dice.chance(self._eager):
@@ -179,16 +181,16 @@ class Clients:
     def probe_returning(self, peer: int) -> None:
         """Schedule two operations through a peer that is catching up after being unreachable.
 
-        This happens only if the tactic enables early operations with `Tactic.eager`.
+        This does nothing if the setting `Tactic.eager` is 0.
         """
         for _ in range(2 if self._eager else 0):
             self.plan(self._cluster.tick + 1 + self._dice.randbelow(self._dice.ticks(12)), peer)
 
     def send_errand(self, peers: Sequence[int], writes: int, reads_first: bool) -> None:
-        """Start a client that retries through `peers` until it has `writes` confirmed writes.
+        """Start a client that keeps sending writes to any of `peers`, until `writes` succeed.
 
-        With `reads_first`, the client first retries a read until it is answered. It replaces any
-        earlier retrying client.
+        With `reads_first`, it first repeats a read until that is answered. Only one such client
+        exists at a time, so this call stops the previous one.
         """
         reads_first = reads_first and bool(self._keys)
         errand = _Errand(peers, writes, reads_first, self._cluster.tick, self._transaction)
@@ -196,7 +198,7 @@ class Clients:
 
     @property
     def has_errand(self) -> bool:
-        """Whether a retrying client is still at work, and more operations may be injected."""
+        """Whether the client started by `send_errand` is unfinished and has operations left."""
         return self._errand is not None and self._left > self._closing
 
     def inject_due(self) -> None:
@@ -238,7 +240,7 @@ class Clients:
                 self.plan(now + later, peer, writes=True)
 
     def observe(self, events: Sequence[AnyEvent]) -> None:
-        """React to the last tick's answers: advance the retrying client, and read keys back."""
+        """React to the answers in the last tick's `events` with follow-up reads and retries."""
         self.asked = []
         for event in events:
             if type(event) is OperationStarted:
@@ -281,7 +283,7 @@ class Clients:
         return [*islice(doubtful_reads(nodes, keys, replicas), most * self._audits)]
 
     def _cut_off_leaders_first(self) -> list[int]:
-        """Return the peers that are cut off, leaders first, since they may still answer reads."""
+        """Return the peers with blocked links. Leaders come first, as they may give stale reads."""
         return sorted(self._cut_off(), key=lambda peer: peer not in (self.leaders or ()))
 
     def _cut_off(self) -> list[int]:
@@ -327,10 +329,10 @@ class Clients:
         return drawn
 
     def _draw_change(self, draws: Draws, key: str, peer: int) -> Request | None:
-        """Draw a request that may add or remove a group member, or return None if none is found.
+        """Return a random request through `peer` that may add or remove a group member.
 
-        The request is sent through `peer`, and usually names a peer that is cut off from `peer`. If
-        both sides of a cut remove each other, two quorums can form.
+        It usually names a peer that is cut off from `peer`, because two quorums can form if both
+        sides remove each other. Returns None if several random tries give no such request.
         """
         cut_off, group = {*self._cut_off()}, {*self._last_peers}
         other_side = group - cut_off if peer in cut_off else cut_off
@@ -342,7 +344,7 @@ class Clients:
         return None
 
     def _sample(self, count: int) -> list[Request]:
-        """Draw `count` workload requests for the newest key. Without a workload, return []."""
+        """Return `count` random requests of the kinds that the user has defined, or [] if none."""
         draws, key, peers = self._draws, self._keys[-1] if self._keys else "k0", self._last_peers
         return [draws.draw(0, self._dice.choose(peers), key) for _ in range(count)] if draws else []
 
@@ -358,11 +360,11 @@ class Clients:
         return sorted({request.kind for request in writes} - others) if others else []
 
     def probes(self) -> list[ClientOperation]:
-        """Return sample operations, one of each kind, to check that the peers still answer.
+        """Return random operations, one of each kind, to check that the peers still answer.
 
-        They replace the final reads for a workload that has no read. The list is empty for other
-        peers, or if too few operations are left. Run the operations one at a time, because
-        concurrent writes may legitimately abort each other.
+        This is for nodes that have no read operation. The list is empty if they have one, or if the
+        limit on operations would be exceeded. Run the operations one at a time, because concurrent
+        writes may abort each other.
         """
         if self._read("k0", 1) or not self._last_peers:
             return []
@@ -374,11 +376,11 @@ class Clients:
     def last_writes(self, most: int) -> list[ClientOperation]:
         """Return one write through each running peer, to check that the peers still accept writes.
 
-        All writes use the same key. A new key exposes peers that refuse everything, and a used key
-        exposes a lock that was never released.
+        One key is chosen for all these writes. It is either new, to expose peers that refuse
+        everything, or old, to expose a lock that was never released.
 
-        In some protocols only one peer answers, so the check needs all peers. The list is therefore
-        empty if more than `most` peers are running, or if too few operations are left.
+        In some protocols only one peer answers, so the check needs all peers. The list is empty if
+        that would take more than `most` writes, or exceed the limit on operations.
         """
         dice, peers = self._dice, [*filter(self.is_available, self._last_peers)]
         if not 0 < len(peers) <= min(most, self._left):
@@ -397,7 +399,7 @@ class Clients:
         return writes
 
     def probe(self, operation: ClientOperation) -> None:
-        """Inject an operation from `probes` or `last_writes` now, if its coordinator is running."""
+        """Inject `operation` in the current tick, unless its coordinator is down or paused."""
         if operation.via and self.is_available(operation.via):
             self._inject(operation.replace(tick=self._cluster.tick))
 
@@ -407,9 +409,8 @@ class Clients:
         If the peers support no reads, random other operations are injected instead.
 
         Args:
-            is_due: Whether the run has been fault-free for so long that the peers must answer. All
-                reads then use one key, because progress is violated only if all reads of a key go
-                unanswered.
+            is_due: Whether the peers have had enough time to recover. If so, all reads use the same
+                key, because repeated timeouts on one key can prove a lack of progress.
         """
         peers = self._dice.sample(self._last_peers, self._closing)
         doubts = self._doubts([*self._confirmed], peers, _MAX_AUDIT_READS)

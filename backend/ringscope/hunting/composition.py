@@ -1,9 +1,9 @@
 """Compose a random plan of faults (a `Tactic`) from two to four phases, each with one fault.
 
 Replication relies on two facts: any two quorums share a peer, and that peer remembers what it
-stored. The weights here are chosen to test both. Each phase forces a different quorum, either after
-the previous quorum has done its work or in the middle of it. Meanwhile the shared peers may reboot,
-and old messages may arrive again.
+stored. These plans test both. Each fault typically cuts off other peers than the last one, so that
+a different quorum has to take over. Meanwhile the peers in both quorums may reboot, and old
+messages may arrive again.
 """
 
 from collections.abc import Mapping
@@ -50,8 +50,8 @@ def compose_tactic(dice: Dice, triggers: Triggers, *, always_reboots: bool = Fal
 
     Args:
         triggers: What trial runs have revealed about the protocol, such as whether it has a leader.
-        always_reboots: Whether each lasting fault also reboots peers that it does not target. These
-            are usually the peers that the old and the new quorum share.
+        always_reboots: Whether to reboot other peers each time that some are cut off or stopped.
+            This tests whether the remaining quorum remembers its data.
     """
     return _Composer(dice, triggers, always_reboots).tactic()
 
@@ -59,8 +59,8 @@ def compose_tactic(dice: Dice, triggers: Triggers, *, always_reboots: bool = Fal
 class _Composer:
     """Builds one random `Tactic`, which is a plan of faults.
 
-    The constructor picks a few features, such as a kind of fault, and all phases use only those.
-    With all features available, nearly every tactic would have two that cancel each other.
+    The constructor restricts the plan to a few random options, such as one kind of network fault.
+    If a plan mixed all options, its faults would often hide each other's effects.
     """
 
     def __init__(self, dice: Dice, triggers: Triggers, always_reboots: bool) -> None:

@@ -39,8 +39,8 @@ class Confinement:
     """Weakens or rejects the faults of one run that the peers' declared assumptions forbid.
 
     For example, if the peers assume that no message is lost, a cut link only holds messages back.
-    Faults must be passed in order of time. If there are no assumptions and no limits on crashes,
-    all faults are accepted and no random numbers are drawn.
+    Faults must be passed in order of time. Without assumptions or limits, nothing is changed and no
+    random numbers are drawn. The two limits below ignore faults that name no peer, such as `CHURN`.
 
     Args:
         limits_lost_state: Whether to crash at most `max_lost_peers` different peers. This is meant
@@ -107,9 +107,9 @@ class Confinement:
                     yield Clog(tick, LinkSet((source,), (target,)), until)
 
     def admit(self, fault: Fault) -> Fault | None:
-        """Return `fault` or a weaker version that the assumptions allow, or None if there is none.
+        """Return `fault` if the peers are designed for it. Otherwise weaken it, or return None.
 
-        The returned fault is recorded, and counts towards the limits for later faults.
+        The result is recorded, since it affects later faults. For example, crashes may be limited.
         """
         if self._is_unrestricted:
             return fault
@@ -137,9 +137,9 @@ class Confinement:
         return not is_too_many and peer not in self._assumed.reliable
 
     def _weaken(self, fault: LastingFault) -> LastingFault | None:
-        """Return `fault`, weakened as far as the assumptions require, or None if that fails.
+        """Return a form of `fault` that the peers are designed for, or None if there is none.
 
-        Other faults that are active at the same time are not considered.
+        For example, a long delay is shortened. Other active faults are not considered.
         """
         assumed = self._assumed
         if isinstance(fault, Cut) and not assumed.loss:

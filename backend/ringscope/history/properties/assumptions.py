@@ -41,11 +41,10 @@ class AssumptionWatcher(BreachTracker):
         return Verdict("open", text, kind="outside")
 
     def exempt_after_breach(self, verdict: Verdict, last: Verdict | None) -> Verdict:
-        """Turn a new violation into an "open" verdict if the run broke the node's assumptions.
+        """Turn a new violation into an undecided verdict if the run broke the node's assumptions.
 
-        Any other `verdict` is returned unchanged. `last` is the property's previous verdict, which
-        shows whether the violation is new. An error in the workload's own code always remains a
-        violation.
+        `last` is the property's previous verdict, which shows whether the violation is new. Other
+        verdicts are returned unchanged, and so is an error in the code that checks the answers.
         """
         is_new = verdict.standing == "violated" and not (last and last.standing == "violated")
         if not (is_new and self.breaches) or verdict.kind == "workload-error":

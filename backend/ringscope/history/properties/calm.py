@@ -1,15 +1,15 @@
 """Decide by when a user's nodes must have recovered, without knowing their protocol.
 
-No protocol makes progress under every fault, so liveness is only required in a *fault-free period*
-(`calm` in names): no fault is active, delayed messages have arrived, and no more peers are down
-than the node `tolerates`. A property is *due* once that period has lasted for `recovery_ticks`.
+No protocol makes progress under every fault, so the nodes get time to recover in a *calm* period.
+In such a period no fault is active, delayed messages have arrived, and no more peers are down than
+the node `tolerates`. A property is *due* (must hold) after `recovery_ticks` calm ticks.
 
-To get a verdict on all liveness properties, a run has to end like this:
+To test the liveness properties, end a run like this:
 
-1. Every fault ends, and every peer that is down starts again.
-2. Nothing happens, not even an operation, for `recovery_ticks` + 1 ticks.
-3. Each key is read, or else written, through several peers, since one of them may be unlucky.
-4. `OPERATION_TIMEOUT` + 1 more ticks pass.
+1. End every fault, and restart the peers that are down.
+2. Do nothing, not even an operation, for `recovery_ticks` + 1 ticks.
+3. Read each key, or write it if there are no reads. Use several peers, since one may not answer.
+4. Wait for `OPERATION_TIMEOUT` + 1 more ticks.
 """
 
 from math import inf
@@ -124,11 +124,10 @@ class CalmProperty(Property):
         return DueRecord(self._was_due, self._was_due_with_peer_down)
 
     def verdict_on(self, now: int, problem: Verdict, since: int) -> Verdict:
-        """Return `problem` as an "open" verdict, or as "violated" if the time for recovery is over.
+        """Return `problem` as "violated" if the nodes had enough time to fix it, else as undecided.
 
-        That time starts when the last fault is over, but not before tick `since`. It does not run
-        while a fault is active. This also sets `open_until`, so that the property is checked again
-        in time.
+        They get `patience` fault-free ticks, counted from tick `since` at the earliest. This method
+        also schedules the next check of the property for that deadline.
         """
         if unrest := self.why_not_due():
             self.open_until = self.context.scenario.ticks
@@ -140,7 +139,7 @@ class CalmProperty(Property):
 class QuietProperty(CalmProperty):
     """A property that must hold only after a period without faults and client operations.
 
-    A subclass calls `restart_time` for each operation that should restart the recovery time.
+    A subclass calls `restart_time` for each client operation that should begin this period again.
     """
 
     def __init__(self, context: PropertyContext) -> None:
@@ -155,7 +154,7 @@ class QuietProperty(CalmProperty):
             self._begin_period(event.tick)
 
     def restart_time(self, now: int) -> None:
-        """Restart the recovery time because of a client operation in tick `now`."""
+        """Move the deadline of the property, so that its waiting time counts from tick `now`."""
         self.last_operation = now
         self._begin_period(now)
 

@@ -31,11 +31,11 @@ from ringscope.phrasing import join_words, peer_set, verb, were_checked
 class Convergence(QuietProperty):
     """When faults and writes have been over for long enough, all copies of a key are equal.
 
-    If the node uses the ring, the key's replica set must hold the key. Otherwise a peer must hold
-    the key only if it once had it, or if it answered a request for it without asking other peers.
+    If the node uses the ring, the key's replicas are compared. Otherwise we compare the running
+    peers that once had the key, or that answered a request for it at once.
 
-    With `Recovery.is_strict`, the copies also have to stay equal. A node may write or delete a key
-    without a client request, so a value that the key has never had before counts as a write.
+    With `Recovery.is_strict`, the copies must also stay equal. They may differ for a while when a
+    new value appears, because a node may change a key on its own.
     """
 
     events = (
@@ -124,9 +124,9 @@ class Convergence(QuietProperty):
         return len(self._equal) + len(self._differing)
 
     def _check_relapse(self, now: int, key: str) -> None:
-        """Record a violation if the copies of `key` differ again after the time for recovery.
+        """Record a violation if the copies of `key` differ again, long after any fault or write.
 
-        This applies only if the node must stay recovered (`Recovery.is_strict`).
+        Call this when equal copies begin to differ. It has no effect without `Recovery.is_strict`.
         """
         since = max(self._changes.last_change(key), self.calm_since())
         if self.recovery.is_strict and not self._is_final and now >= self.due_from(since):

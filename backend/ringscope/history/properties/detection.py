@@ -32,9 +32,9 @@ class _Crash:
 class Detection(Property):
     """A crashed peer is gone from one list, and from all, within the stated times.
 
-    The user's code states two time limits: one for the first removal from a member list, and one
-    for the last. A missed limit remains a violation, even if the lists become correct later. A
-    limit does not apply if the crashed peer restarts before it.
+    The user's code declares two time limits. For example, some peer must remove a crashed peer from
+    its member list within 10 ticks, and all peers must do so within 30. A missed limit stays a
+    violation. A limit does not apply if the crashed peer restarts before it.
     """
 
     events = (MembersJoined, MembersRemoved, *DISTURBANCES)

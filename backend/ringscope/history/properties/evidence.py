@@ -1,4 +1,4 @@
-"""Decide whether a run has checked enough to count as a success."""
+"""Find the properties that a run has not tested, although it must test them in order to pass."""
 
 from collections.abc import Sequence
 
@@ -14,12 +14,11 @@ def lacking_evidence(
 ) -> list[PropertySummary]:
     """Return the properties that the run must test in order to pass, but has left unchecked.
 
-    Not every property is required. For example, a run without keys cannot test durability. These
-    are required:
+    A run must test the user's invariants and liveness conditions. It must also test consistency if
+    it has clients, unless they only write and the property "replicas" holds.
 
-    - The user's invariants and liveness conditions.
-    - Consistency, if clients read. If they only write, it is enough that `replicas` holds.
-    - Every property, if none holds other than "the code raises no exception".
+    Other properties are optional. For example, a run without keys cannot test durability. But if
+    the run shows nothing beyond "no exception was raised", they are returned too.
 
     An invariant whose inputs never changed is not returned. It may state that something never
     happens, and then correct code cannot exercise it.

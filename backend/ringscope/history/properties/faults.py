@@ -1,6 +1,6 @@
 """Report the faults that never took effect and the operations that never began.
 
-A run with such a line has not tested what the scenario's author intended.
+If there are any, the run has not tested what the scenario's author intended.
 """
 
 from collections import defaultdict

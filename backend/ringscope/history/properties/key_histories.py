@@ -37,7 +37,7 @@ class Disturbance(msgspec.Struct, frozen=True, gc=False):
         title: A short label, such as "peer 3 is down".
         says: A longer description, as a clause.
         does: The kind of effect, which decides how the period is drawn.
-        peer: The only affected peer, or null if the disturbance affects messages.
+        peer: The affected peer, if any. It is null for a network fault.
         since: The first tick of the period.
         until: The tick after the last one, or null while the period lasts.
     """
@@ -89,11 +89,11 @@ class KeyVerdict(msgspec.Struct, frozen=True, gc=False):
     Attributes:
         operations: The number of operations.
         standing: The status. It is "open" if the check is too expensive, or no answer was checked.
-        since: The tick of the first result that no order explains, or in which checking stopped.
-        misplaced: The transactions that contradict each other. The last one does not fit `order`.
-        order: Transactions in a sequential order that explains all results, or as many as possible.
-        wrong: The transactions with a wrong answer, at most 25. For a key of the built-in store
-            with more than 100 operations, only the first is listed.
+        since: The tick in which the check found the first wrong answer, or gave up. Otherwise null.
+        misplaced: The operations that the first wrong answer contradicts, then its own operation.
+        order: Operation numbers in a sequential order that explains the correct answers.
+        wrong: The numbers of the operations with a wrong answer, at most 25. For a key of the
+            built-in store with more than 100 operations, only the first is listed.
         checked: The number of checked answers, or null after a wrong answer or a stopped check.
     """
 
@@ -192,7 +192,7 @@ class KeyHistoryBuilder:
         return KeyHistories(tick, verdicts[:most], more, disturbances(self._incidents, tick))
 
     def _verdict(self, key: str, tick: int) -> KeyVerdict | None:
-        """Return the verdict on `key` before `tick`, or None if it had no operations by then."""
+        """Check the operations on `key` before `tick` for consistency. Return None without any."""
         if self._answers:
             return _workload_verdict(self._answers, key, tick)
         calls = self._calls[key].values()
@@ -255,6 +255,6 @@ def _verdict(key: str, calls: Sequence[Call]) -> KeyVerdict:
 
 
 def _count_checked(calls: Sequence[Call]) -> int:
-    """Return the number of answers after the first successful write."""
+    """Count the answered calls after the first successful write. Earlier ones test nothing."""
     answered = sorted((call for call in calls if call.answered), key=lambda call: call.ended or 0)
     return len([*dropwhile(lambda call: call.observes, answered)][1:])

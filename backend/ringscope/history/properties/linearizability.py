@@ -41,13 +41,12 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
     """The result of checking the calls on one key for linearizability.
 
     Attributes:
-        order: Transactions in a sequential order that explains all results, or as many as possible.
-        misplaced: The transactions that contradict each other, or empty if none do.
+        order: Transactions in a sequential order that explains the results up to any contradiction.
+            It is empty if the check gave up.
+        misplaced: The transactions that contradict each other, or empty if none were found.
         text: The verdict in a sentence.
-        since: The tick in which the check found a contradiction or gave up. None if the calls are
-            linearizable.
-        reason: Why the last misplaced call is wrong, or "" if there is no explanation beyond
-            `text`.
+        since: The tick in which the check found a contradiction or gave up. Otherwise None.
+        reason: Why the last misplaced call is wrong, or "" if `text` is the only explanation.
     """
 
     key: str
@@ -86,7 +85,7 @@ class LinearizabilityMonitor:
         self._operations: dict[int, Operation] = {}
 
     def add_call(self, call: Call) -> None:
-        """Add a call that has started or ended. A call may be added at its start and at its end."""
+        """Add a client operation. If it is still running, add it again when it has ended."""
         if call.transaction not in self._calls:
             self._is_plain &= call.rule.is_plain
             self._new.append((call.started, False, call.transaction))
@@ -98,7 +97,7 @@ class LinearizabilityMonitor:
             self._sequence.append(call.transaction)
 
     def contradiction(self, now: int | None = None) -> Contradiction | None:
-        """Return the first contradiction among the calls added so far, if there is one.
+        """Return the first contradiction among the calls so far, or None. It is returned only once.
 
         Args:
             now: Ignored. Programs for release 0.11 pass the current tick.
@@ -166,11 +165,10 @@ def check_history(key: str, calls: Sequence[Call]) -> LinearizabilityResult:
 
 
 def _replay(calls: Sequence[Call]) -> tuple[tuple[int, ...], Call | None]:
-    """Return the longest valid order found for `calls`, and the first call that does not fit it.
+    """Order `calls` sequentially, and stop at the first call whose result does not fit.
 
-    The order consists of transaction numbers. The call is None if all fit or the check gives up.
-    Writes that are refused later are ignored from the start, so reading their value is wrong at
-    once.
+    Returns the transaction numbers in that order, and the call. The call is None if all fit or the
+    check gives up. A failed write cannot explain a read, even one that ended before the failure.
     """
     checker, operations = Linearizable(STORE_MODEL), {call: call.as_operation() for call in calls}
     moments = [(call.started, False, call.transaction, call) for call in calls if not call.observes]
@@ -205,7 +203,7 @@ class _KeyState(NamedTuple):
     value: str | None = None
 
     def met_by(self, state: "_KeyState") -> bool:
-        """Return whether `state` is compatible with this state."""
+        """Return whether the two states may be the same. An unknown value matches any value."""
         same = None in (self.value, state.value) or self.value == state.value
         return self.exists == state.exists and same
 
@@ -319,9 +317,9 @@ def _cannot_follow(calls: Sequence[Call], first: Call, then: Call) -> bool:
 
 
 def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
-    """Return a few of the `calls` whose results are enough for a contradiction.
+    """Reduce `calls`, which are not linearizable, to a few whose results contradict each other.
 
-    The contradiction remains whether or not the omitted calls took effect.
+    The other calls cannot resolve that contradiction, whether they took effect or not.
     """
     history = [call.as_operation() for call in sorted(calls, key=lambda call: call.started)]
     must = {call.transaction: call for call in calls if call.answered}

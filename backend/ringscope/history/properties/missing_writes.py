@@ -1,12 +1,11 @@
 """Track acknowledged writes that no running peer has, and decide when they are lost for good.
 
-A write is safe if some copy *covers* it. A copy covers a write W if it has the value of W, or of a
-write that may be ordered after W, which is any write that had not ended when W began. A write
-without an answer never ends. Versions are ignored, because a wrong clock can give an earlier write
-the greater version, and a repair gives an old value a new version.
+A write W is safe if some copy *covers* it: the copy has the value of W or of a later write. Any
+write that had not ended when W began counts as later. A write without an answer never ends.
 
-Only the acknowledged write that began last is tracked for each key, because a copy that covers it
-also covers all the others.
+Versions are ignored. A wrong clock can give an earlier write the greater version, and a repair
+gives an old value a new version. For each key, we track the acknowledged write that began last,
+because a copy that covers it also covers the others.
 """
 
 from collections import defaultdict
@@ -49,9 +48,9 @@ class MissingWrite:
 
     Attributes:
         since: The tick in which the write went missing.
-        last_transaction: The last operation begun by then. A later one cannot restore the write.
-        in_memory_until: The last tick in which a coordinator may still hold the value, if no fault
-            delays its messages.
+        last_transaction: The number of the newest operation in that tick. Later operations cannot
+            have seen the write, so they cannot bring it back.
+        in_memory_until: The last tick in which a coordinator may hold the value, without delays.
         disks: The crashed peers that have, or may have, the write on their disks.
         gone: The tick since which no disk has had the write, or None while a disk has it.
     """
@@ -99,14 +98,14 @@ class MissingWriteTracker:
 
     Attributes:
         on_disks: By key, the missing writes that a crashed peer has, or may have, on its disk.
-        in_doubt: By key, the missing writes that are on no disk, but may still come back.
+        in_doubt: By key, the missing writes that may still be in a message or in a peer's log.
         lost: By key, the missing writes that cannot come back.
         next_loss: The next tick in which a write in doubt becomes lost, if nothing else happens.
         may_hide: Whether the peers run a user's code, which can keep a write where no event shows
             it, such as in a log or on disk.
         count: The number of acknowledged writes that are tracked.
-        unstored: The first write that a user's code acknowledged before it was in any node's
-            `store`. Such writes are not tracked, because they may be either lost or safe in a log.
+        unstored: The first write that was acknowledged while no peer had it in its `store`. Such
+            writes are not tracked, because a user's code may keep them safe in a log.
     """
 
     def __init__(self, faults: Disturbances) -> None:
@@ -135,7 +134,7 @@ class MissingWriteTracker:
 
     @property
     def are_safe(self) -> bool:
-        """Whether no write is missing, and nothing has happened that `update` needs to check."""
+        """Whether each acknowledged write is known to be on a running peer, without a new check."""
         return not (self._changed or self.on_disks or self.in_doubt or self.lost)
 
     @property
@@ -200,9 +199,9 @@ class MissingWriteTracker:
         return not has_copy and state.deleted >= started and state.covers(None, started)
 
     def _possible_holders(self, missing: MissingWrite) -> list[int]:
-        """Return the crashed peers whose disks may hold the `missing` write in an unknown form.
+        """Return the crashed peers that may have saved the `missing` write in a log on their disks.
 
-        A user's code can keep a write outside its `store` attribute, for example in a log.
+        We cannot see such a log, so any peer that was running at the right time counts.
         """
         if not (self.may_hide and self._has_disks):
             return []
@@ -216,10 +215,10 @@ class MissingWriteTracker:
         ]
 
     def _last_chance(self, now: int, since: int, in_memory_until: int) -> float:
-        """Return the last tick in which a missing write that is on no disk can still come back.
+        """Return the tick at which a write that no peer stores counts as lost for good.
 
-        The write went missing in tick `since`. A coordinator may hold it until tick
-        `in_memory_until`. The result is infinite if there is no limit yet.
+        Until then, a late message may restore it. The last copy vanished in tick `since`, and a
+        coordinator may remember the value until `in_memory_until`. Infinity means "keep waiting".
         """
         faults = self._faults
         incidents = faults.faults_in_force(0, now)

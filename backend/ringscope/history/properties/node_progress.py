@@ -1,14 +1,12 @@
-"""The progress property for users' nodes, whose protocol is unknown.
+"""The progress property for users' nodes: clients get answers once the faults are over.
 
-A single timeout proves little, because writers may abort each other and a request may have to wait,
-for example for a lock. So progress is violated only if a whole group of operations is *starved* of
-answers after the recovery time: those on one key, those through one peer, or all writes. It is also
-violated if a kind of operation that need not wait has never been answered. A request that may wait
-needs an answer only while the model can grant it (see `waiters`).
+A single timeout proves little, because writers may abort each other. So we look for a group of
+operations that is *starved* of answers: those on one key, those through one peer, all writes, or
+one kind of operation. A request that may wait, for example for a lock, needs an answer only when it
+could be granted (see `waiters`).
 
-A refusal counts as an answer, and consistency checks whether it is right. If the node is not
-checked for consistency, progress is also violated when every peer refuses a write that must be
-valid.
+A refusal counts as an answer. Wrong refusals are normally left to the consistency property. If the
+node lacks that property, `_Refusals` looks for peers that refuse a write to an unused key.
 """
 
 from collections import Counter, defaultdict
@@ -45,10 +43,10 @@ _STARVING_TIMEOUTS = 3
 
 
 class _Silence(NamedTuple):
-    """The unexplained timeouts in a group of operations since that group's last answer.
+    """The operations that have timed out in one group, such as on one key, since its last answer.
 
-    A group is, for example, all operations on one key. `overdue` has all these timeouts. `alone`
-    has those during which no other write to the same key was running.
+    `overdue` has those that should have got an answer. `alone` has the part of `overdue` that did
+    not compete with a write to the same key.
     """
 
     overdue: list[OperationStarted]
@@ -56,13 +54,12 @@ class _Silence(NamedTuple):
 
 
 class _Refusals:
-    """Finds peers that wrongly refuse the first write to a key.
+    """Finds peers that refuse a write to an unused key, although such a write has worked before.
 
-    Such a refusal is wrong if the same kind of write once succeeded as the first write to a key.
+    For example, a create of key "a" has succeeded, but a create of the new key "b" is refused.
 
     Attributes:
-        peers: The peers that have refused wrongly after the time for recovery. Any successful write
-            clears this set.
+        peers: The peers that did this long after the last fault. A successful write clears the set.
     """
 
     def __init__(self) -> None:
@@ -272,13 +269,13 @@ class Progress(CalmProperty):
         return self._may_wait(op.kind) and self._waiters[op.key].has_to_wait(op.transaction)
 
     def _is_plainly_due(self, now: int, op: OperationStarted) -> bool:
-        """Return whether the timeout of `op`, a request that may wait, clearly counts as a failure.
+        """Return whether the node is clearly to blame for the timeout of `op`, a blocking request.
 
-        It does if no other request competed with it, and it could have been granted all the time.
+        An example is a request for a lock that was free all the time, and that nobody else wanted.
 
-        A request with competitors may still get a late answer. If it could have been granted in the
-        second half of its time, it is added to `_grantable`, to be checked later. Other requests
-        are exempt, because the node may rightly drop a request whose client has given up.
+        With competitors the result is False, because the node may answer late, or drop a request
+        whose client has given up. If the lock was free in the second half of the client's wait, the
+        request is added to `_grantable` for a later check.
         """
         waiters, number = self._waiters[op.key], op.transaction
         if waiters.is_alone(number):
@@ -288,10 +285,10 @@ class Progress(CalmProperty):
         return False
 
     def _judge_grantable(self, now: int) -> Verdict | None:
-        """Check the timed-out requests that the node could have granted and may still answer late.
+        """Check the timed-out requests that had no reason to wait, for example for a free lock.
 
-        A request whose deadline has passed may be recorded as a violation. Returns an "open"
-        verdict on the first request that still has time, or None.
+        The node gets extra time for a late answer. After that, a violation may be recorded. Returns
+        an undecided verdict on the first request whose extra time is not over, or None.
         """
         verdict, timeout = None, self.context.scenario.operation_timeout
         for number, since in [*self._grantable.items()]:
@@ -338,10 +335,10 @@ class Progress(CalmProperty):
     # --- starved groups -------------------------------------------------------------------------
 
     def _evidence(self, group: _Group, silence: _Silence) -> Sequence[OperationStarted]:
-        """Return the timeouts in `silence` that prove that a `group` of operations gets no answers.
+        """Return the timed-out operations that prove that `group` gets no answers, or ().
 
-        A group is, for example, all operations on one key. The result is () if the proof is too
-        weak.
+        A group is, for example, the operations on one key. `silence` has its recent timeouts. The
+        result is () if there are too few, or if competing writes may explain them.
         """
         overdue, alone = silence
         # A peer that answers no request at all may expect its clients to go to a leader.

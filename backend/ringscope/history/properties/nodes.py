@@ -34,7 +34,10 @@ FORMS_ADVICE = (
 
 
 class _EachTick(Property):
-    """A property that is checked after every tick. Its final verdict counts those ticks."""
+    """A property that is checked after every tick. Its final verdict counts those ticks.
+
+    For example, its text ends with "200 ticks were checked."
+    """
 
     unit = "tick"
 
@@ -82,7 +85,10 @@ class Code(_EachTick):
 
 
 class Invariant(_EachTick):
-    """What the author of a node states about all nodes is true after every tick."""
+    """What the author of a node states about all nodes is true after every tick.
+
+    This checks the invariants in the user's code, such as "at most one peer is leader".
+    """
 
     events = (InvariantViolated, InvariantsUnchanged)
     _violation: InvariantViolated | None = None
@@ -136,12 +142,12 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
 class Eventually(QuietProperty):
     """What the author of a node expects becomes true when faults and operations are over.
 
-    The author writes liveness conditions in one of three forms. They differ in what happens if a
-    condition becomes false again after the time for recovery:
+    This checks the user's liveness conditions, such as "a leader is elected". Each must become true
+    by a deadline. Its form decides what happens if it becomes false again after that:
 
     - `eventually_always`: The property is violated.
-    - `always_eventually`: The time for recovery starts again.
-    - `eventually`: The time starts again, and the user may get a warning.
+    - `always_eventually`: The property still holds, and the condition gets a new deadline.
+    - `eventually`: The property is undecided until a new deadline, and the user may get a warning.
     """
 
     events = (EventuallyChanged, OperationStarted, OperationEnded, *DISTURBANCES)
@@ -214,18 +220,16 @@ class Eventually(QuietProperty):
         return verdict
 
     def _is_allowed_relapse(self, change: EventuallyChanged) -> bool:
-        """Return whether `change` makes a condition false again that is allowed to come and go.
+        """Return whether `change` makes an `always_eventually` condition false again, as allowed.
 
-        These are the `always_eventually` conditions. They may be false when the run ends, since two
-        of them may never be true at the same time.
+        It may even be false when the run ends, because two such conditions can exclude each other.
         """
         return self._forms[change.number] == "always_eventually" and self._is_relapse(change)
 
     def _is_relapse(self, change: EventuallyChanged) -> bool:
-        """Return whether `change` makes a liveness condition false again, without a new cause.
+        """Return whether `change` makes a liveness condition false that should have stayed true.
 
-        That is so if the time for recovery was over, or if the condition had already become true
-        since the last fault and operation.
+        Either its deadline had passed, or it had become true with no fault or operation after that.
         """
         quiet_since = max(self.calm_since(), self.last_operation)
         has_recovered = self._recovered.get(change.number, -1) >= quiet_since

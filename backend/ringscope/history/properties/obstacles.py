@@ -16,11 +16,11 @@ from ringscope.history.incidents import Incident
 class Obstacle(NamedTuple):
     """A fault that blocks, loses or delays messages.
 
-    A fault that blocks all messages has `delay` and `loss` 0, because more time would not help.
+    Deadlines are extended according to `delay` and `loss`. Both are 0 for a complete block, such as
+    a partition, because a longer deadline would not get a message through.
 
     Attributes:
-        began: The tick in which it took effect. For a network fault, that is when it first affected
-            a message.
+        began: The tick in which it took effect, for example by first affecting a message.
         delay: The maximum number of ticks that it adds to a message.
         loss: The probability that it loses a message.
     """

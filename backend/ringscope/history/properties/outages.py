@@ -1,12 +1,11 @@
-"""Decide whether the store may wait for crashed peers after the whole group was down.
+"""Decide whether the store is allowed to wait for crashed peers after the whole group was down.
 
-It may wait if the missing peers could have continued without the others. That is so if they form a
-quorum, together with the peers that have lost their disks. docs/reference/outages.md lists the
-conditions. They are derived from the events alone, independently of the store's own state.
+Waiting is right if the crashed peers may have newer data, because they were enough to form a
+quorum. Peers that have lost their disks count towards that quorum. docs/reference/outages.md lists
+the conditions. They are derived from the events alone, not from the store's own state.
 
-Under version 9 of the rules, the store may also wait without an outage, if too few *witnesses* are
-running. A witness is a peer that the group has admitted and that has kept its disk
-(`store.rules9`).
+Version 9 of the store's rules (`store.rules9`) also lets it wait if too few *witnesses* are
+running. A witness is a peer that the group has admitted and that has kept its disk.
 """
 
 from collections.abc import Callable, Collection
@@ -21,7 +20,7 @@ from ringscope.simulation.hosts.store_host import FOUNDERS
 
 
 class Outages:
-    """Decides whether the store may wait for crashed peers after the whole group was down.
+    """Decides whether the store is allowed to wait for crashed peers after all peers were down.
 
     It tracks the crashes and lost disks since the store last worked normally.
 
@@ -30,7 +29,7 @@ class Outages:
             `since` to `tick`, to move keys to their new replicas.
 
     Attributes:
-        has_happened: Whether all peers that knew the group may have been down at the same time.
+        has_happened: Whether the whole group, apart from new peers, may have been down at once.
     """
 
     def __init__(
@@ -82,15 +81,18 @@ class Outages:
         return min(self._quorum, len(self._peers.roster))
 
     def _has_witnesses(self, running: set[int]) -> bool:
-        """Return whether a quorum of the `running` peers are members that kept their disks.
+        """Return whether `running` has enough admitted members with intact disks to form a quorum.
 
-        Only version 9 of the rules requires such witnesses. For other versions the result is True.
+        The result is True if the scenario's version of the store does not need such peers.
         """
         witnesses = len(running) - len(self._unadmitted & running)
         return not self._needs_witnesses or witnesses >= self._smallest_group
 
     def on_founding(self, now: int) -> None:
-        """Record `now`, the tick of the run's first operation, if the group is still forming."""
+        """Record that clients began in tick `now`, if the peers had no time to form a group yet.
+
+        In such a young group, a few crashes can already count as an outage.
+        """
         scenario = self._context.scenario
         has_formed = self._had_time(scenario.start_tick(scenario.peers), now, self._peers.running)
         self._founded = None if has_formed else now

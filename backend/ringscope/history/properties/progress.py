@@ -1,4 +1,4 @@
-"""The progress property of the built-in store: an operation may only time out for a reason."""
+"""The progress property of the built-in store: clients get answers unless faults prevent that."""
 
 from collections import defaultdict, deque
 from collections.abc import Collection
@@ -44,12 +44,12 @@ class Progress(Property):
 
     An operation is allowed to time out in these cases:
 
-    - Keys are being moved to new replicas.
+    - Member lists are wrong, or keys are being moved to new replicas.
     - The timeout is too short for the operation's rounds of messages.
-    - Another writer of the key is being served, or is held up by a fault.
-    - Too few peers are left for a quorum, or `Outages` allows the store to wait for crashed peers.
+    - Another write to the key was answered meanwhile, or is held up by a fault.
+    - Too few replicas are reachable, or the store has to wait for crashed peers to return.
 
-    The verdict is "open" while the store waits for peers.
+    While the store waits for peers, the property is undecided.
     """
 
     events = (
@@ -246,9 +246,9 @@ class Progress(Property):
         ]
 
     def _is_settled(self, tick: int) -> bool:
-        """Return whether all member lists are right, and keys had time to move by `tick`.
+        """Return whether the member lists are right, no peer is leaving, and keys are in place.
 
-        Keys move to new replicas after each change of the membership.
+        Keys count as in place if they had time, by `tick`, to move after the last change of peers.
         """
         running = self.context.presence.running
         return self._are_lists_right() and self._had_time(self._changed, tick, running)
@@ -258,10 +258,10 @@ class Progress(Property):
         return not membership.leaving.any() and {*rings.numbers} == {rings.expected}
 
     def _is_served(self, tick: int) -> bool:
-        """Return whether the store has been able to answer clients since `tick`.
+        """Return whether the store was ready to answer an operation that began in `tick`.
 
-        It must wait for no peer, have correct member lists, and have had time to move keys to new
-        replicas. Message delays extend that time.
+        It is not ready if it is waiting for a peer, or if a member list is wrong. It is also not
+        ready if keys were still moving to new replicas in that tick.
         """
         if self._wait or self._outages.may_wait or not self._are_lists_right():
             return False
@@ -278,8 +278,8 @@ class Progress(Property):
     def _had_time(self, since: int | None, tick: int, running: Collection[int]) -> bool:
         """Return whether keys had time to move to their new replicas between `since` and `tick`.
 
-        Time under a fault does not count, unless one of the `running` peers could relay all
-        messages. If `since` is None, no keys had to move and the result is True.
+        Keys can move while there is no fault, or through a `running` peer whose links all work. If
+        `since` is None, no keys had to move and the result is True.
         """
         if since is None:
             return True

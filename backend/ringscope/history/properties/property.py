@@ -79,13 +79,13 @@ class Verdict(NamedTuple):
         transaction: The number of an operation that shows the problem, if any.
         claim: The text of the user's invariant or liveness condition that is false.
         place: The `file:line` of an exception.
-        brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+        brief: A shorter `text`, if there is one. Otherwise empty.
         advice: What the user can do, such as restarting a peer or raising the timeout, or "".
         checked: How many cases, such as answers or lists, were checked. If it is None, the monitor
             fills it in from `Property.cases`.
         needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
         unchanged: The texts of the invariants that were not exercised: their inputs never changed.
-        deadline: For an open verdict, the last tick that recovery may take, or None for no limit.
+        deadline: The last tick that recovery may take, if `with_deadline` has set it.
     """
 
     standing: PropertyStatus
@@ -116,13 +116,12 @@ class Verdict(NamedTuple):
 
 
 class DueRecord(NamedTuple):
-    """Whether a run has really tested a liveness property, by reaching its recovery deadline.
+    """Whether a run stayed free of faults for long enough to test a liveness property.
 
     Attributes:
-        was_due: The run has reached the deadline.
-        had_peer_down: It has reached the deadline while a peer was down. This is None if the number
-            of peers that are down does not matter to the property.
-        has_relapsed: A plain `eventually` condition became false again after the deadline.
+        was_due: True if the run reached the deadline by which the property must hold.
+        had_peer_down: True if a peer was down at that time. None if the property ignores this.
+        has_relapsed: True if a user's condition named `eventually` became false after the deadline.
     """
 
     was_due: bool
@@ -137,7 +136,7 @@ def holds(checked: int, text: str) -> Verdict:
 
 
 def unchecked(text: str) -> Verdict:
-    """Return an open verdict for a property that the run has not tested. `text` says why not."""
+    """Return an undecided verdict for a property that the run has not tested. `text` says why."""
     return Verdict("open", text, kind="unchecked", checked=0)
 
 
@@ -246,15 +245,14 @@ class Disturbances:
 
 
 class PropertyContext(Disturbances):
-    """The state of a run that all properties share. It processes each event before they do.
+    """The state of a run that all properties share. The monitor keeps it up to date.
 
     Attributes:
         membership: The member list of each peer.
-        have_acted: Whether the user's code has sent a message, answered a client, or changed a
-            variable or a copy since its start.
-        has_shown_write: Whether a correct answer has reflected something that a client wrote.
+        have_acted: Whether the user's code has done anything after its start, such as a send.
+        has_shown_write: Whether a client has read back some data that a client wrote.
         has_missed_write: Whether an answer was wrong, or a read showed none of the written data.
-        changed_keys: The keys whose copies or replica sets may have changed in this tick.
+        changed_keys: The keys whose copies or replica sets may have changed since the last check.
     """
 
     def __init__(
@@ -268,11 +266,10 @@ class PropertyContext(Disturbances):
 
     @property
     def answers_are_empty(self) -> bool:
-        """Whether the node may be answering nonsense, so that its quick answers prove nothing.
+        """Whether the node seems to answer without storing anything, which is no real progress.
 
-        This is true if some answer was wrong or missed a write, and no answer has ever shown
-        written data. One correct value makes it false, so that an inconsistent store can still show
-        progress.
+        This is true if an answer was wrong or missed a write, and no client has ever read back
+        written data.
         """
         return self.has_missed_write and not self.has_shown_write
 
@@ -282,11 +279,10 @@ class PropertyContext(Disturbances):
         return self.scenario.membership == "NODE" and not self.have_acted
 
     def deadline(self, start: int, ticks: int) -> int:
-        """Return the last tick allowed for a recovery that begins in tick `start`.
+        """Return the last tick allowed for a recovery that takes `ticks` on a fault-free network.
 
-        `ticks` is the time allowed on a fault-free network. It is extended if messages are
-        currently delayed or lost. It starts only when the delayed messages of past faults have
-        arrived.
+        Counting begins in tick `start`, or later if ended faults still have messages in flight.
+        Active faults that delay or lose messages extend the time.
         """
         active = [obstacle for obstacle in self.obstacles if obstacle.incident.ended is None]
         late = [
@@ -310,9 +306,9 @@ class Property:
         unit: The noun for the cases that `cases` counts, such as "key".
         needs_sense: Whether the property counts as untested while the node may be answering
             nonsense (see `PropertyContext.answers_are_empty`).
-        open_until: The tick after which an "open" verdict is checked again, even without an event.
-            This does not apply to a verdict of the kind "unchecked".
-        looks_again: Whether `open_until` applies to any verdict.
+        open_until: The tick after which `judge` is called again, even without an event. By default
+            this happens only while a problem is undecided.
+        looks_again: Set this to True to get that call whatever the last verdict was.
         cures: Suggested fixes, if the last verdict says that the store is waiting for peers.
     """
 
@@ -341,9 +337,9 @@ class Property:
         return None
 
     def due_record(self, now: int) -> DueRecord | None:
-        """Return a record of whether the run has reached this property's recovery deadline.
+        """Return whether the run, up to tick `now`, was fault-free for long enough to test this.
 
-        `now` is the current tick. Properties that do not track such a deadline return None.
+        The result is a `DueRecord`, or None if the property does not keep track of that.
         """
         return None
 
@@ -369,6 +365,8 @@ link_method_names(Property, old="see", new="on_event")
 class LivenessProperty(Property):
     """A property that may not hold for a while, until a deadline.
 
+    Being false is no violation at first. It becomes one if the property is still false afterwards.
+
     Attributes:
         since: The tick in which the property became false, or None while it holds.
     """
@@ -377,7 +375,7 @@ class LivenessProperty(Property):
     since: int | None = None
 
     def find_problem(self, now: int) -> Verdict | None:
-        """Return an open verdict that describes the current problem, or None if there is none."""
+        """Return a verdict that says why the property is false now, or None if it is true."""
         raise NotImplementedError
 
     def judge_sound(self) -> Verdict:

@@ -42,8 +42,8 @@ class _Key:
         writes: By transaction, the writes that were not refused.
         newest: The acknowledged write that began last.
         read_at: The start tick of the last read that returned `newest` or a later write.
-        lacking: The peers that have since answered a read without `newest`. A new fault resets
-            this.
+        lacking: The peers that have returned an outdated result, after that read and after the last
+            fault.
     """
 
     writes: dict[int, _Write] = field(default_factory=dict)
@@ -77,7 +77,7 @@ class Durability(store.Durability, CalmProperty):
         return self._lost is None and super().can_wait()
 
     def due_record(self, now: int) -> None:  # type: ignore[override]
-        """Return None, because durability has no recovery deadline. It must hold in every tick."""
+        """Return None. Unlike a liveness property, durability has no deadline to report on."""
 
     def judge(self, now: int) -> Verdict:
         verdict = super().judge(now)

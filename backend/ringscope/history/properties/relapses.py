@@ -1,11 +1,11 @@
 """Require that the member lists and copies of a user's node become correct and then stay correct.
 
-If each new error restarted the recovery time, a node that lists a crashed peer again every 40 ticks
-would pass forever. So only faults, changes of peers and operations restart that time. An error that
-appears after the recovery time is called a *relapse*, and is a permanent violation.
+After a fault, a node gets some time to recover. But it must not get new time for each new error.
+Otherwise it could add a crashed peer to its list every 40 ticks, and still pass. So an error that
+appears long after its last possible cause is a permanent violation, called a *relapse*.
 
 No protocol can keep its lists correct across a partition, so there is no deadline while a fault
-blocks the peers involved. Message loss and delay only extend the deadline.
+blocks the peers involved. Message loss and bounded delays just extend the deadline.
 """
 
 from collections.abc import Collection
@@ -44,10 +44,10 @@ def describe_relapse(now: int, since: int) -> str:
 
 
 class KeyChanges:
-    """Tracks when the copies of each key last had a valid reason to change.
+    """Tracks when each key last had a good reason for its copies to differ for a while.
 
-    The valid reasons are an operation on the key, a value that the key has never had, and a change
-    of a member list, which may move the key.
+    The reasons are a client operation on the key, a change of a member list, and a new value that a
+    peer stores on its own. A value that the key has had before is no reason.
     """
 
     def __init__(self) -> None:
@@ -75,14 +75,14 @@ class KeyChanges:
                 pass
 
     def last_change(self, key: str) -> int:
-        """Return the tick of the last event that can explain a change in the copies of `key`."""
+        """Return the last tick with an operation or new value for `key`, or a membership change."""
         return max(self._last_by_key.get(key, 0), self._last_list_change)
 
 
 class _StaysTrue(LivenessProperty):
     """A property of the built-in store that must stay true once it has recovered.
 
-    If it fails again after the recovery time without a cause, it stays violated.
+    If the property becomes false again long after the last fault, it is violated for good.
     """
 
     def __init__(self, context: PropertyContext) -> None:
@@ -100,7 +100,7 @@ class _StaysTrue(LivenessProperty):
         return True
 
     def quiet_since(self, problem: Verdict) -> int:
-        """Return the tick of the last event that can explain `problem`."""
+        """Return the last tick in which something, such as a fault, may have caused `problem`."""
         return find_calm_start(self.context)
 
     def peers_of(self, problem: Verdict) -> Collection[int]:
@@ -154,7 +154,10 @@ class _StaysTrue(LivenessProperty):
         return problem.kind == "still-listed" and problem.peers[1] in self.context.presence.down
 
     def _find_blocking_fault(self, problem: Verdict) -> Incident | None:
-        """Return an active fault under which no protocol can be expected to fix `problem`."""
+        """Return an active fault that keeps the peers from fixing `problem`, or None.
+
+        An example is a partition between two peers that should list each other.
+        """
         context, assumed = self.context, self.context.scenario.assumptions
         for incident in context.incidents.faults:
             is_active = incident.ended is None and incident.action not in context.unstruck

@@ -1,7 +1,7 @@
-"""Find operations of the store that timed out only because `OPERATION_TIMEOUT` was too short.
+"""Find operations of the store that timed out because `OPERATION_TIMEOUT` was too short.
 
 The required timeout is calculated instead of found by trial runs, so that it is available during
-the run. It is reported only if nothing but delays could have held up the operation in that time.
+the run. An operation is ignored if more time would not have helped, for example in a partition.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -57,7 +57,7 @@ class ShortTimeouts:
         return self._watched[0][0] if self._watched else None
 
     def update(self, now: int) -> None:
-        """Check whether the timed-out operations only needed more time, and raise `needed` if so.
+        """Increase the recommended timeout, `self.needed`, if queued operations needed more time.
 
         An operation that cannot be decided by tick `now` stays queued.
         """
@@ -79,7 +79,7 @@ class ShortTimeouts:
         )
 
     def _decide(self, operation: OperationStarted, now: int) -> int | None:
-        """Raise the recommended timeout `needed` if `operation` only lacked time.
+        """Increase the recommended timeout if `operation` would have finished with a longer one.
 
         Returns the tick in which to try again if that cannot be decided yet, and None otherwise.
         """
@@ -170,9 +170,10 @@ class ShortTimeouts:
 
 
 def _release_tick(obstacles: Sequence[Obstacle], first: int, last: float) -> float:
-    """Return the latest tick to which `obstacles` delay a message sent from `first` to `last`.
+    """Return the latest tick until which `obstacles` can hold back a message.
 
-    Without a delay this is `last`. It is infinite if an obstacle may block or lose a message.
+    The message is sent between the ticks `first` and `last`. Without a delay, the result is `last`.
+    It is infinite if an obstacle may block or lose the message.
     """
     met, moments = [], [last]
     for obstacle in obstacles:

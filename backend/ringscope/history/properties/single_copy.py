@@ -1,7 +1,7 @@
-"""Client calls on a key, and their effect on a single copy, for the linearizability check.
+"""Model a key as a plain variable, so that the linearizability check knows the right answers.
 
-The effects come from the model `workloads.Store`. That model deliberately duplicates
-`actions.operations`, which the store uses. If both shared a table, a bug in it would go unnoticed.
+The behaviour of each operation comes from `workloads.Store`. It is deliberately not shared with the
+real store (`actions.operations`), because a bug in shared code would go unnoticed.
 """
 
 from collections.abc import Mapping
@@ -24,12 +24,12 @@ _PLAIN_KINDS = ("create", "read", "update", "delete")
 
 
 class CallRule(msgspec.Struct, frozen=True, gc=False):
-    """Describes whether a kind of operation reads, stores or deletes a single copy of a key.
+    """Describes what a kind of operation does to a key: read it, store a value, or delete it.
 
     Attributes:
         exists: True if the key must exist for the operation to succeed, False if it must be absent.
-        is_plain: Whether this is a plain create, read, update or delete. For other kinds of
-            operations, only the field `reads` is meaningful.
+        reads: Whether the operation is read-only.
+        is_plain: Whether it is a create, read, update or delete. If not, only `reads` is valid.
     """
 
     exists: bool

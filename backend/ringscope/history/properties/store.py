@@ -124,10 +124,9 @@ class Replicas(LivenessProperty):
 class Durability(Property):
     """No acknowledged write is ever lost.
 
-    The property holds while some running peer has each write or a later one (see `missing_writes`).
-    It is open while a write survives only on a crashed peer's disk or perhaps in a message, and
-    violated after that. A delete is lost only if an older value returns, since a key without any
-    copy counts as deleted.
+    The property holds while running peers have each write, or a later write to the same key. It is
+    undecided while a write may survive elsewhere, such as on a crashed peer's disk. It is violated
+    once the write cannot come back. A deleted key needs no copy, but its old value must not return.
     """
 
     events = (OperationStarted, OperationEnded, CopyStored, CopyDropped, *DISTURBANCES)

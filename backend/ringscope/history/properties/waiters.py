@@ -1,8 +1,8 @@
-"""Decide whether a request that may have to wait, for example for a lock, needs an answer.
+"""Decide whether an unanswered request is rightly waiting, for example for a lock that is taken.
 
-The workload's model refuses a request that it cannot grant yet, but a node may queue the request
-instead. A trial run shows which of the two the node does. A request can stay in the queue after its
-client has timed out, so late answers count here like all others.
+A workload's *model* is a simple reference implementation. It refuses a request that it cannot grant
+yet, but a node may queue the request instead. A short simulation shows which of the two the node
+does. A queued request may be answered after its client has timed out, so we record late answers.
 """
 
 from collections import deque
@@ -32,8 +32,8 @@ _TRIAL_OPERATIONS = 60
 def waiting_kinds(scenario: Scenario) -> frozenset[str]:
     """Return the kinds of operations that the node may keep waiting, such as acquiring a lock.
 
-    The candidates are the kinds that the workload's model can refuse. A kind is dropped if a trial
-    run shows that the node refuses it and never leaves it unanswered. The result is cached.
+    The candidates are the operations that can be refused. A short simulation removes those that the
+    node refuses instead of queueing them. The result is cached.
     """
     none = {"crud_test": None, "single_failure": None, "drop_messages": None}
     return _tried(scenario.with_(name=None, seed=1, timeline=(), ticks=MAX_TICKS, **none))
@@ -108,8 +108,7 @@ class Waiters:
     def has_to_wait(self, transaction: int) -> bool:
         """Return whether the request `transaction` has a valid reason to wait now.
 
-        It has one if the workload's model would refuse it, or a request that may be queued ahead of
-        it.
+        For example, it asks for a lock that is taken, or it may be queued behind a blocked request.
         """
         request = self._unanswered[transaction]
 
@@ -130,10 +129,10 @@ class Waiters:
         return self.changed < request.started and not any(self._others(request))
 
     def could_be_granted(self, transaction: int, since: int, now: int) -> bool:
-        """Return whether the request `transaction` was grantable in all ticks `since` to `now`.
+        """Return whether the request `transaction` could have succeeded in ticks `since` to `now`.
 
-        The workload's model must accept it in every valid order of the operations. Earlier
-        unanswered requests may have taken effect. Later unanswered requests are ignored.
+        For example, its lock was certainly free during that whole time. The result is False if an
+        earlier unanswered request may have taken the lock. Later unanswered requests are ignored.
         """
         request = self._unanswered[transaction]
         in_vain = {other for other in self._unanswered.values() if other.number >= request.number}
@@ -145,9 +144,9 @@ class Waiters:
         )
 
     def _ask(self, question: Callable[[Linearizable], bool]) -> bool:
-        """Return `question(checker)`, after passing the new operations to the checker.
+        """Update the linearizability checker with the recorded operations, and call `question`.
 
-        The result is False if the object's state is unknown, for example after a wrong answer.
+        Returns its result, or False if the state is unknown, for example after a wrong answer.
         """
         try:
             if self._is_known:

@@ -74,9 +74,9 @@ class KeyAnswers(NamedTuple):
 
 
 def check_answers(calls: Iterable[Call]) -> KeyAnswers:
-    """Find the wrong answers among the calls on one key, up to `MAX_WRONG_ANSWERS`.
+    """Find the calls on one key whose answers are not linearizable, up to `MAX_WRONG_ANSWERS`.
 
-    Once an answer is found to be wrong, its call counts as timed out, so that the check can go on.
+    After each find, that answer is discarded and the check is repeated, to find the next one.
     """
     known = {call.transaction: call for call in calls}
     wrong: dict[int, WrongAnswer] = {}
