@@ -130,8 +130,8 @@ def _is_shipped(measure: type[Measure]) -> bool:
 def read_seeds(seeds: Iterable[int] | str) -> list[int]:
     """Convert numbers, or a range such as "1-20", to a list of seeds without duplicates.
 
-    Raises `ScenarioError` if a seed or the range is invalid. An empty list, or an integer that is
-    too large or negative for a `.conf`, only causes a warning.
+    Raises `ScenarioError` if a seed or the range is invalid. An empty list, or a list with an `int`
+    that is too large or negative for a `.conf`, only causes a warning.
     """
     try:
         if isinstance(seeds, str):

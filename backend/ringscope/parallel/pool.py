@@ -34,7 +34,7 @@ class ProcessPool(Executor):
 
     The workers are killed at the end of the `with` block. They do not receive Ctrl-C and do not
     outlive their parent. Functions and classes from a script or notebook are pickled by value. If a
-    worker dies, all remaining tasks fail with `BrokenExecutor`.
+    worker dies, its task and the tasks that start later fail with `BrokenExecutor`.
     """
 
     def __init__(self, processes: int) -> None:

@@ -31,7 +31,7 @@ def usable_cores() -> int:
 
 
 def import_and_freeze(module: str) -> None:
-    """Import `module` without garbage collection, then exempt all objects from future collections.
+    """Import `module` with garbage collection off, then exempt the existing objects from it.
 
     This speeds up the start and exit of a process. It does nothing if `module` is already imported.
     """

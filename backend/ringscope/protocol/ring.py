@@ -65,10 +65,9 @@ class Placement(NamedTuple):
 
 
 class ForeignPlacement(Placement):
-    """A `Placement` that also has the hash functions to use, such as those of a user's code.
+    """Ring settings with custom hash functions: the tuple (replicas, virtual_nodes, positions).
 
-    They are the third item of the tuple. This is a separate class because users may unpack a plain
-    `Placement` as a pair.
+    This is a separate class because users may unpack a plain `Placement` as a pair.
     """
 
     def __new__(cls, replicas: int, virtual_nodes: int, positions: Positions) -> Self:
@@ -199,10 +198,10 @@ class Ring:
         return self._arcs_of[peer]
 
     def owned_ranges(self, peer: int) -> tuple[int, ...]:
-        """Return the lengths of the ranges of keys that `peer` is a replica of.
+        """Return how far the keys of `peer` extend counterclockwise from each of its positions.
 
-        There is one length for each ring position of `peer`. That range ends at the position, and
-        starts no earlier than the previous position of `peer`. All lengths are 0 for a non-member.
+        This includes keys for which it is not the primary. A distance stops at the peer's previous
+        position. All distances are 0 for a non-member.
         """
         positions = self._of_peer(peer, self._placement.virtual_nodes)
         if peer not in self.members:

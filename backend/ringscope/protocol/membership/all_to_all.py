@@ -58,8 +58,8 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 def send_heartbeats(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
     """Send this peer's heartbeat to all members.
 
-    Every `RECONNECT_TICKS`, two more things happen. The removed peers also get the heartbeat. And
-    up to one random member gets a join request instead, so that it replies with its member list.
+    Every `RECONNECT_TICKS`, removed peers get it too, and one random peer is picked. If that is
+    another member, its heartbeat is sent as a join request, so that it returns its member list.
     """
     reconnect = is_time_to_reconnect(me, now)
     asked = draw_below(me.size, rules.key, now, me.number, 0) if reconnect else me.number

@@ -119,9 +119,8 @@ class MembershipProtocol:
         name: The value of the scenario's `MEMBERSHIP` setting.
         about: A one-sentence description.
         turn: Runs one turn of a peer, when called as `turn(me, now, rules, inbox, outbox)`.
-        kind: Describes its `REGULAR` message. All protocols also use the `SHARED_KINDS`.
-        spread: Given the number of peers, returns the ticks within which a change usually reaches
-            all of them.
+        kind: Describes the message that members send in each tick, such as gossip or a heartbeat.
+        spread: Given the number of peers, returns the usual ticks until a change reaches them all.
     """
 
     name: str
@@ -157,7 +156,7 @@ def send(outbox: Codes, kind: int, source: int, target: int) -> None:
 
 @kernel
 def unpack_message(message: int) -> tuple[int, int]:
-    """Return the kind of a received message, and its index in `Inbox.reports` and `senders`."""
+    """Decode a message into its kind and the index of its sender and content in the `Inbox`."""
     return message >> KIND_SHIFT, (message >> PEER_BITS) & PEER_MASK
 
 
@@ -189,8 +188,8 @@ def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox
     Returns whether the caller should merge `report`, the member list in the message.
 
     - A goodbye removes its sender.
-    - A join request gets a reply if this peer is a member. A peer that is looking for the group
-      (`seek_group`) first becomes a member, because none may be left after a total outage.
+    - A join request gets a reply if this peer is a member. If this peer is rejoining or joins late,
+      it makes itself a member and replies. Otherwise nobody could join after all peers were down.
     - Any other message makes a joining peer a member.
     """
     if kind == GOODBYE:
@@ -264,10 +263,10 @@ def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def join_target(me: int, attempt: int, size: int) -> int:
-    """Return the peer to which peer `me` sends its join request number `attempt`.
+    """Return the peer to which peer `me` sends its join request number `attempt` (from 0).
 
-    Requests alternate between the introducer (peer 0) and the other peers in turn. The introducer
-    itself just tries the others in turn. Returns -1 once all `size` peers have been tried.
+    Every second request goes to peer 0, the introducer: peer 3 tries 0, 4, 0, 5, and so on. Peer 0
+    itself tries 1, 2, 3, and so on. Returns -1 once all other peers have been tried.
     """
     if me == 0:
         return attempt + 1 if attempt + 1 < size else -1
@@ -317,9 +316,9 @@ def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
 
 @kernel
 def remove_absent(me: LocalView) -> None:
-    """Mark as `REMOVED` each peer that has never been in this peer's member list.
+    """Make this peer contact the peers that it has never heard of, so that groups can merge.
 
-    Removed peers are contacted from time to time, so that separate groups can merge.
+    They are marked as `REMOVED`, because removed peers get a message from time to time.
     """
     for member in range(me.size):
         if me.last_seen[member] == ABSENT:

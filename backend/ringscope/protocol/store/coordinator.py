@@ -1,25 +1,24 @@
 """The coordinator, which runs a client operation in a query round and, if needed, a write round.
 
-1. Query: request the copies of the key from all its replicas, and wait for a quorum. The newest
-   copy decides whether the operation is allowed (`ClientOperation.allows`).
-2. Write: send the new copy to all replicas, and wait for a quorum. A read or a refused write needs
+1. Query: request the copies of the key from its replicas, and wait for a quorum. The newest copy
+   decides whether the operation is allowed. For example, a create needs the key to be absent.
+2. Write: send the new copy to the replicas, and wait for a quorum. A read or a refused write needs
    this round only if no quorum holds the newest copy yet. It then *writes back* that copy.
 
-An operation is answered only when a quorum holds the newest copy, so every later quorum includes a
-replica that has it. This is the register of Attiya, Bar-Noy and Dolev, with conditional writes as
-in Rystsov's CASPaxos.
+So a later operation cannot miss a value that a client has seen. This is the register of Attiya,
+Bar-Noy and Dolev, with conditional writes as in Rystsov's CASPaxos.
 
-A replica answers a writer's query with a *promise* to reject older copies. If such a promise blocks
-a write-back, the operation *repairs* the key instead: it queries again, excluding other writers,
-and writes the value that it finds with a version just above that promise.
+When a replica answers a writer's query, it *promises* to reject writes that are older than this
+writer's. That can block a write-back, which has an old version. The coordinator then does a
+*repair*: it queries again, and writes the same value with a new version.
 
 The outcome `failure` means that the client's value was not written. After `timeout`, the write may
 or may not take effect.
 
 Invariants of a pending operation:
 
-- Its quorum never shrinks, and no two of its queries have the same version.
-- `held` has only replies to the current round, from replicas that list each other as replicas.
+- Its quorum never shrinks, and each restart of its query gets a new version.
+- Two replies count together only if each names the other's sender as a replica of the key.
 - Once the client's write is sent, it never queries again. It could find its own copy and fail.
 """
 
@@ -104,10 +103,8 @@ class PendingOperation(msgspec.Struct, gc=False):
     def is_settled(self, newest: Copy | None) -> bool:
         """Return whether a quorum holds the copy `newest`, so that no later operation misses it.
 
-        A copy does not count if its replica has promised to reject it (it is *contested*).
-
-        Suppose an update has reached only peer 1 at tick 40. If a read of peers 1 and 2 returned
-        the new value at tick 42, a read of peers 2 and 3 would return the old one at tick 44.
+        Only then may a read return the value. Otherwise the next read could reach other replicas
+        and return an older one. Replies that are marked `is_contested` do not count.
         """
         holders, replies = 0, self.replies
         for peer, copy in self.held.items():
@@ -116,10 +113,9 @@ class PendingOperation(msgspec.Struct, gc=False):
 
     @property
     def contested(self) -> list[int]:
-        """The replicas that reported a contested copy in this round.
+        """The replicas in this round whose copy cannot count towards a quorum.
 
-        A copy is contested if its replica stored it despite a promise to reject such old copies. It
-        does not count towards a quorum.
+        Such a copy arrived after a newer write had begun, so that write may overwrite it unseen.
         """
         return [p for p, reply in self.replies.items() if reply.is_contested and p in self.held]
 
@@ -153,9 +149,9 @@ class PendingOperation(msgspec.Struct, gc=False):
 
     @property
     def is_declined(self) -> bool:
-        """Whether a replica has declined this query, which asked to write the newest value again.
+        """Whether a replica has refused this operation's request to rewrite the current value.
 
-        A replica declines such a repair if it has become unnecessary, or would time out.
+        A replica refuses if the rewrite has become unnecessary, or would time out.
         """
         return self.goal is None and any(self.replies[peer].declines_repair for peer in self.held)
 
@@ -247,15 +243,14 @@ class Coordinator:
         return reply.is_preempted
 
     def _declines_query(self, reply: Reply, asked: Version) -> bool:
-        """Return whether `reply` declines the repair query that had the version `asked`."""
+        """Return whether `reply` refuses to rewrite the key's value with the version `asked`."""
         return reply.asked == declining(asked)
 
     def _give_up_repair(self, operation: PendingOperation, now: int) -> OperationResult | None:
-        """Continue `operation` after a replica declined its repair (rewriting the newest value).
+        """Continue `operation` after a replica refused to rewrite the key's current value.
 
-        Usually another repair has just written the value to a quorum, and the replies show that. If
-        so, and the client has nothing to write, the operation ends at once and its result is
-        returned. Otherwise this queries again and returns None.
+        Usually another operation has just stored that value on a quorum. A read or a refused write
+        can then end, and its result is returned. Otherwise this queries again and returns None.
         """
         request = operation.request = replace(operation.request, repairs=False)
         kind, newest = OPERATIONS[request.kind], operation.newest()
@@ -267,12 +262,10 @@ class Coordinator:
         return None
 
     def _on_preempted(self, operation: PendingOperation, reply: Reply, now: int) -> None:
-        """Query again, because `reply` reports a newer version that is stored or promised.
+        """Restart the operation with a newer version, because a replica found its version too old.
 
-        If a promise blocked the write round, the new query is a *repair*: it will write the value
-        again with a newer version. Suppose peers 1 and 2 promise a key to a delete at tick 40, and
-        its coordinator then crashes. The delete never comes, but they reject every older copy
-        forever. So a read needs a newer version to write the value back.
+        The replica may be expecting a newer write that never comes, because its coordinator
+        crashed. If that blocked our write round, we go on to rewrite the value with a new version.
         """
         proposal, copy = operation.goal, reply.copy
         is_blocked = proposal is not None and (copy is None or copy.version <= proposal.version)
@@ -351,9 +344,8 @@ class Coordinator:
     def _write_if_promised(self, operation: PendingOperation, copy: Copy, now: int) -> None:
         """Send the client's write if a quorum has promised to accept it, or else query again later.
 
-        Promises do not count if the query was for a repair, which writes an old value again. A
-        repair's version is low on purpose, so a client's write with it could be lost after a
-        partition.
+        We also query again if the last query was for rewriting an old value. Its version is low on
+        purpose, so a client's write with that version could be lost after a partition.
         """
         held, replies = operation.held, operation.replies
         without_promise = [peer for peer in held if not replies[peer].is_promise]
@@ -376,16 +368,14 @@ class Coordinator:
     def _needs_exclusive_repair(self, operation: PendingOperation) -> bool:
         """Return whether the newest value must be written with a new version to reach a quorum.
 
-        Normally the newest copy is written back unchanged. That fails if replicas have promised a
-        writer to reject its version. The new version then comes from a *repair*, for which other
-        writers must wait.
+        That is needed if replicas expect a newer write, and so no longer confirm the old version.
         """
         return bool(operation.contested) or operation.is_write_back_blocked
 
     def _repair(self, operation: PendingOperation, newest: Copy, now: int) -> None:
         """Take the next step towards storing the value of `newest` on a quorum.
 
-        That is a write round, or first another query if the value needs a new version.
+        Send it to the replicas. If they would reject its version, first reserve a new version.
         """
         request = operation.request
         if request.repairs:
@@ -396,10 +386,9 @@ class Coordinator:
             self._write(operation, newest, now)
 
     def _continue_query(self, operation: PendingOperation, now: int) -> None:
-        """Start the next round of an operation whose query has a quorum of replies.
+        """Send the next requests for an operation whose first replies were not enough to finish it.
 
-        `_decide` postpones this step, because further replies in the same tick may make it
-        needless.
+        This runs after the tick's messages, because another reply could have made it unnecessary.
         """
         request, newest = operation.request, operation.newest()
         kind = OPERATIONS[request.kind]
@@ -419,12 +408,10 @@ class Coordinator:
             yield OperationResult(operation, "timeout", operation.request.value)
 
     def retry(self, now: int, ring: Ring | None) -> None:
-        """Move each pending operation forward, and update `due`.
+        """Send the messages that pending operations need next, and schedule the next call.
 
-        This starts the rounds that were postponed to the end of the tick, and resends unanswered
-        messages. If the replicas of a key have changed on `ring`, the round is repeated with the
-        new ones. A query that competes with another writer is sent to all replicas again (see
-        `_insist`).
+        This starts postponed steps and resends unanswered requests. If `ring` gives a key other
+        replicas, the requests go to those.
         """
         for operation in self.pending.values():
             if operation.goal is None and len(operation.held) >= operation.quorum:
@@ -443,11 +430,10 @@ class Coordinator:
         self.due = min(map(self._due, self.pending.values()), default=NEVER)
 
     def _should_insist(self, operation: PendingOperation) -> bool:
-        """Return whether to repeat a writer's query to all replicas, as another writer competes.
+        """Return whether to ask all replicas again, because another writer competes for the key.
 
-        A reply shows this by reporting a promise to the other writer. A query is repeated in this
-        way (`_insist`) only once. Otherwise a writer that is cut off from its quorum would block
-        the key.
+        Each query is repeated in this way at most once. Otherwise a writer that is cut off from its
+        quorum would keep blocking the key.
         """
         request, replies = operation.request, operation.replies
         return (
@@ -458,12 +444,11 @@ class Coordinator:
         )
 
     def _insist(self, operation: PendingOperation, now: int) -> None:
-        """Send the query to all replicas again, with a flag that ends the leases of older writers.
+        """Send the query to all replicas again, and make them drop older writers' reservations.
 
-        A lease reserves a key for one writer for a few ticks. Suppose peer 1 grants its lease to
-        one writer at tick 40, and peer 2 to another at tick 42. Neither gets a quorum, so no write
-        ends the leases. They expire at ticks 44 and 46, and go to different writers again, for as
-        long as clients keep coming. Ending all leases in the same tick breaks this cycle.
+        A replica reserves a key for one writer for a few ticks. If replicas choose different
+        writers, none gets a quorum. The reservations expire at different ticks, so this can repeat
+        as long as clients keep coming. Dropping them all in the same tick breaks the cycle.
         """
         request = operation.request = replace(operation.request, insists=True)
         operation.last_sent = now
@@ -507,10 +492,10 @@ class Coordinator:
         return make_repair_version(known, now, repairer)
 
     def _restart_time(self, operation: PendingOperation, known: Version, now: int) -> int:
-        """Return the timestamp for the new version of a query that is being repeated.
+        """Return the timestamp for a restarted operation, which is later than the version `known`.
 
-        It is later than that of `known`, and not behind the coordinator's clock. Otherwise the
-        query would lose against every operation that has started meanwhile.
+        It also keeps up with the coordinator's clock, so that it is not older than the writes that
+        have started meanwhile.
         """
         return max(known[TIME] + 1, operation.time + now - operation.started)
 
@@ -542,7 +527,7 @@ class Coordinator:
 def _shows_pending_write(operation: PendingOperation, reply: Reply) -> bool:
     """Return whether the replies so far suggest that a write of the key is in progress.
 
-    They do if `reply` reports a promise to a newer write, or if the replicas' copies differ.
+    They do if the sender of `reply` expects a newer write, or if the replicas' copies differ.
     """
     return reply.is_superseded or len({*operation.held.values()}) > 1
 

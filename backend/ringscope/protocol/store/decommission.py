@@ -1,11 +1,10 @@
 """Graceful leaving: a peer passes its copies on before it announces that it has left.
 
-New replicas fetch data only from peers on their member lists. So a leaving peer stops serving while
-it is still listed. It sends each copy to the replicas that the key will have after all leaving
-peers are gone. Even a peer without copies waits for a reply from one peer that stays.
+Once it has left, no new replica would fetch its data. So it first stops answering requests, and
+sends each copy to the replicas that the key will have after all leaving peers are gone.
 
-Suppose peers 1, 2 and 3 hold a key and all leave at tick 40. The key could be lost if each peer
-excluded only itself from the replica set, or counted the confirmation of another leaving peer.
+Suppose peers 1, 2 and 3 hold a key and all leave at tick 40. The key could be lost if they passed
+it only to each other.
 """
 
 from collections import defaultdict
@@ -20,8 +19,8 @@ class Decommission:
     """Sends the copies of a leaving peer to the peers that stay, until they are confirmed.
 
     Before the tick `deadline`, each copy must be confirmed by all its new replicas. From then on,
-    one confirmation is enough. `is_done` becomes true when the peer may leave. The `copies` must
-    not change meanwhile.
+    one is enough. `is_done` becomes true when the peer may leave, which is at once if no member
+    stays. The `copies` must not change meanwhile.
     """
 
     def __init__(
@@ -45,7 +44,7 @@ class Decommission:
 
     @property
     def heirs(self) -> int:
-        """The number of peers that have confirmed the copy with the fewest confirmations.
+        """The number of acknowledgements that each of this peer's copies has at least received.
 
         If this peer has no copies, it is the very large number `NEVER`.
         """
@@ -65,9 +64,9 @@ class Decommission:
             self._send_at = now
 
     def run_due(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Send the unconfirmed copies if that is due, and update `is_done`.
+        """Send this peer's copies to the new replicas that have not acknowledged them, if due.
 
-        Returns the tick of the next attempt, or `NEVER` when done.
+        Updates `is_done`. Returns the tick of the next attempt, or `NEVER` when done.
         """
         if self.is_done:
             return NEVER

@@ -1,23 +1,21 @@
 """Hand-over, which decides when a new replica may start to answer requests.
 
-A new replica that answered at once could miss the latest write. So a peer *serves* a range of the
-ring only after **every member that may have served it** has handed it over. To hand over a range is
-to agree on its new replica set, and to send all copies and promises in it. This one rule covers any
-number of joins, leaves, crashes and restarts.
+A new replica that answered at once could miss the latest write. So it first fetches the data from
+**every member that may have served** its new range of keys. To *serve* a range is to answer
+requests for it. An old replica *hands a range over* by agreeing on the new replica set and sending
+its data. This one rule covers any number of joins, leaves, crashes and restarts.
 
-As a result, a key never has more serving replicas than a replica set has members, and each of them
-started with everything that the others had stored. So any two quorums overlap, even those of an old
-and a new replica set. Replicas that stay continue to serve meanwhile. This is the reconfiguration
-of RAMBO (Lynch and Shvartsman), except that it waits for all old replicas that are still listed,
-not just for a quorum. A key therefore survives as long as one holder does.
+Quorums of the old and the new replica set then overlap (see the manual's limits of the protocol).
+Replicas that stay keep serving meanwhile. This is the reconfiguration of RAMBO (Lynch and
+Shvartsman), but it waits for all old replicas in the member list, not just for a quorum. A key
+therefore survives as long as one holder does.
 
-A peer that serves a range can name all others that may serve it, because each later one needed its
-hand-over. If no such peer is left, the new replica sends its request to every member. That is safe
-only if its member list includes all serving peers. We then say that it *knows the group*. A peer
-that starts late knows the group once it has a reply from a *sponsor*, which is a peer that knows
-the group itself. If there is no sponsor, `recovery` decides.
+Whom does the new replica ask? A peer that serves the range can name the others that may serve it.
+If there is no such peer, the new replica asks every member. That is safe only if its member list
+includes all serving peers. We then say that it *knows the group*. A peer that starts late knows the
+group after a reply from a peer that does, its *sponsor*. Without a sponsor, `recovery` decides.
 
-The link to a listed peer may be cut, so unanswered requests are also relayed by other members.
+The link to a member may be cut, so unanswered requests are also relayed by other members.
 
 The `State` of a peer changes like this:
 
@@ -25,18 +23,18 @@ The `State` of a peer changes like this:
     SEEKING      TAKING_OVER  a sponsor has replied
     SEEKING      RECOVERING   all members have replied, and none is a sponsor
     RECOVERING   TAKING_OVER  `recovery` allows it, or a member has become a sponsor
-    RECOVERING   SEEKING      a new round begins
-    TAKING_OVER  SERVING      the last pending range is handed over
+    RECOVERING   SEEKING      the requests start over
+    TAKING_OVER  SERVING      the last of its new ranges is handed over
     SERVING      TAKING_OVER  its ring gives it a new range
-    any          SEEKING      it receives a later term (see `recovery`)
+    any          SEEKING      it hears that the group has left peers behind (see `recovery`)
 
 Invariants:
 
-- A peer serves its ranges of the ring, except `pending`. After the store is founded, only
-  `_take_over` starts to serve a range, and only if the peer knows the group.
+- Except at the store's start, only `_take_over` begins to serve a range, and it needs to know the
+  group.
 - A peer hands over a range only if its ring and the requester's agree on the replica set.
-- Replies count only within one *round*. A new round begins whenever copies may have moved.
-- A peer that knows the group does so in the latest term that it has received.
+- Whenever copies may have moved, the requests start over in a new *round*. Old replies are ignored.
+- A peer that hears of a later term (see `recovery`) no longer knows the group.
 """
 
 from collections.abc import Callable, Iterable, Sequence
@@ -80,7 +78,7 @@ class State(Enum):
 class HandOver:
     """Tracks which ranges of the ring one peer may serve, and fetches its new ranges.
 
-    The peer serves a new range only after the previous replicas have sent it their data.
+    It answers requests for a new range only after the remaining old replicas have sent their data.
 
     Args:
         incarnation: The tick in which the peer started, or 0 if the store was not in use yet.
@@ -115,11 +113,9 @@ class HandOver:
         self._begin_round(0)
 
     def _begin_round(self, now: int) -> None:
-        """Start requesting the pending ranges from scratch, and discard all replies so far.
+        """Discard the replies so far, and request the data for this peer's new ranges again.
 
-        Copies may have moved to a peer that has already replied. Suppose peer 1 replies at tick 50
-        without a key. Peer 2 then passes the key to peer 1, and leaves at tick 52. According to the
-        old reply, no peer would have the key.
+        This is needed when copies may have moved to a peer that has already replied without them.
         """
         #: The tick in which the round began. Replies echo it.
         self._round = now
@@ -141,7 +137,7 @@ class HandOver:
 
     @property
     def state(self) -> State:
-        """The peer's progress towards serving all its ranges."""
+        """Whether the peer is seeking the group, recovering, fetching data, or fully serving."""
         if self.knows_group:
             return State.TAKING_OVER if self.pending else State.SERVING
         have_all_replied = self._awaited is not None and not self._awaited
@@ -160,9 +156,9 @@ class HandOver:
     # --- serving ----------------------------------------------------------------------------
 
     def replica_set(self, key: str) -> Incarnations:
-        """Return the replicas of `key` with their incarnations, if this peer serves the key.
+        """Return the replicas of `key`, each with a number that grows when it restarts.
 
-        Otherwise the result is empty.
+        The result is empty if this peer may not answer requests for the key.
         """
         if self.ring is None or (self.pending.bounds and key_position(key) in self.pending):
             return {}
@@ -176,23 +172,18 @@ class HandOver:
     def _incarnation(self, peer: int) -> int:
         """Return a number that grows whenever `peer` is known to have restarted.
 
-        It is the peer's start tick, or the current *term* if that is later. A term is the tick in
-        which the group resumed without missing peers, and counts as a restart of all peers. Suppose
-        peer 1 is paused while peers 2 and 3 begin term 70. Peer 1 then replies as incarnation 0,
-        but peer 2 lists it as 70. So a coordinator never counts their replies together.
+        It also grows when the group leaves missing peers behind after an outage. So replies from
+        before and after that event never count towards the same quorum.
         """
         started, term = self._incarnations.get(peer, 0), self.recovery.term
         return started if started > term else term  # This is faster than max().
 
     def keeps_promises(self, voters: Incarnations) -> bool:
-        """Return whether this peer may store a write that the replicas `voters` promised to accept.
+        """Return whether this peer may store a write that the replicas `voters` agreed to accept.
 
-        It may if it gave such a promise itself. Otherwise all voters must still be members, and
-        must not have restarted.
-
-        Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 2 then loses its disk.
-        Peers 2 and 3 could promise the key to a second create, so peer 3 must no longer confirm the
-        first one.
+        It may if it is a voter itself and has not restarted since. Otherwise each voter must still
+        be a member and must not have restarted. A voter that is gone or has lost its disk no longer
+        blocks conflicting writes, so two creates of one key could both succeed.
         """
         has_promised = voters.get(self._peer) == self._incarnation(self._peer)
         if has_promised:
@@ -235,22 +226,25 @@ class HandOver:
     def found(self, ring: Ring, founding: Ring) -> None:
         """Start serving the new, empty store as one of its first peers (its founders).
 
-        `founding` is the ring that the store starts with, and `ring` is this peer's own. Where they
-        differ, this peer must still wait for the other replicas to hand the range over.
+        `founding` is the ring that the store starts with, and `ring` is this peer's own. Keys with
+        other replicas on `founding` are served later, because those replicas may accept writes.
         """
         self.ring, self.knows_group, self._awaited = ring, True, None
         self.pending = ring.differences(founding, self._peer)
 
     def inherit_group(self, members: Iterable[int]) -> bool:
-        """Return whether to accept the copies of a leaving peer. This is always true here.
+        """Return True, which means that this peer accepts the copies of a leaving peer.
 
-        Older versions of the protocol override this method, and use the leaving peer's member list
-        `members` to admit this peer. That is unsafe, because the list may be outdated.
+        This is a hook for older protocol versions. They trust the leaving peer's member list
+        `members` to be complete, which is unsafe because it may be outdated.
         """
         return True
 
     def set_ring(self, now: int, ring: Ring) -> None:
-        """Switch to `ring`. Lost ranges are no longer served, and new ranges become `pending`."""
+        """Switch to `ring`. Keys that are new to this peer are not served until it has their data.
+
+        Keys that it is no longer a replica of are not served from now on.
+        """
         self._note_ring(now)
         old, self.ring, self._changed_at, me = self.ring, ring, now, self._peer
         owned, served = ring.ranges(me), old.ranges(me) - self.pending if old else NOWHERE
@@ -281,27 +275,22 @@ class HandOver:
     def _is_too_small(self, ring: Ring) -> bool:
         """Return whether `ring` has too few members for a quorum.
 
-        Other peers may be serving meanwhile. Suppose peer 3 is cut off, removes all others, and so
-        takes over the whole ring without any hand-over. When it lists the others again, all its
-        ranges must be handed over to it.
+        A peer with such a ring may be cut off and miss writes, so it must fetch its data again.
         """
         return len(ring.members) < self.recovery.roster.smallest_group
 
     def _required_peers(self, old: Ring | None) -> Iterable[int]:
-        """Return the peers that must stay members for the replies received so far to remain valid.
+        """Return the peers whose removal would force this peer to restart fetching its data.
 
-        `old` is the ring before the current change.
+        `old` is this peer's previous ring.
         """
         return old.members if old and not self.knows_group else self._awaited or ()
 
     def _displace(self, ring: Ring, holders: Iterable[tuple[int, Ranges]]) -> None:
-        """Remember former replicas that may still serve ranges which they have lost on `ring`.
+        """Remember former replicas, so that this peer also fetches data from them.
 
-        `holders` are pairs of a peer and the ranges that it may serve.
-
-        Suppose peer 4 joins at tick 40, and the replicas of a key change from 1, 2, 3 to 4, 1, 2.
-        Peer 3 may list peer 4 only at tick 45, and until then confirms writes together with peer 1.
-        So peer 4 also needs a hand-over from peer 3, which is not a replica on the new ring.
+        `holders` are (peer, key ranges) pairs. We keep the ranges that each peer has lost on
+        `ring`. A peer that has not noticed the change yet may still accept writes for them.
         """
         for peer, ranges in holders:
             if ranges and peer != self._peer and (lost := ranges - ring.ranges(peer)):
@@ -316,10 +305,10 @@ class HandOver:
         return holders
 
     def _note_incarnation(self, now: int, peer: int, incarnation: int) -> None:
-        """Record the incarnation of a message's sender, and begin a new round if it has restarted.
+        """Record the start tick `incarnation` of `peer`, to detect that it has restarted.
 
-        If a peer replied at tick 50 and restarted at tick 52, its reply is no longer valid. It has
-        lost the member list on which both peers agreed, and perhaps its disk.
+        If it restarted while we were fetching data from it, we start over. It has forgotten which
+        replicas we agreed on, and may have lost its disk.
         """
         if incarnation > self._incarnations.get(peer, 0):
             self._incarnations[peer] = incarnation
@@ -332,9 +321,9 @@ class HandOver:
     # --- terms ------------------------------------------------------------------------------
 
     def on_term(self, now: int, source: int, notice: TermNotice) -> TermNotice | None:
-        """Switch to the term in `notice` if it is later. Return a reply if `source` wants one.
+        """Adopt the term in `notice` if it is later. Return a reply if `source` wants one.
 
-        A new term begins whenever the group resumes without some missing peers.
+        A *term* is like an epoch. One begins when the group gives up waiting for missing peers.
         """
         self._adopt_term(now, notice.term)
         if notice.term == self.recovery.term:
@@ -356,9 +345,9 @@ class HandOver:
         self._begin_round(now)
 
     def _announce_term(self, now: int, send: SendMessage) -> int:
-        """Send this peer's term to new members that may not have it. Return the next tick to do so.
+        """Tell new members the current term (epoch), until they acknowledge it.
 
-        The term is the tick in which the group last resumed without some missing peers.
+        A member with an older term may have stale data. Returns the tick in which to resend.
         """
         for peer, due in self.uninformed.items():
             if now >= due:
@@ -371,15 +360,14 @@ class HandOver:
     def on_request(
         self, now: int, source: int, request: HandOverRequest
     ) -> HandOverReply | TermNotice | None:
-        """Answer a new replica's request to hand over some ranges.
+        """Answer a new replica's request for the data in some key ranges.
 
-        Only ranges on which both rings agree are handed over. Suppose the newcomer 4 requests a key
-        at tick 42, while peer 3 still lists itself as its replica. If peer 3 replied, it could
-        confirm a write at tick 43 that is missing from its reply.
+        A range is sent only if both peers compute the same replicas for it. Otherwise this peer
+        could still accept writes that the new replica would miss.
 
         Returns:
-            A `HandOverReply`, to which the caller must add the copies and promises. A `TermNotice`
-            if the requester is in an earlier term. None if there is nothing to hand over yet.
+            A `HandOverReply`, to which the caller must add the data. A `TermNotice` if the
+            requester's term (epoch) is outdated. None if there is nothing to send yet.
         """
         self._note_incarnation(now, source, request.incarnation)
         self._adopt_term(now, request.term)
@@ -411,11 +399,11 @@ class HandOver:
     # --- taking over ------------------------------------------------------------------------
 
     def on_reply(self, now: int, source: int, reply: HandOverReply) -> bool:
-        """Record a reply to a hand-over request. Return whether the caller must store its copies.
+        """Record an old replica's reply with data. Return whether the caller must store that data.
 
         A reply is discarded in two cases:
 
-        - It answers an earlier round of requests.
+        - It answers an outdated request.
         - It names a former replica that is missing from this peer's member list. That replica may
           have the newest copy but cannot be contacted, so the requests start over.
         """
@@ -441,10 +429,9 @@ class HandOver:
         return True
 
     def _hear(self, source: int, reply: HandOverReply) -> None:
-        """Use `reply` to decide whether this peer's member list is complete enough to serve.
+        """Set `knows_group` if `reply` shows that this peer's member list can be trusted.
 
-        If `source` is an established member that vouches for the list, this sets `knows_group`. If
-        `source` is recovering too, its saved view of the group is passed to `recovery`.
+        If `source` is itself waiting after an outage, record what it remembers of the group.
         """
         if not self.knows_group:
             assert not isinstance(reply.saved, SavedMembers)
@@ -452,9 +439,9 @@ class HandOver:
             self.knows_group = reply.is_of_sponsor
 
     def run_due(self, now: int, send: SendMessage) -> int:
-        """Start serving the ranges that have been handed over, and request the remaining ones.
+        """Request the data for this peer's new keys from their old replicas, if that is due.
 
-        Returns the tick in which this method must be called again.
+        Keys whose data has arrived are served from now on. Returns the tick of the next call.
         """
         ring, due = self.ring, self._announce_term(now, send)
         if ring is None or not self.pending:
@@ -492,9 +479,9 @@ class HandOver:
         return min(self._poll_at, reports_at) if reports_at > now else self._poll_at
 
     def _poll(self, now: int, ring: Ring, send: SendMessage) -> None:
-        """While waiting after an outage, check whether another member has resumed serving.
+        """While waiting after all peers were down, ask a few members whether they serve again.
 
-        The hand-over request is repeated to a few members, at growing intervals.
+        Their replies show their state. The interval between these requests grows.
         """
         if now >= self._poll_at:
             request = self._request(self.pending, ring, is_poll=self._defers)
@@ -506,17 +493,16 @@ class HandOver:
         self._poll_at = now + max(RESEND_TICKS, now - self._changed_at)
 
     def _should_defer(self, ring: Ring) -> bool:
-        """Return whether to contact only the first member, instead of all, during a long outage.
+        """Return whether to let the lowest-numbered member decide when a long outage is over.
 
-        This saves messages in a large group. If 180 of 300 peers are back and all contact each
-        other, that takes 32,000 requests. Instead only the first member contacts all, and decides
-        for the others when to resume.
+        This peer then contacts only that member, which saves messages in a large group. If 180
+        restarted peers all contacted each other, that would take 32,000 requests.
         """
         is_follower = len(ring.members) > MANY_MEMBERS and self._peer != ring.first
         return is_follower and not self.knows_group and self.recovery.looks_lasting(ring)
 
     def _report_silence(self, now: int) -> None:
-        """Emit `WaitChanged` if replies to this peer are long overdue, or have arrived at last."""
+        """Emit an event if peers are very late in sending their data, or if that wait is over."""
         since = now - 2 * self.recovery.patience
         if not self.pending:
             self._report(now, [], "hand-over")
@@ -535,9 +521,9 @@ class HandOver:
         return HandOverRequest(self._round, incarnation, ranges, ring, self.recovery.term, is_poll)
 
     def _ask(self, now: int, ring: Ring, send: SendMessage) -> int:
-        """Start serving the ranges whose data has arrived, and request the data of the others.
+        """Start serving the key ranges whose data has arrived, and request the missing data.
 
-        Returns the tick in which the next request must be repeated, or `NEVER`.
+        Returns the tick in which to resend an unanswered request, or `NEVER`.
         """
         if self._awaited is None:
             self._awaited = self._take_over(ring)
@@ -567,13 +553,10 @@ class HandOver:
         return [relay for relay in dict.fromkeys(candidates) if relay not in (peer, self._peer)]
 
     def _take_over(self, ring: Ring) -> dict[int, Ranges]:
-        """Start serving the ranges whose data has arrived from all their previous replicas.
+        """Start serving the key ranges whose data has arrived from the old replicas.
 
-        Returns the peers that have yet to reply, each with the ranges to request from it.
-
-        Usually a remaining replica of a range can name all its holders. But suppose peers 5, 6 and
-        7 join at tick 40, and replace peers 1, 2 and 3 as the replicas of a key. None of the new
-        replicas has the key, so they must send their requests to every member.
+        Returns the peers that have yet to reply, each with the ranges to request from it. If no
+        current replica serves a range, any member may have its data, so normally all are asked.
         """
         awaited: dict[int, Ranges] = {}
         waiting, self._defers = NOWHERE, False

@@ -1,7 +1,7 @@
 """The messages between the peers of the store, and the values that they carry.
 
 Messages are immutable. Their `kind`, `keys` and `transaction` implement `emulnet.message.Message`.
-Fields that were added after rules 6 have defaults, which are left out of the state hash so that the
+A new field needs a default. Defaults are left out when the simulation's state is hashed, so the
 hashes of stored runs stay the same.
 """
 
@@ -34,13 +34,13 @@ Incarnations: TypeAlias = Mapping[int, int]
 
 
 def make_repair_version(above: Version, now: int, repairer: int) -> Version:
-    """Return the version for a *repair*, which writes an existing value again.
+    """Return a version just above `above`, for a *repair*, which rewrites an existing value.
 
-    The version is just greater than `above`, and so less than that of any later write. If it came
-    from a clock, the old value could replace a write made on the other side of a partition.
+    We avoid using the current time as the timestamp. With it, the old value could overwrite a newer
+    write from the other side of a partition.
 
     Args:
-        above: The greatest version that the replicas have stored or promised.
+        above: The greatest version that the replicas have reported.
         now: The current tick, which keeps repairs of different ticks apart.
         repairer: A number that keeps repairs of the same tick apart. An operation passes its
             transaction, and a replica that repairs by itself passes its negated peer number.
@@ -49,7 +49,7 @@ def make_repair_version(above: Version, now: int, repairer: int) -> Version:
 
 
 def is_repair_version(version: Version) -> bool:
-    """Return whether `version` was made by `make_repair_version`."""
+    """Return whether `version` belongs to a rewrite of an old value, not to a client's write."""
     return version[AUTHOR] > REPAIRS_PER_TICK
 
 
@@ -66,22 +66,22 @@ class Copy(msgspec.Struct, frozen=True, gc=False):
 
 
 class Promise(msgspec.Struct, frozen=True, gc=False):
-    """A replica's promise to writers that it will not confirm older copies of a key.
+    """The minimum versions that a replica still accepts for one key, like a promise in Paxos.
+
+    Answering a writer raises them, so that no older write can change what that writer has seen.
 
     Attributes:
-        newest: The greatest version promised to any writer. Deletions older than this are rejected.
-        exclusive: The greatest version promised to a writer that allows no concurrent write, such
-            as a create or a delete. All copies older than this are rejected.
+        newest: The minimum for deletions. Any writer raises it, as even an update needs the key.
+        exclusive: The minimum for values. Creates, deletes and repairs raise it, but not updates.
     """
 
     newest: Version = NO_VERSION
     exclusive: Version = NO_VERSION
 
     def rejects(self, copy: Copy) -> bool:
-        """Return whether this promise forbids a replica to confirm `copy`.
+        """Return whether `copy` is too old for the replica to accept.
 
-        A non-exclusive writer, such as an update, relies only on the existence of the key. So a
-        promise to such a writer rejects only tombstones.
+        A deletion is compared with `newest`, and a value with `exclusive`.
         """
         return copy.version < (self.newest if copy.value is None else self.exclusive)
 
@@ -102,14 +102,14 @@ class SavedMembers(NamedTuple):
 
 
 class GroupView(msgspec.Struct, frozen=True, gc=False):
-    """What a peer last knew about the group. After an outage, it shows which peers served last.
+    """What a peer last knew about the group. After an outage, it shows which peers ran last.
 
     Attributes:
-        tick: The last tick in which the peer had `ring`.
-        ring: The last ring that the peer had as an accepted member of the group.
-        met: For each other peer, the last tick in which this peer handed ranges over to it.
-        whole_at: The last tick in which the peer served all its ranges of the ring.
-        is_wiped: Whether the peer has lost its disk, and has not served all its ranges since.
+        ring: The peer's last ring while it was a full member of the group, or None.
+        tick: The last tick in which that ring was in use.
+        met: The last tick in which this peer sent its data to each new replica, by peer.
+        whole_at: The last tick in which the peer could answer requests for all its keys.
+        is_wiped: Whether the peer has lost its disk, and has not fetched all its data again.
     """
 
     tick: int = -1
@@ -120,15 +120,15 @@ class GroupView(msgspec.Struct, frozen=True, gc=False):
 
 
 class SavedView(GroupView, frozen=True, gc=False):
-    """A `GroupView` with terms, as a peer keeps it on its disk.
+    """What a peer keeps on its disk about the group, including its terms.
 
-    A new *term* begins whenever the group resumes without some missing peers.
+    A *term* is like an epoch. One begins when the group gives up waiting for missing peers.
 
     Attributes:
-        term: The latest term that the peer has received.
-        ring_term: The term in which the peer had `ring`.
-        is_witness: Whether the group has accepted the peer since it was put into service or lost
-            its disk. The initial peers count as accepted from the start.
+        term: The latest term that the peer has heard of.
+        ring_term: The term in which the saved `ring` was in use.
+        is_witness: False for a peer that is newly added or has lost its disk, until the group
+            admits it.
     """
 
     term: int = 0
@@ -139,7 +139,11 @@ class SavedView(GroupView, frozen=True, gc=False):
 class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The first message of an operation: the coordinator requests a replica's copy of the key.
 
+    For a write, the replica usually also *promises* to reject older writes, and briefly makes other
+    writers wait.
+
     Attributes:
+        transaction: The number of the operation.
         value: The value to write, if any.
         version: The version that the new copy gets if the operation writes.
         replicas: All receivers of this query.
@@ -148,9 +152,9 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         operands: Further arguments of the operation. See `ClientOperation.operands`.
         settles: Whether a replica started this repair without a client. `transaction` then belongs
             to the write that made the copy.
-        insists: Whether the replica must stop reserving the key for older writers.
-        needs_promise: Whether the replica must promise to accept the write even if its own copy
-            forbids it. The coordinator sets this after it has seen a copy that allows the write.
+        insists: Whether this writer goes ahead of older writers, instead of waiting for them.
+        needs_promise: Whether to promise even if the operation would fail on the replica's copy.
+            The coordinator sets this if the newest copy allows the operation.
     """
 
     kind: OperationKind
@@ -168,7 +172,10 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @classmethod
     def of(cls, action: ClientOperation, version: Version) -> "QueryRequest":
-        """Return the query for `action`. The coordinator fills in `replicas` and `deadline`."""
+        """Return the first message to the replicas for `action`. A write will get `version`.
+
+        The coordinator fills in `replicas` and `deadline`.
+        """
         transaction, value, operands = version[TRANSACTION], action.result, action.operands
         # The kind may also be that of a workload, but only users' nodes receive those.
         kind = cast(OperationKind, action.kind)
@@ -176,9 +183,9 @@ class QueryRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @property
     def exclusive(self) -> bool:
-        """Whether no other write may come between this query and its write.
+        """Whether no other write may happen between reading the key and writing it.
 
-        This is true for creates, deletes and repairs, but not for plain updates.
+        This holds for creates, deletes and rewrites of the current value, but not for updates.
         """
         return self.repairs or OPERATIONS[self.kind].is_exclusive
 
@@ -191,9 +198,9 @@ class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The second message of an operation: the coordinator sends a replica a copy to store.
 
     Attributes:
-        does: The kind of the client's write, or None if an existing value is written again.
-        voters: The replicas that promised to accept this version, with their incarnations. It is
-            empty if an existing copy is written back with its old version.
+        does: The client's operation, such as "update". None if this only spreads an existing value.
+        voters: The replicas that agreed to accept this version, each with a number that grows when
+            it restarts. It is empty if the version is not new.
     """
 
     kind: ClassVar = "write"
@@ -211,19 +218,19 @@ class WriteRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A replica's reply to a `QueryRequest` or a `WriteRequest`.
 
-    A replica may *promise* a writer to reject all copies that are older than the writer's version.
+    A replica may *promise* a writer to reject writes that are older than that writer's.
 
     Attributes:
-        asked: The version of the request. If the request came too late, it is the newer version
-            that the replica has stored or promised. See also `declining`.
+        asked: Normally the version of the request. See also `is_preempted` and `declines_repair`.
         copy: The replica's copy, or None if it has none.
-        replicas: The replicas of the key according to the sender, with their incarnations.
-        is_contested: Whether `copy` was stored despite a promise to reject it. It then does not
+        replicas: The key's replicas as the sender sees them, with numbers that reveal restarts.
+        is_contested: Whether `copy` arrived after a promise had ruled it out. It then does not
             count towards a quorum.
-        is_superseded: Whether the replica had already promised a version newer than `copy`.
-        promise: That earlier promise, or None if there is none or it was given to this same query.
-        is_promise: Whether this reply gives a promise to the query.
-        is_preempted: Whether the request came too late, so that `asked` is a newer version.
+        is_superseded: Whether the replica was already expecting a write that is newer than `copy`.
+        promise: The promise to that expected write. None if there is none, or it is this request's.
+        is_promise: Whether the replica gives a new promise with this reply.
+        is_preempted: Whether the request was refused because its version is too old. `asked` is
+            then the newer version that the replica has stored or promised.
     """
 
     kind: ClassVar = "reply"
@@ -240,19 +247,17 @@ class Reply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
     @property
     def declines_repair(self) -> bool:
-        """Whether the replica refused to let the coordinator write the newest value again.
+        """Whether the replica refused a request to rewrite the key's current value.
 
-        The replica signals this with a special version in `asked` (see `declining`). The result is
-        meaningful only if `asked` is newer than the version of the request.
+        The result is meaningful only if the reply's `asked` is newer than that request's version.
         """
         return self.asked[TRANSACTION] == NO_TRANSACTION
 
 
 def declining(repair: Version) -> Version:
-    """Return the version for `Reply.asked` that means "I decline the repair with this version".
+    """Return the marker that a replica puts in `Reply.asked` to refuse to rewrite a value.
 
-    A repair writes an existing value again. The result is newer than `repair`, so it cannot be
-    mistaken for consent. It has no transaction, so it cannot be mistaken for a rival writer.
+    `repair` is the version of the refused request. The marker is newer, but no real write has it.
     """
     return repair[TIME] + 1, NO_TRANSACTION, 0
 
@@ -260,12 +265,12 @@ def declining(repair: Version) -> Version:
 class Digest(msgspec.Struct, frozen=True, gc=False):
     """A hash of the sender's copies for one replica set, which the receiver compares with its own.
 
+    If the hashes differ, the two peers exchange their versions of these keys.
+
     Attributes:
         until: The last tick whose writes are included.
-        is_reply: Whether the digests are already known to differ. The receiver then offers its
-            copies without comparing.
-        confirm: Whether the receiver must reply even if the digests are equal. Only version 6 of
-            the protocol sets this.
+        is_reply: True in the answer to a digest that differed. The receiver does not compare again.
+        confirm: Whether to reply even if the digests are equal. Only protocol version 6 sets this.
     """
 
     kind: ClassVar = "digest"
@@ -298,8 +303,8 @@ class OfferReply(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """The reply to an `Offer` or a `Transfer`.
 
     Attributes:
-        held: The keys that the sender has in at least the offered version, with its versions.
-        wanted: The keys whose copies the sender requests.
+        held: The keys that are up to date on the replying peer, as (key, its version) pairs.
+        wanted: The keys whose copies the replying peer requests.
     """
 
     kind: ClassVar = "answer"
@@ -327,15 +332,15 @@ class Transfer(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
 
 
 class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """A new replica's request for all data in `ranges`, sent to a peer that may have served them.
+    """A new replica's request for the data in the key `ranges`, sent to a peer that may have it.
 
     Attributes:
         round: The tick in which the sender's round of requests began. The reply echoes it.
         ring: The sender's ring.
-        term: The tick in which the sender's group last resumed without missing peers, or 0. A
+        term: The tick in which the sender's group last gave up waiting for missing peers, or 0. A
             receiver with a later term replies with a `TermNotice`.
-        is_poll: Whether a receiver that is still recovering from an outage should stay silent. The
-            sender already has its earlier reply.
+        is_poll: Whether the sender only checks if an outage is over. If the receiver is still
+            waiting too, it sends no data.
     """
 
     kind: ClassVar = "hand-over-request"
@@ -350,16 +355,16 @@ class HandOverRequest(msgspec.Struct, frozen=True, gc=False, omit_defaults=True)
 
 
 class HandOverReply(msgspec.Struct, frozen=True, gc=False):
-    """An old replica's data (copies and promises) for the ranges that a new replica requested.
+    """An old replica's data for the key ranges that a new replica requested.
 
     Attributes:
         ranges: The requested ranges for which both peers compute the same replicas.
-        served: The part of `ranges` that the sender serves.
-        displaced: Former replicas that may still serve some of `ranges`, each with its part.
+        served: The part of `ranges` for which the sender answers requests.
+        displaced: Former replicas that may still answer for some of `ranges`, each with its part.
         knows_more: Whether the sender lists members that the receiver does not.
-        saved: The sender's last view of the group, or None if it is an accepted member.
-        contested: The keys whose copies the sender stored despite a promise to reject them.
-            Protocol versions before 11 leave it unset.
+        saved: If the sender is still waiting to be admitted, what it remembers of the group.
+        promises: For each key, the minimum versions that the sender still accepts.
+        contested: The keys whose copies arrived with too old a version. Unset before protocol 11.
     """
 
     kind: ClassVar = "hand-over"
@@ -377,13 +382,11 @@ class HandOverReply(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_of_sponsor(self) -> bool:
-        """Whether this reply lets a peer that has joined or restarted become an accepted member.
+        """Whether this reply admits a joining or restarted receiver to the group.
 
-        The sender must be an accepted member itself. In addition, one of these must hold, so that
-        the receiver misses no holder of the data:
-
-        - The sender serves some of the ranges.
-        - The receiver lists every member that the sender lists.
+        The sender must be admitted itself. The receiver must also be able to find all holders of
+        its data. It can if the sender is a working replica of some of that data, and so can name
+        the holders, or if the receiver lists every member that the sender lists.
         """
         return self.saved is None and (bool(self.served) or not self.knows_more)
 
@@ -406,7 +409,7 @@ class TermNotice(msgspec.Struct, frozen=True, gc=False):
 
 
 class Relay(msgspec.Struct, frozen=True, gc=False):
-    """A hand-over message that a third peer forwards from `source` to `target`."""
+    """A message that a third peer forwards from `source` to `target`, to bypass a cut link."""
 
     kind: ClassVar = "relay"
     transaction: ClassVar = 0
@@ -443,7 +446,7 @@ class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):
 
 
 class LeaveReply(msgspec.Struct, frozen=True, gc=False):
-    """Confirms the `keys` of a `LeaveTransfer`. They are empty if the sender is leaving too."""
+    """Tells a leaving peer which `keys` were received. A peer that is leaving too takes none."""
 
     kind: ClassVar = "leave-reply"
     transaction: ClassVar = 0

@@ -86,7 +86,7 @@ class KeyValueNode:
     Args:
         post: Called to send a message.
         emit: Called to report an event.
-        late: The peer's initial state, or None if the store was not in use when the peer started.
+        late: For a peer that joins or restarts in a running store, its start tick and saved state.
     """
 
     #: The classes of the node's parts. Buggy stores and earlier rules override them.
@@ -257,7 +257,7 @@ class KeyValueNode:
     def _settle(self, now: int, ring: Ring) -> int:
         """Start the background repairs that are due. Return the tick of the next one.
 
-        A repair rewrites a copy that was stored despite a promise to reject it. See `settling`.
+        A repair gives a new version to a copy that arrived too late to count towards a quorum.
         """
         for repair in self._settler.repairs(now, ring):
             if repair.transaction not in self.coordinator.pending:
@@ -265,10 +265,10 @@ class KeyValueNode:
         return self._settler.due
 
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
-        """Handle the messages of one tick. Return the next tick in which `hand_over` has work.
+        """Handle one tick's messages. Return the next tick in which a ring change needs more work.
 
-        Writes and then queries are handled last, ordered by version. So all replicas handle the
-        writers of one tick in the same order.
+        The order is: other messages, then writes, then queries. The last two are sorted by version,
+        so that all replicas handle the writers of a key in the same order.
         """
         hand_over, wake = self.hand_over, NEVER
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
@@ -329,10 +329,9 @@ class KeyValueNode:
             self._parked.append((now, source, request))
 
     def _answer(self, now: int, source: int, request: QueryRequest, replicas: Incarnations) -> None:
-        """Reply to a query from `source`, unless it has to wait for another writer.
+        """Send this replica's copy of the key to `source`, unless another writer must finish first.
 
-        For a client's read or refused write, this also emits `ReplicaAnswered`. An allowed write is
-        reported later, when it is stored.
+        A client's read, or a write that would fail on that copy, is also reported as an event.
         """
         key, kind, transaction = request.key, OPERATIONS[request.kind], request.transaction
         reply = self.replica.on_request(source, request, now, replicas)

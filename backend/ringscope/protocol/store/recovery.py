@@ -1,32 +1,28 @@
-"""Recovery, which decides when the store may serve again after all its peers were down.
+"""Recovery, which decides when the store may answer requests again after all its peers were down.
 
-A peer that starts late must not serve until its member list includes every peer that may have newer
-data. Usually a *sponsor*, which has stayed in the group, *admits* it (see `hand_over`). After a
-total outage there is no sponsor. A peer can then rely only on its disk, on its messages, and on the
-roster, which is the list of peers in service.
+A restarted peer may have stale data. Usually a peer that has stayed in the group *admits* it, and
+it fetches the newer data (see `hand_over`). After a total outage there is no such peer. The peers
+that are back must then find out whether the missing ones have newer data. They can use only their
+disks, their messages, and the *roster*, which is the operator's list of peers in service.
 
-The peers that are back resume as soon as the missing ones cannot have served without them. That is
-true in two cases:
+They resume in two cases:
 
-1. All members that failed last are back (Skeen, 1985, "Determining the Last Process to Fail"). See
-   `_may_have_served`.
-2. The missing peers are too few for a quorum. Then they have confirmed nothing on their own, and
-   every write and promise is on the disk of a peer that is back. See `_lacks_no_write`.
+1. The members that failed last are all back (Skeen, 1985, "Determining the Last Process to Fail").
+   See `_may_have_served`.
+2. The missing peers are too few for a quorum. Every confirmed write is then on the disk of a peer
+   that is back. See `_lacks_no_write`.
 
-Waiting for a majority, as in Raft, would not be enough, because this store keeps serving with any
-two surviving peers.
+Waiting for a majority, as in Raft, would not be enough, because with quorums of two, any two
+surviving peers keep the store running.
 
-In the second case, a missing peer may be alive but unreachable, and notice nothing. So the others
-first begin a new *term*, which is named after its tick, and **all of them** write it to their
-disks. Replies from different terms do not form a quorum. A peer that receives a later term stops
-serving until it is admitted and gets its hand-over, like a restarted peer.
+In the second case, a missing peer may be alive but unreachable, and notice nothing. To shut it out,
+the others begin a new *term*, like an epoch, and **all of them** write it to their disks. A term is
+numbered by its first tick. Replies from different terms do not form a quorum. A peer that hears of
+a later term must be admitted again, like a restarted peer.
 
-The peers of the earlier term can form a quorum again only if they admit a newcomer, or a peer with
-an empty disk, while all others are unreachable. The group is then split, as after any long
-partition. We accept this. Otherwise a last survivor could never resume, because it cannot
-distinguish a crash from a partition.
-
-The examples below assume quorums of two.
+One risk remains. A peer that was shut out can form a new quorum with a newcomer, or with a peer
+that has an empty disk. The group is then split, as after any long partition. We accept this,
+because otherwise a last survivor could never resume.
 """
 
 from collections.abc import Collection, Mapping, Sequence
@@ -55,11 +51,11 @@ class OutageWait(NamedTuple):
 
 
 class Findings(NamedTuple):
-    """What the members' saved views of the group show about resuming after an outage.
+    """What the restarted members can conclude from their disks about resuming after an outage.
 
     Attributes:
-        may_have_served: The absent peers that may have kept serving after the members went down.
-        lacks_no_write: Whether every confirmed write is on the disk of a current member.
+        may_have_served: The peers that are still absent and may have newer data.
+        lacks_no_write: Whether every confirmed write is known to be on a current member's disk.
         wiped: The members that have lost their disks.
     """
 
@@ -69,14 +65,13 @@ class Findings(NamedTuple):
 
 
 class OutageRecovery:
-    """Decides when one peer may serve again after an outage, from what all members last knew.
+    """Decides when one peer may answer requests again after all peers were down.
 
-    `view` is this peer's last knowledge of the group, from its disk. It is None for an initial peer
-    that starts for the first time.
+    `view` is what this peer's disk says about the group, or None if it has no such history.
 
     Attributes:
         patience: The number of silent ticks after which a peer is considered crashed.
-        term: The latest known tick in which the group resumed without missing peers, or 0.
+        term: The latest known tick in which the group gave up waiting for missing peers, or 0.
     """
 
     def __init__(
@@ -105,10 +100,9 @@ class OutageRecovery:
         return replace(self._view, met=dict(self._met), term=self.term)
 
     def report(self, ring: Ring) -> GroupView:
-        """Return this peer's view of the group, to be sent to a peer whose ring is `ring`.
+        """Return what this peer remembers of the group, to be sent to a peer with `ring`.
 
-        The view's record of hand-overs (`met`) omits the members of `ring`, because the receiver
-        contacts those anyway.
+        The result's `met` omits the members of `ring`, because the receiver contacts those anyway.
         """
         if self._report is None or self._report[0] is not ring:
             met = {peer: self._met[peer] for peer in sorted(self._met.keys() - ring.listed)}
@@ -116,9 +110,9 @@ class OutageRecovery:
         return self._report[1]
 
     def note_ring(self, now: int, ring: Ring, is_whole: bool) -> None:
-        """Record that this peer was in the group with `ring` until tick `now`.
+        """Record `ring` as this peer's last known membership, valid until tick `now`.
 
-        `is_whole` is true if the peer serves all its ranges.
+        `is_whole` is true if the peer has the data for all its keys.
         """
         view = replace(self._view, tick=now, ring=ring, ring_term=self.term, is_witness=True)
         if is_whole and len(ring.members) >= self.roster.smallest_group:
@@ -128,9 +122,9 @@ class OutageRecovery:
         self._view, self._found, self._report, self._idle_term = view, None, None, None
 
     def note_hand_over(self, now: int, peer: int) -> None:
-        """Record that this peer has handed ranges over to `peer` in tick `now`.
+        """Record that this peer has sent its data to the new replica `peer` in tick `now`.
 
-        After an outage, this shows that `peer` may have served, even if no saved list includes it.
+        After an outage, this shows that `peer` may have accepted newer writes.
         """
         self._met[peer] = now
         if self._report is None or peer not in self._report[0].listed:
@@ -141,13 +135,13 @@ class OutageRecovery:
     # --- the replies of a round -------------------------------------------------------------
 
     def begin_round(self) -> None:
-        """Discard the views that other peers have sent so far."""
+        """Forget what the other peers have reported, because they will be asked again."""
         self._views, self._found = {}, None
 
     def hear(self, peer: int, view: GroupView | None) -> None:
-        """Record the saved `view` of the group that `peer` has sent.
+        """Record `view`, which is what the restarted `peer` remembers of the group.
 
-        None means that `peer` is an accepted member, and discards any earlier view from it.
+        None means that `peer` is no longer recovering, and discards its earlier report.
         """
         if view is None:
             self._views.pop(peer, None)
@@ -158,7 +152,7 @@ class OutageRecovery:
         self._found = None
 
     def note_all_replied(self) -> None:
-        """Record that all members have replied, and that none of them lets this peer resume."""
+        """Record that all members have answered after an outage, and that none could admit us."""
         if self._idle_term is None:
             self._idle_term = self.term
 
@@ -169,10 +163,11 @@ class OutageRecovery:
     # --- the decisions ----------------------------------------------------------------------
 
     def wait(self, ring: Ring, since: int) -> OutageWait:
-        """Return which absent peers to wait for. Call this once all members of `ring` have replied.
+        """Return which absent peers to wait for after an outage, and until when.
 
-        Even if it is safe to resume without them, they get `patience` ticks to come back. That time
-        counts from the tick `since`, in which the ring or the term last changed.
+        Call this once all members of `ring` have replied. Even absent peers whose data is not
+        needed may get `self.patience` ticks to return, counted from `since`, the group's last
+        change.
         """
         found = self._find(ring)
         if not found.may_have_served or (found.lacks_no_write and self._began_term_together):
@@ -183,8 +178,7 @@ class OutageRecovery:
     def looks_lasting(self, ring: Ring) -> bool:
         """Return whether the outage will probably last, judging by the replies so far.
 
-        That is the case if enough peers for a quorum are absent, and some absent peer may have
-        served after the members of `ring`.
+        It will if a quorum's worth of peers is missing from `ring`, and one may have newer data.
         """
         if self.roster.count_absent(ring) < self.roster.smallest_group:
             return False
@@ -192,11 +186,10 @@ class OutageRecovery:
 
     @property
     def _began_term_together(self) -> bool:
-        """Whether all current members were present when the current term began.
+        """Whether the current members were all present when the group last gave up on absent peers.
 
-        A new term shuts out the peers that are absent. But a term that only one member brings along
-        does not. Suppose peers 1 and 2 begin term 70, and peer 2 then restarts and reaches only
-        peer 3. Peer 1 still serves in term 70, so peers 2 and 3 need a later term.
+        Only then does that decision shut out everyone who is absent now. Otherwise a peer that took
+        part in it may still be accepting writes elsewhere.
         """
         return self._idle_term is not None and self._idle_term < self.term
 
@@ -222,10 +215,9 @@ class OutageRecovery:
         return Findings(self._may_have_served(ring, last, is_known), lacks_no_write, wiped)
 
     def _last_members(self, views: Collection[GroupView], since: int) -> tuple[set[int], bool]:
-        """Return the peers that, according to `views`, may have served after the tick `since`.
+        """Return the peers that the saved `views` show as part of the group after tick `since`.
 
-        These are the peers that were listed or got a hand-over after that tick. The second result
-        is true if one of those member lists was long enough for a quorum.
+        The second result is true if a view from that time has enough members for a quorum.
         """
         recent = {id(view.ring): view.ring for view in views if view.ring and view.tick > since}
         lists = recent.values()
@@ -234,33 +226,23 @@ class OutageRecovery:
         return last, any(len(ring.members) >= self.roster.smallest_group for ring in lists)
 
     def _may_have_served(self, ring: Ring, last: set[int], is_known: bool) -> list[int]:
-        """Return the peers outside `ring` that may have kept serving after its members went down.
+        """Return the peers outside `ring` that may have accepted writes after its members crashed.
 
-        `last` are the last members according to the saved views. `is_known` says whether those
-        views can be trusted.
+        `last` has the group's last members before the outage. Normally only these matter, because
+        any later peer would have needed one of them to admit it.
 
-        Normally the result is the absent part of `last`, because any later peer was admitted by one
-        of them and so appears in a view. If peers 4 and 5 crash at tick 40, and peers 1 to 3 at
-        tick 100, these three can resume on their own.
-
-        If `is_known` is false or a `last` member is out of service, the result is every absent peer
-        in service. For example:
-
-        - A view is lost. Peer 3 may have outlived peers 1 and 2, continued with peer 4, and then
-          lost its disk, left, or been forgotten.
-        - A forgotten member is back. Peers 4 and 5 may have resumed because it was forgotten.
-        - The last list is too short for a quorum. If peer 1 was left alone, peers 2 and 3 may have
-          resumed without it later.
+        If `last` may be incomplete (`is_known` is false), or the operator has removed one of its
+        peers, the result is every absent peer in service. For example, a member that has lost its
+        disk cannot report whom it admitted.
         """
         roster = self.roster.peers
         return sorted((last if is_known and last <= roster else roster) - ring.listed)
 
     def _count_needed(self, views: Collection[GroupView]) -> int:
-        """Return how many members with complete data are needed to resume without absent peers.
+        """Return how many members must have complete data before the group can give up on the rest.
 
-        This is a quorum, but at most the number of `views` whose peer has ever been in the group,
-        and at least 1. Suppose peers 1 and 2 have long been the only peers, and after an outage
-        peer 1 reaches only the newcomer 4. Peer 4 has never served, so peer 1 is enough.
+        This is a quorum, or fewer if fewer of the peers in `views` have been members before, as
+        newcomers cannot have data. It is at least 1.
         """
         return max(1, min(self.roster.smallest_group, sum(bool(view.ring) for view in views)))
 
@@ -269,14 +251,12 @@ class OutageRecovery:
     ) -> bool:
         """Return whether every confirmed write is certain to be on the disk of a member of `ring`.
 
-        This requires all of the following:
+        A quorum stored each write. So one holder is left if fewer than a quorum are absent or have
+        lost their disks. `wiped` is the number of lost disks. `ring` must have a quorum too.
 
-        - `ring` has enough members for a quorum.
-        - The absent peers and the `wiped` members without disks are together fewer than a quorum. A
-          quorum stored each write, so one holder is left.
-        - At least `needed` members have served all their ranges since a peer was last taken out of
-          service, according to their `views`. So have all present members of the `last` group. A
-          removed peer does not count as absent, so its copies must have been replaced.
+        Removing a peer or raising the quorum can leave a write with too few holders. So `views`
+        must also show that enough members have had complete data since then: at least `needed`,
+        including those in `last`, the group before the outage.
         """
         roster = self.roster
         unaccounted = roster.count_absent(ring) + wiped
@@ -287,7 +267,10 @@ class OutageRecovery:
 
 
 def was_admitted(view: GroupView) -> bool:
-    """Return whether the peer that saved `view` has been accepted by the group since it joined."""
+    """Return whether `view` was saved by an established member of the group.
+
+    A peer that is newly added or has lost its disk is not established until the group admits it.
+    """
     return isinstance(view, SavedView) and view.is_witness
 
 

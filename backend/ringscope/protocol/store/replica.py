@@ -1,22 +1,21 @@
 """The replica, which stores one peer's copies and replies to coordinators.
 
-Two mechanisms order the concurrent writers of a key.
+A writer first sends a query to read the key, and then its write. Two mechanisms order such writers.
 
-**Promises** keep the store correct. A writer bases its decision on the copy in the reply to its
-query. So with that reply, the replica promises to reject older copies. Promises never expire. If
-the local copy does not allow the operation, the query is answered like a read, without a promise. A
-copy that arrives by another route although a promise rejects it is *contested*, and does not count
-towards a quorum.
+**Promises** keep the store correct. When a replica answers a writer's query, it promises to reject
+older writes, which could change what the writer has seen. Promises never expire. If the operation
+would fail on the local copy, there is normally no promise. Background synchronisation can still
+deliver an older copy. That copy is *contested*: it does not count towards a quorum until a *repair*
+writes its value again with a new version.
 
-**Leases** only keep writers from preempting each other. After a promise, the queries of other
+**Leases** only keep writers from interrupting each other. After a promise, the queries of other
 writers wait until the write arrives, for at most `LEASE_TICKS`. The details are:
 
-- *Blind* writes, such as updates, do not depend on the old value. They share a lease.
+- Updates do not depend on the old value, so they share a lease.
 - A writer that cannot finish before its deadline gets no lease.
-- A repair takes the lease from a client whose write has not arrived within `ARRIVAL_TICKS`, because
-  that client has probably found the same unconfirmed copy.
+- A repair waits only `ARRIVAL_TICKS` for a client's write, as the client may be stuck as well.
 - Other repairs wait for the first repair, and are then declined.
-- An insisting query ends the lease of any older writer. See `Coordinator._insist`.
+- A query with the flag `insists` ends the lease of an older writer. See `Coordinator._insist`.
 """
 
 import msgspec
@@ -61,13 +60,13 @@ class Lease(msgspec.Struct, gc=False, array_like=True):
 
 
 class Replica:
-    """The copies that one peer stores, with its promises and leases to writers.
+    """Stores one peer's copies, and decides in which order competing writers may change them.
 
     Attributes:
         copies: The copy of each key. Deleted keys stay as tombstones.
-        changed: The keys that changed since the stabiliser last processed them. Each has its
+        changed: The keys that changed since background synchronisation last looked. Each has its
             earlier version, or None if it had no copy.
-        promises: The promise for each key, which makes the replica reject older copies.
+        promises: For each key, the minimum versions that this replica still accepts.
     """
 
     #: Whether it fills in `Reply.promise`.
@@ -122,10 +121,10 @@ class Replica:
     def on_request(
         self, source: int, request: QueryRequest, now: int, replicas: Incarnations
     ) -> Reply | None:
-        """Return the reply to a query from `source`, or None if it must wait for another writer.
+        """Return the reply with the local copy of the key, or None if another writer goes first.
 
-        If the query may write, the replica usually promises to reject older copies, and reserves
-        the key. If the replica knows a newer version, it reports that instead. A waiting query is
+        For a write, the replica usually also reserves the key and rejects older writes from now on.
+        If the request's version is too old, the reply says so. A request that has to wait may be
         returned later by `release_lease`. `replicas` is copied into the reply.
         """
         key, version, held = request.key, request.version, self.copies.get(request.key)
@@ -169,11 +168,11 @@ class Replica:
         )  # fmt: skip
 
     def _declines(self, repair: QueryRequest, now: int) -> bool:
-        """Return whether to decline `repair`, because it is unnecessary or would time out."""
+        """Return whether a request to rewrite the current value is needless or would time out."""
         return self._is_needless(repair) or now + WRITE_TICKS > repair.deadline
 
     def _is_needless(self, repair: QueryRequest) -> bool:
-        """Return whether `repair` is unnecessary, because a write has fixed its key meanwhile."""
+        """Return whether a write has made this request to rewrite the current value obsolete."""
         return repair.version[AUTHOR] <= self._declined.get(repair.key, NO_VERSION)[AUTHOR]
 
     def _take_turn(self, request: QueryRequest, will_write: bool, now: int) -> bool:
@@ -181,12 +180,9 @@ class Replica:
 
         `will_write` says whether a write is expected to follow the query.
 
-        A *repair*, which writes an existing value again, first waits for any write that may be in
-        transit. Suppose an update gets its replies at tick 59, and a repair arrives at tick 60. A
-        promise to the repair would reject the write at tick 61, and that write is never retried.
-
-        The local copy does not show whether a writer will really write, so a repair waits for any
-        writer. Later writers wait for the repair. To a coordinator, waiting is like a slow network.
+        A *repair*, which rewrites the current value, waits until the previous writer's write would
+        have arrived. Otherwise that write would be rejected as too old, and it is never retried.
+        Later writers wait for the repair.
         """
         key = request.key
         if request.repairs:
@@ -199,17 +195,16 @@ class Replica:
         return has_turn
 
     def _repair_waits(self, writer: QueryRequest, now: int) -> bool:
-        """Return whether another operation's repair is waiting for the same key as `writer`."""
+        """Return whether a request to rewrite the current value is queued ahead of `writer`."""
         return any(
             query.repairs and transaction != writer.transaction and now - since < LEASE_TICKS
             for transaction, (since, _, query) in self._waiting[writer.key].items()
         )
 
     def _take_lease(self, request: QueryRequest, will_write: bool, now: int) -> bool:
-        """Return whether `request` may proceed, or must wait because another writer has the key.
+        """Return True if `request` may proceed, or False if another writer has reserved the key.
 
-        If it proceeds, it usually gets a new lease, which reserves the key for a few ticks. It gets
-        none if `will_write` is false, if it would time out, or if it shares a newer update's lease.
+        A request that proceeds usually reserves the key for a few ticks, if `will_write` is true.
         """
         key, lease = request.key, self._leases.get(request.key)
         if request.repairs and key not in self._repaired:
@@ -232,7 +227,7 @@ class Replica:
         return True
 
     def _exclusive_waits(self, key: str, now: int) -> bool:
-        """Return whether a create, delete or repair waits for `key`. Updates must let it pass."""
+        """Return whether a writer that needs sole access to `key`, such as a delete, is queued."""
         waiting = self._waiting.get(key, {}).values()
         return any(query.exclusive and now - since < LEASE_TICKS for since, _, query in waiting)
 
@@ -246,29 +241,25 @@ class Replica:
         return max(held.version if held else NO_VERSION, self.promises.get(key, _NO_PROMISE).newest)
 
     def rejects(self, key: str, copy: Copy) -> bool:
-        """Return whether this replica has promised a newer writer not to confirm `copy`.
+        """Return whether `copy` is too old, because this replica has answered a newer writer.
 
-        Suppose peers 1 and 2 reply to a create at tick 40 that the key is missing. Peers 2 and 3
-        reply the same to a second create at tick 41. If peer 2 still confirmed the first create,
-        both would succeed.
+        For example, two creates may both be told that the key is missing. The older one must then
+        be rejected, or both would succeed.
         """
         return self.promises.get(key, _NO_PROMISE).rejects(copy)
 
     def is_contested(self, key: str) -> bool:
-        """Return whether the copy of `key` was stored despite a promise to reject older copies."""
+        """Return whether the copy of `key` arrived too late to count towards a quorum."""
         return key in self.contested
 
     def inherit(self, key: str, promise: Promise, uncontested: Copy | None = None) -> None:
-        """Adopt a former replica's promise to reject old copies of `key`.
+        """Take over a former replica's minimum versions for `key`, so old writes stay rejected.
 
-        Suppose peers 1 and 2 promise a key to a create at tick 40, and peer 4 replaces peer 1 at
-        tick 42. Without the promise, peers 3 and 4 could confirm an older create that was delayed.
-
-        Store the former replica's copy before calling this. If `promise` rejects the local copy,
-        the key is marked as contested, and no longer counts towards a quorum.
+        Store the former replica's copy before calling this. If the local copy is below the minimum
+        in `promise`, it no longer counts towards a quorum.
 
         Args:
-            uncontested: A copy that is exempt from this, because the promised writer has seen it.
+            uncontested: A copy that still counts, because the newer writer has already seen it.
         """
         self._merge_promise(key, promise)
         copy = self.copies.get(key)
@@ -282,9 +273,9 @@ class Replica:
         )
 
     def is_first_answer(self, transaction: int, ok: bool) -> bool:
-        """Record that `transaction` was allowed (`ok`) or refused. Return whether that is new.
+        """Record this replica's answer `ok` to an operation. Return False if it is a repetition.
 
-        This avoids duplicate events when a request is sent again.
+        This avoids duplicate events when a request is sent again. A changed answer counts as new.
         """
         answer = transaction, ok
         is_first = answer not in self._answered and answer not in self._answered_earlier
@@ -294,10 +285,8 @@ class Replica:
     def store(self, key: str, copy: Copy) -> bool:
         """Store `copy` if it is newer than the local copy. Return whether it was stored.
 
-        A copy that a promise rejects can still arrive by stabilisation. It is stored, because a
-        quorum may have confirmed it. But it is marked as contested, and does not count towards a
-        quorum. Otherwise a read could return it at tick 42, and a writer that queried at tick 40
-        could then overwrite it without having seen it.
+        A copy for which `rejects` is true is stored too, because a quorum may have confirmed it.
+        But it does not count towards a quorum, because a newer writer may overwrite it unseen.
         """
         held = self.copies.get(key)
         if held is not None and held.version >= copy.version:
@@ -311,11 +300,11 @@ class Replica:
         return True
 
     def release_lease(self, key: str, now: int) -> list[tuple[int, QueryRequest]]:
-        """End the lease on `key` after a write, and return the queries that waited for it.
+        """End the reservation of `key` after a write, and return the requests that waited for it.
 
-        Each result is a pair (coordinator, query). Coordinators resend their queries, so a query
-        that was not resent for `LEASE_TICKS` is obsolete and left out. If the lease belongs to a
-        newer write that has not arrived yet, it continues, and the result is empty.
+        Each result is a pair (coordinator, request). Requests that were not resent for
+        `LEASE_TICKS` are left out. If the key is reserved for a newer write, nothing changes and
+        the result is empty.
         """
         if lease := self._leases.get(key):
             if self._outlasts_write(key, lease):
@@ -331,7 +320,7 @@ class Replica:
         ]
 
     def _end_lease(self, key: str, now: int) -> None:
-        """End the lease on `key`. This is always safe, because the promise to its holder stays."""
+        """End the reservation of `key`. This is safe, as reservations only reduce conflicts."""
         if lease := self._leases.get(key):
             lease.until = now
 
@@ -345,9 +334,9 @@ class Replica:
         self.contested.discard(key)
 
     def expire_leases(self, tick: int) -> None:
-        """Free memory by deleting the leases granted before `tick`, and the queries behind them.
+        """Free memory by deleting key reservations from before `tick`, and their waiting requests.
 
-        This also deletes what `is_first_answer` recorded before the previous call of this method.
+        This also forgets old entries in the record that suppresses duplicate events.
         """
         self._answered_earlier, self._answered = self._answered, set()
         if self._leases or self._waiting or self._write_due:
