@@ -2,7 +2,7 @@
 
 Begin with `workload`, which has the base class `Workload`, and `shipped`, which has the built-in
 workloads. The rest of Ringscope uses a workload through `declared.DeclaredWorkload`. The modules
-`linearizable` and `convergent` check answers. They see only `Operation` objects, so the peers may
+`linearizable` and `convergent` check answers. They do not look at the peers' code, so the peers may
 be written in any language.
 """
 

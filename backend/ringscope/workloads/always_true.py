@@ -1,8 +1,8 @@
-"""Find conditions in a user's invariant or `judge` that can never be false.
+"""Find tests that can never fail in a user's checking code, such as an invariant.
 
 Typical mistakes are `assert (x, "why")` and `assert node.is_leader` without the call. Python drops
-`assert "text"` from the bytecode, so this module analyses the source. It reports only certain
-cases, and skips functions whose source is not available.
+`assert "text"` from the bytecode, so this module analyses the source. It reports a test only if it
+is sure, and skips functions whose source is not available.
 """
 
 import ast
@@ -44,7 +44,7 @@ class ClassSource:
     def describe_always_true(self, check: Any) -> str:
         """Describe the first always-true condition in the function `check` or in its helpers.
 
-        Returns a clause with the location and a suggested fix, or "" if there is no such condition.
+        Returns a clause with the location and a suggested fix, or "" if none is found.
         """
         reached = [found] if (found := self.function(check)) else []
         for function in reached:  # The list grows during the loop.
@@ -71,8 +71,8 @@ class ClassSource:
     def member(self, name: str) -> Any:
         """Return the method or property called `name`, or None if the class has none.
 
-        Also returns None if the user's code has a data attribute with that name, because we then
-        cannot know which of the two `x.name` means.
+        Also returns None if the user's files use that name for data, as in `self.size = 0`. We then
+        cannot know whether `node.size` means the method.
         """
         found = self._members.get(name)
         return found if isfunction(_plain(found)) and name not in self._data_names else None
@@ -113,9 +113,9 @@ class _Function:
                 yield helper
 
     def flaws(self, is_check: bool) -> Iterator[tuple[ast.expr, str]]:
-        """Yield each always-true condition in this function, with the reason.
+        """Yield the always-true conditions found in `assert` and `if` tests, each with the reason.
 
-        If `is_check` is true, the function's return values count as conditions too.
+        If `is_check` is true, the function's boolean return values are examined too.
         """
         for node in ast.walk(self._tree):
             if isinstance(node, ast.Assert) and (reason := self._why_true(node.test)):
@@ -156,7 +156,7 @@ class _Function:
         return isinstance(result, ast.Compare | ast.UnaryOp)
 
     def _why_true(self, test: ast.expr | None, depth: int = _MAX_DEPTH) -> str:
-        """Return why `test` is always true and how to fix it, or "" if it may be false."""
+        """Return why `test` is always true and how to fix it, or "" if we cannot show that."""
         match test if depth else None:
             case ast.Tuple(elts=items) if _has_item(items):
                 return "it is a tuple; remove the parentheses, or the comma and what follows it"
@@ -243,7 +243,7 @@ class _Function:
 
     @cached_property
     def _variables(self) -> dict[str, ast.expr | None]:
-        """The function's variables, each with its value if it is assigned only once, else None."""
+        """The function's variables, each with its value if one plain `=` sets it, or else None."""
         found = dict[str, ast.expr | None].fromkeys(self.function.__code__.co_freevars)
         values: dict[ast.AST, ast.expr] = {}
         for node in ast.walk(self._tree):
@@ -263,10 +263,7 @@ class _Function:
         return found
 
     def _is_all_nodes(self, node: ast.expr) -> bool:
-        """Return whether the expression `node` is the list of running nodes passed to an invariant.
-
-        The same goes for a liveness condition. That list is never empty.
-        """
+        """Return whether `node` is the never-empty list of nodes that a user's check receives."""
         parameters = [parameter.arg for parameter in self._tree.args.args]
         prefixes = "invariant", "eventually", "always_eventually"
         is_claim = self.function.__name__.startswith(prefixes)
@@ -288,7 +285,7 @@ class _Function:
 
 
 def _statements(node: ast.AST) -> Iterator[ast.AST]:
-    """Yield all syntax nodes below `node`, except for the contents of nested functions."""
+    """Yield all syntax nodes below `node`, except for those inside a nested `def`."""
     for child in ast.iter_child_nodes(node):
         yield child
         if not isinstance(child, ast.FunctionDef | ast.AsyncFunctionDef):

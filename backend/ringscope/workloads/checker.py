@@ -25,7 +25,7 @@ class Mistake(NamedTuple):
 
     @property
     def objection(self) -> str:
-        """The reason, with a leading "But" if needed, to follow a sentence about the answer."""
+        """The sentence `reason`, which begins with "But" here if `is_contrast` is set."""
         return f"But {self.reason[0].lower()}{self.reason[1:]}" if self.is_contrast else self.reason
 
 
@@ -33,8 +33,8 @@ class Conditions(NamedTuple):
     """The state of faults and peers that a checker needs in order to decide what a read must show.
 
     Attributes:
-        calm_since: The tick since which all messages arrive, no peer starts or stops, and no more
-            peers are down than the node tolerates. None if that is not the case now.
+        calm_since: The tick since which all messages arrive and no peer starts or stops. None while
+            a fault hinders messages, or more peers are down than the node tolerates.
         remembers: `remembers(peer, tick)` returns whether the peer is running and has lost no state
             since that tick.
         patience: The number of fault-free ticks that peers get to catch up.
@@ -61,10 +61,10 @@ class Overlap(NamedTuple):
 
 
 class TooHardError(Exception):
-    """Too many operations were concurrent, or had no answer, to check an answer.
+    """Raised if the checker gives up, because the operations have too many possible orders.
 
     Attributes:
-        overlap: The largest group of such operations, if it is known.
+        overlap: The largest group of concurrent or unanswered operations, if it is known.
     """
 
     def __init__(self, overlap: Overlap | None = None) -> None:
@@ -73,7 +73,7 @@ class TooHardError(Exception):
 
 
 class Checker:
-    """Base class for checking the answers about one object of a workload, such as one key.
+    """Base class for checking the answers that clients get about one key, counter or other object.
 
     By default it calls the workload's `judge` method. Methods raise `WorkloadError` if the
     workload's own code fails.
@@ -82,7 +82,8 @@ class Checker:
         checked: The number of correct answers that really tested the node. An answer does not count
             if a node that stores nothing could give it, such as a read before any write.
         has_shown_write: Whether a correct answer has reflected something that a client wrote.
-        has_missed_write: Whether a read after a write showed no written data, even if allowed.
+        has_missed_write: Whether a read after a write was refused or returned the initial value.
+            Only the checker for eventual consistency sets it.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -127,9 +128,9 @@ class Checker:
 
 
 def describe_too_hard(key: str, since: int, overlap: Overlap | None) -> str:
-    """Return a message that the answers about `key` are not checked from tick `since` on.
+    """Return a message that checking of `key` stopped in tick `since`, as it was too expensive.
 
-    If `overlap` is given, the message names these concurrent operations and gives advice.
+    If `overlap` is given, the message lists the concurrent operations to blame, and gives advice.
     """
     text = (
         f"From tick {since} on, the answers about {key} are not checked, because the operations "

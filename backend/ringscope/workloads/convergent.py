@@ -1,7 +1,7 @@
 """Check the answers of a `Convergent` workload, such as a grow-only set or counter.
 
-A read may show only what clients have sent. It must show all writes that were confirmed long enough
-ago, and may show any of the others.
+A read may show only what clients have sent. After enough fault-free time, it must also show the
+writes that were confirmed earlier, unless the confirming peer has lost its state.
 """
 
 from collections import Counter, defaultdict
@@ -24,14 +24,14 @@ _WATCHED_WRITES = 200
 
 
 class Converges(Checker):
-    """Checks that each read of a `Convergent` workload lies between a lower and an upper bound.
+    """Checks that a read of an eventually consistent object shows neither too much nor too little.
 
-    The upper bound has every write that may have happened. The lower bound has the *due* writes:
-    those confirmed so many fault-free ticks ago that all peers must have them. A write is not due
-    if the peer that confirmed it has lost its state.
+    A read may show any write that may have happened. It must show the *due* writes: those confirmed
+    long enough ago, in fault-free ticks, to have reached all peers. A write is not due if the peer
+    that confirmed it has lost its state.
 
-    `checked` counts only the reads that test replication. Such a read must show due data, which has
-    to come from another peer if several are running.
+    The attribute `checked` counts the reads that tested replication, because they had to show data
+    from another peer. With just one peer running, its own data is enough.
     """
 
     def __init__(self, workload: DeclaredWorkload) -> None:
@@ -91,10 +91,9 @@ class Converges(Checker):
         return None
 
     def _depends_on_other_peer(self, read: Operation, first: Any, conditions: Conditions) -> bool:
-        """Return whether `read` has to show data from another peer, and so tests replication.
+        """Return whether `read` tests replication: its right answer needs data from another peer.
 
-        `first` is the result of `read` on an empty model. If only one peer runs, its own data
-        counts.
+        `first` is its result before any write. If one peer runs alone, its own data is enough.
         """
         if (self._read(self._least, read), self._seen.get(read.request, first)) == (first, first):
             return False
@@ -105,10 +104,10 @@ class Converges(Checker):
         return self._workload.operations[operation.kind].reads
 
     def _add_write(self, write: Operation) -> None:
-        """Apply `write` to the model that is the upper bound for reads.
+        """Apply `write` to `self._model`, the reference object with the most that a read may show.
 
-        For the first `_WATCHED_WRITES` writes of a user's own workload, also raise `WorkloadError`
-        if the write makes the result of a read smaller.
+        Raises `WorkloadError` if the write shrinks a set or lowers a number. That is checked only
+        for the first `_WATCHED_WRITES` writes of a user's own workload.
         """
         workload, reads = self._workload, []
         if len(self._writes) < _WATCHED_WRITES and workload.cls not in WORKLOADS.values():
@@ -137,7 +136,7 @@ class Converges(Checker):
             getattr(model, operation.kind)(*operation.arguments)
 
     def _read(self, model: Any, operation: Operation) -> Any:
-        """Run a read on `model`, and return a number or a set of `_element` values."""
+        """Run a read on `model`, an instance of the workload, and return the number or set."""
         with self._workload.running(f"“{operation.request}”"):
             value = getattr(model, operation.kind)(*operation.arguments)
             if isinstance(value, set | frozenset):
@@ -181,10 +180,10 @@ class Converges(Checker):
         return None
 
     def _check_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
-        """Return a mistake if no selection of the additions adds up to the counter that was read.
+        """Return a mistake if a counter's value is not the sum of any subset of the additions.
 
-        If `is_calm` (the run has been fault-free for long enough), the selection must contain all
-        additions that every peer should have by now. Models that are not sums are not checked.
+        If `is_calm` (no recent fault), the subset must include the additions that every peer should
+        have by now. Nothing is checked if the counter does not simply add, as with a maximum.
         """
         got, first = _value(read), self._read(self._first, read)
         if type(first) is not int:
@@ -216,9 +215,9 @@ class Converges(Checker):
     def _tally(
         self, known: dict[str, Counter[Any]], writes: list[Operation], read: Operation
     ) -> Counter[Any]:
-        """Return a `Counter` of the amounts by which the `writes` increase the result of `read`.
+        """Count `writes` by how much each adds to the result of `read`: `{5: 2}` for two `add 5`.
 
-        `known` caches the counters by read request, so that only new writes are examined.
+        `known` caches these counts by read request, so that only new writes are examined.
         """
         amounts = known.setdefault(read.request, Counter())
         amounts.update(self._effect(write, read) for write in writes[amounts.total() :])
@@ -294,9 +293,9 @@ class Converges(Checker):
                 self._seen[operation.request] = old | new if isinstance(new, set) else max(old, new)
 
     def _shows(self, operation: Operation, read: Operation) -> Any:
-        """Return the set elements that the earlier `operation` obliges `read` to contain.
+        """Return the set elements that `read` must contain because of the earlier `operation`.
 
-        For a write, these are the elements that it added. For an equal read, they are its result.
+        These are the elements that a write added, or that a read with the same request returned.
         """
         if self._is_read(operation):
             return _value(operation) if operation.request == read.request else set()

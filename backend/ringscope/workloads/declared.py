@@ -92,7 +92,7 @@ class Argument(NamedTuple):
         return alike or word
 
     def takes(self, word: str) -> bool:
-        """Return whether `word` is valid for this argument. It need not be one of the `choices`."""
+        """Return whether `word` has the right type and range. A `Literal` does not restrict it."""
         if self.least is None:
             return word.isprintable()
         return bool(_NUMBER.fullmatch(word)) and int(word) >= self.least
@@ -152,19 +152,19 @@ class Signature(NamedTuple):
 
 
 class DeclaredWorkload:
-    """A `Workload` subclass, analysed for use with a node that has the given `handlers`.
+    """Describes a `Workload` class, which defines a node's client operations and their answers.
 
-    Raises `ScenarioError` if the class is not a valid workload.
+    `handlers` are the node's method names. Raises `ScenarioError` if an operation is badly defined.
 
     Attributes:
         name: The name of a built-in workload, such as "lin-kv", or else the class name.
         subject: The name of the single object of a workload without keys, such as "counter".
         rule: A sentence that states what the workload requires, from the class's docstring.
-        has_idle_judge: Whether the class has a custom `judge` that can never report a mistake.
-        judge_cure: A description of a flaw in the custom `judge` with a suggested fix, or "".
+        has_idle_judge: Whether the class's own checking method, `judge`, can never find a mistake.
+        judge_cure: A description of a flaw in that method with a suggested fix, or "".
         operations: The signature of each operation, by kind.
         handled: The kinds of operations that the node has a handler for.
-        waiting: The kinds that a user's model may refuse. A node may queue these requests instead.
+        waiting: The kinds for which a node may make the client wait instead of refusing it.
     """
 
     def __init__(self, cls: type[Workload], handlers: Collection[str]) -> None:
@@ -237,7 +237,7 @@ class DeclaredWorkload:
 
     @cached_property
     def without_choices(self) -> "DeclaredWorkload":
-        """This workload with its `Literal` annotations ignored, as they were in release 0.10."""
+        """This workload with no `Literal` choices on its arguments, which release 0.10 ignored."""
         plain = copy(self)
         plain.operations = {
             kind: operation._replace(
@@ -263,7 +263,8 @@ class DeclaredWorkload:
     def parse(self, line: LineParser) -> Request:
         """Parse a scenario line whose verb is an operation of this workload.
 
-        Raises `ScenarioError` if an argument is missing or invalid.
+        Raises `ScenarioError` for a missing or invalid argument. A word outside a `Literal` only
+        warns.
         """
         kind, key = line.verb.lower(), self.subject
         if self.has_keys and not (key := line.take_text("a key")):
@@ -302,7 +303,7 @@ class DeclaredWorkload:
     def arguments(self, kind: str, words: Sequence[str]) -> tuple[Any, ...]:
         """Convert the `words` of a scenario line to the operation's arguments, adding defaults.
 
-        The model gets exactly these. A node's handler first gets the client and the key, if any.
+        The result does not include `client` and `key`, which precede them in a node's handler.
         """
         known = self.operations[kind].arguments
         return (
@@ -331,7 +332,7 @@ class DeclaredWorkload:
 
     @property
     def methods(self) -> dict[str, Any]:
-        """The workload's operations and its `start`, `draw` and `judge` overrides, by name."""
+        """The methods that Ringscope calls on the user's `Workload` subclass, by name."""
         called = {*self.operations, "start", "draw", "judge"}
         return {name: member for name, member in self.members.items() if name in called}
 
@@ -429,9 +430,9 @@ def declared_workload(
 
 
 def _is_declaration(value: object, methods: Mapping[str, Callable[..., object]]) -> bool:
-    """Guess whether a node's attribute `workload = value` is an attempt to declare a workload.
+    """Guess whether `workload = value` in a node class is meant to choose its client operations.
 
-    A faulty attempt counts too, so that it can be reported. We have to guess because nodes written
+    An example is `workload = "lin-kv"`. A misspelling counts too, so that it can be reported. Nodes
     for release 0.8 may use the name for something else. `methods` are the node's public methods.
     """
     if isinstance(value, type) and issubclass(value, Workload):

@@ -95,10 +95,10 @@ def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterato
 def with_workload(
     actions: Iterable[Action], workload: DeclaredWorkload, seed: int, ticks: int, peers: int
 ) -> Iterator[Action]:
-    """Yield a generated schedule, with its store operations replaced by random workload operations.
+    """Yield `actions`, with each store operation replaced by a random operation of `workload`.
 
-    Each operation keeps its tick, key and peer. For a `Convergent` workload, every peer also reads
-    every key near the end of the run.
+    Ticks, peers and any keys are kept. If the workload is eventually consistent and has a plain
+    read, each peer also reads each key near the end of the run.
     """
     draws, keys = Draws(workload, seed), dict[str, None]()
     for action in actions:

@@ -103,14 +103,14 @@ class Linearizable(Checker):
         return [entry.operation.number for entry in self._order]
 
     def refuses(self, operation: Operation) -> bool:
-        """Return whether the model would refuse `operation` at the end of the current order."""
+        """Return whether the model would refuse `operation` after the operations checked so far."""
         return self._states.apply(self._state_before[-1], operation)[0] is None
 
     def holds_up(self, first: Operation, second: Operation) -> bool:
-        """Return whether the operation `second` may rightly be waiting in a queue behind `first`.
+        """Return whether `second` may rightly be waiting in a node's queue behind `first`.
 
-        That is so if the model refuses `first` in its latest state, and would still refuse it after
-        running `second`.
+        That is so if `first` cannot succeed now, as with a request for a lock that is taken. But if
+        running `second` would unblock `first`, as an unlock does, then `second` must not wait.
         """
         _, after = self._states.apply(self._state_before[-1], second)
         return self.refuses(first) and self._states.apply(after, first)[0] is None
@@ -118,10 +118,10 @@ class Linearizable(Checker):
     def could_refuse(
         self, operation: Operation, since: int, now: int, idle: Collection[Operation]
     ) -> bool:
-        """Return whether refusing `operation` at some time from `since` to `now` is linearizable.
+        """Return whether a refusal of `operation` between ticks `since` and `now` would be correct.
 
-        `idle` lists unanswered writes to ignore. A write that is already part of the checker's
-        sequential order is never ignored.
+        It is correct if some valid order of the operations explains it. The unanswered writes in
+        `idle` are assumed not to have happened, unless the checker's order already contains them.
         """
         trial = copy(self)
         trial._order, trial._state_before = self._order.copy(), self._state_before.copy()
@@ -136,7 +136,7 @@ class Linearizable(Checker):
     def is_contradiction(self, history: Sequence[Operation], required: Collection[int]) -> bool:
         """Return whether no sequential order can explain the answers of the `required` operations.
 
-        Call this on a new checker, instead of `begin` and `check`.
+        Call this on a new checker, instead of `begin` and `check`. May raise `TooHardError`.
 
         Args:
             history: All operations, in the order of their starts.
@@ -213,7 +213,7 @@ class Linearizable(Checker):
         return False
 
     def _insert(self, entry: Entry) -> bool:
-        """Add an answer without moving other operations; return whether that is possible."""
+        """Try to fit `entry` into `self._order` without reordering it. Return whether it fits."""
         order, states = self._order, self._state_before
         if entry in self._indexes:
             return entry.effect[states[self._indexes[entry]]] != IMPOSSIBLE
@@ -226,10 +226,10 @@ class Linearizable(Checker):
         return True
 
     def _rearrange(self, new: Entry, first_shown: Sequence[Entry]) -> bool:
-        """Make room for `new` by reordering ever longer suffixes of the sequential order.
+        """Try to fit `new` into `self._order` by reordering its end. Return whether that succeeds.
 
-        Returns whether that succeeds. `first_shown` lists the writes whose values `new` is the
-        first to return. Their positions were only guesses, so even the first suffix includes them.
+        Each attempt goes further back. `first_shown` lists the writes whose values `new` is the
+        first to return. Their positions were only guessed, so every attempt may move them.
         """
         order = self._order
         since = min(entry.started for entry in (new, *first_shown))
@@ -303,7 +303,7 @@ class Linearizable(Checker):
     def _likely_group_of(self, entry: Entry) -> Hashable:
         """Return a key that is equal for writes which are probably interchangeable.
 
-        Unlike `_group_of`, this always ignores a written value that no answer has returned.
+        For example, `write 1` and `write 2` get the same key while no client has read 1 or 2.
         """
         if entry.hint.shown[0] < inf:
             return self._group_of(entry)
@@ -323,7 +323,7 @@ class Linearizable(Checker):
             self._state_before.append(entry.effect[self._state_before[-1]])
 
     def _busiest_tick(self, new: Entry) -> Overlap:
-        """Return the largest group of concurrent operations, and the tick of their overlap."""
+        """Return the largest group of concurrent operations among all known ones and `new`."""
         entries = dict.fromkeys([*self._order, *self._unanswered.values(), new])
         starts, ends = sorted(e.started for e in entries), sorted(e.ended for e in entries)
         tick = max(starts, key=lambda at: bisect_right(starts, at) - bisect_left(ends, at))

@@ -18,17 +18,16 @@ _MAX_CHAIN = 8
 
 
 class Hint(NamedTuple):
-    """Evidence about a write's position in the sequential order, gathered from later answers.
+    """Clues about when a write took effect, taken from later replies that contain its value.
 
-    An answer *shows* a write if it contains the written value, which is the write's last argument.
+    The written value is taken to be the write's last argument.
 
     Attributes:
-        shown: When the write was first shown, as a sort key: the answer's tick, its operation
-            number, and the value's position in it. It is `(inf,)` until then.
-        ahead: Another write probably came earlier if its `shown` is less than this.
-        not_before: The write probably took effect after this tick, in which a write that was shown
-            earlier started.
-        wanted_until: The start tick of the latest operation that showed the write.
+        shown: A sort key for the first reply with the value: its tick, its operation number, and
+            the value's position in it. It is `(inf,)` if there is no such reply yet.
+        ahead: A threshold. A write `other` probably came earlier if `other.hint.shown < ahead`.
+        not_before: The earliest tick in which the write probably took effect.
+        wanted_until: The start tick of the latest operation whose reply contained the value.
     """
 
     shown: tuple[float, ...] = (inf,)
@@ -69,7 +68,7 @@ class Guesses:
         self._latest_shown: list[tuple[float, int]] = [(-inf, 0)]
 
     def add_write(self, entry: Entry) -> None:
-        """Record the start of a write, so that later answers can be matched to its value."""
+        """Remember a write's value, so that we can recognise it in later replies to clients."""
         if arguments := entry.operation.arguments:
             entry.sources = [self._writers[v] for v in arguments[:-1] if v in self._writers]
             self._writers[arguments[-1]] = entry
@@ -77,9 +76,10 @@ class Guesses:
                 self._unseen_texts[arguments[-1]] = None
 
     def add_answer(self, entry: Entry, text: str) -> dict[Entry, Hint]:
-        """Update the hints of the writes whose values occur in the JSON answer `text`.
+        """Use the JSON reply `text` to the operation `entry` as a clue to the order of writes.
 
-        Returns their previous hints, so that the caller can undo the update.
+        This updates `Entry.hint` of the writes whose values it contains. Returns their previous
+        hints, so that the caller can undo the update.
         """
         if text != "null":
             values = [int(text)] if text.isdigit() else self._values_in(json.loads(text))
@@ -109,9 +109,11 @@ class Guesses:
         return earlier
 
     def rank(self, writes: list[Entry], due: Entry, state: int) -> Iterator[Entry]:
-        """Yield all `writes`, beginning with the one that most likely comes next in `state`.
+        """Yield all `writes`, beginning with the one that most likely takes effect next.
 
-        `due` is the earliest answer that is not in the order yet. The list is sorted in place.
+        `state` is the number of the object's current state. `due` is the next operation whose reply
+        must be explained, so writes that lead to that reply are preferred. `writes` is sorted in
+        place.
         """
         writes.sort(key=lambda entry: (entry.hint.shown, entry.ended))
         if best := self._find_needed(writes, due, state):
@@ -124,10 +126,10 @@ class Guesses:
         yield from (entry for entry in writes if entry is not best)
 
     def _find_needed(self, writes: list[Entry], due: Entry, state: int) -> Entry | None:
-        """Return the one of `writes` that best helps to place the operation `due` next, or None.
+        """Return the one of `writes` to run next so that `due` gets its actual reply, or None.
 
-        This is `due` itself if it is a write whose answer fits the model's `state`. Otherwise it is
-        a write that `due` depends on.
+        For example, if `due` is a read that returned 3, this is `write 3`. It is `due` itself if
+        that is a write whose reply is already right in `state`.
         """
         target: Entry | None = due
         for _ in range(_MAX_CHAIN):

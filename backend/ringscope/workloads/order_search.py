@@ -1,15 +1,16 @@
 """Search for an order of operations in which a sequential model gives all their answers.
 
-The search is that of Wing and Gong [1], with Lowe's table of visited nodes [2]. Answers are sorted
-by their ends, and the first one that is not yet placed is *due*. Only an operation that started by
-the end of the due answer can come next. A write without an answer may be placed at any time after
-its start, or never. Deciding whether an order exists is NP-complete [3], so the search has a limit
-of steps. Four rules make it smaller without losing an order:
+The search is that of Wing and Gong [1], with Lowe's table of visited nodes [2]. It builds the order
+one operation at a time. Of the answered operations that are not placed yet, the one that ended
+first is called *due*. Only an operation that had started by then can come next. A write without an
+answer may be placed at any time after its start, or never. The problem is NP-complete [3], so the
+search has a limit of steps. Four rules make it smaller without losing an order:
 
 1. An operation that changes nothing is placed as soon as its answer fits.
 2. Of interchangeable writes, only the one that ends first is tried.
-3. A node is skipped if an equal one was reached with a subset of its unanswered writes.
-4. An unanswered write is only followed by an operation to which it makes a difference.
+3. A partial order is dropped if another got to the same point with only some of its unanswered
+   writes, or with the same ones.
+4. An unanswered write is not placed just before a write that would erase its effect.
 
 To find an order soon, the search follows the guesses of `order_guesses`, and prefers the paths that
 depart from them least often [4]. To rule out all orders soon, `is_impossible` checks a relaxed
@@ -91,8 +92,8 @@ class OrderSearch:
 
         Args:
             rank: Sorts the writes that can come next, most likely first.
-            departure_cost: How strongly to trust `rank`. Each deviation from its first choice
-                lowers a partial order's priority as much as placing this many answers raises it.
+            departure_cost: The penalty for not taking the first choice of `rank`. A higher value
+                makes the search try orders that stay close to `rank` for longer.
         """
         self._limit(max_steps)
         visited: dict[tuple[int, int, int], list[int]] = {}
@@ -123,11 +124,11 @@ class OrderSearch:
         return None
 
     def is_impossible(self, max_steps: int) -> bool:
-        """Return True if a fast approximation proves that no order exists. False proves nothing.
+        """Return True if a quick test proves that no order of the operations fits their answers.
 
-        The approximation merges all partial orders that lead to the same model state, and assumes
-        the best of each. So it may accept too much, but never too little. It returns False early
-        for a model with many states, such as a queue.
+        False proves nothing. The test merges partial orders that reach the same model state, so it
+        can miss a contradiction but not invent one. It gives up on a model with many states, like a
+        queue.
         """
         self._limit(max_steps)
         states = {self._state: (0, 0)}
@@ -165,9 +166,9 @@ class OrderSearch:
         return False
 
     def _children(self, node: _Node, rank: Ranking, without: int) -> Iterator[_Node]:
-        """Yield the search nodes that extend the partial order `node` by one step.
+        """Yield the ways to continue the partial order of operations `node`, mostly by one write.
 
-        `without` is a bit set of unanswered writes that must not be used.
+        `rank` sorts the candidate writes. `without` is a bit set of unanswered writes to exclude.
         """
         index, placed, spent, state, before, path = node
         due = self._answered[index]
@@ -195,10 +196,10 @@ class OrderSearch:
     def _settle(
         self, index: int, placed: int, spent: int, state: int, before: int | None, path: Any
     ) -> _Node:
-        """Build a search node, and extend its order by every read whose answer fits `state`.
+        """Append to the partial order `path` each read that can come next and is right in `state`.
 
-        The arguments are the six fields of a `_Node`. Reads change nothing, so placing them at once
-        is always safe.
+        Reads change nothing, so there is no reason to delay them. Returns the arguments, updated,
+        as a `_Node`. The comment on `_Node` describes each of them.
         """
         while True:
             while placed & 1:
@@ -214,10 +215,10 @@ class OrderSearch:
                 return index, placed, spent, state, before, path
 
     def _window(self, index: int) -> tuple[list[Entry], list[Entry], int]:
-        """Return the operations that may be placed no later than `self._answered[index]`.
+        """Return the operations that are running when the `index`-th answered operation ends.
 
-        These are the operations still running when it ends. The result has the reads, the answered
-        writes, and a bit set of the unanswered writes.
+        These are the candidates to come next in the order. The result is (reads, answered writes,
+        bit set of unanswered writes).
         """
         while len(self._windows) <= index:
             first = len(self._windows)

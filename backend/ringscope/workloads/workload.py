@@ -22,19 +22,21 @@ class Workload:
     `workload`. The method's return value is the right answer. If it is annotated `-> None`, any
     answer is accepted.
 
-    An argument is an integer if it looks like one, and otherwise a string. Annotate it as `int` or
-    `str` to get only that type. A `Literal` lists the expected words or integers. A line may write
-    them in upper or lower case, and any other word causes a warning. A line may omit the last
-    arguments if they have a `Literal` and a default.
+    An argument is an integer if it looks like one, and otherwise a string. Annotations change that:
+
+    - `int` or `str` gives you only that type.
+    - `Literal["red", "green"]` lists the expected words (in any case) or integers. Others cause a
+      warning. If the last such arguments have defaults, a scenario line may omit them.
 
     The node's answers must be linearizable: this model must give the same answers for some order of
-    the operations, in which each takes effect between its start and its end. The first paragraph of
-    your class's docstring is shown as the rule. An exception in the model violates consistency.
+    the operations, in which each takes effect between its start and its end. Reports quote the
+    first paragraph of your class's docstring as the requirement. An exception in the model violates
+    consistency.
 
     Attributes:
         has_keys: Whether there is one object for each key. Scenario lines and the node's handlers
             then have the key before the other arguments, but the model's methods do not.
-        reads: The names of the read-only operations. If they return None, that counts as a refusal.
+        reads: The names of the read-only operations. If one returns None, the node must refuse it.
     """
 
     has_keys: ClassVar[bool] = False
@@ -75,11 +77,12 @@ class Convergent(Workload):
     Operations must commute, and `read` must return a number or a set that only grows. The node's
     answers must follow these rules:
 
-    - A read shows only what clients have sent. A list has no element more often than it was sent.
+    - A read shows only what clients have sent. It repeats an element only if it was sent that
+      often.
     - After `recovers_within` fault-free ticks, a read shows everything that was confirmed or read
       before those ticks, unless the peer that gave that answer has lost its memory since.
-    - A counter is the sum of some of the additions. With more than 16 uncertain additions and sums
-      in the millions, only its bounds may be checked.
+    - A counter is the sum of some of the additions. For speed, this one rule may be skipped if the
+      sums are in the millions and more than 16 additions may or may not be included.
 
     A tick is fault-free if no fault loses or delays messages, no peer stops or starts, and no more
     peers are down than the node `tolerates`.
@@ -94,13 +97,13 @@ class Operation:
         number: Its number in the whole run, counted from 1.
         kind: The name of the workload's method.
         arguments: The arguments for that method.
-        request: Its scenario line in lower case, such as `write x 3`.
+        request: Its kind, key and arguments as text, such as `write x 3`.
         peer: The peer that received the request.
         started: The tick in which it began.
         ended: The tick in which it ended, or None.
         outcome: `success`, `failure` for a refusal, `timeout`, `lost`, or None while it runs.
         text: The node's reply, as JSON.
-        history: For a `judge`, all operations on the same object that have begun, answered or not.
+        history: All operations begun so far, on the same key if any. Only set in `Workload.judge`.
     """
 
     number: int

@@ -50,9 +50,9 @@ class HandlerCall:
         handled: The message that the call handled, if any.
         changes: The changes to the peer's variables. For a restart, they are relative to the state
             before the crash.
-        cause: The record of the handled message, if it was sent in a watched tick.
+        cause: The record of the handled message. None if its sending was not recorded.
         is_repeated: Whether the peer had already handled a duplicate of this message.
-        is_complete: Whether containers were compared by content, so that `changes` is complete.
+        is_complete: Whether `changes` also covers changes inside lists, dicts and sets.
         before: The peer's variables before the call. `after` has them after the call.
         arguments: The arguments from a client or a timer, by parameter name.
         timers: The handlers for which the call set a timer.
@@ -61,8 +61,8 @@ class HandlerCall:
         lines: The executed lines, if lines were recorded.
         places: For C++, the location of the line that added or removed a member, by member.
         number: The position of the call among all recorded calls, from 1.
-        is_routine: Whether a program only exchanged TCP acknowledgements.
-        is_handler: False for a step of a program's threads, whose path through the code is unknown.
+        is_handler: False for a standalone program, where a "call" is a short run of its threads.
+        is_routine: Whether such a run did nothing but send or receive TCP acknowledgements.
     """
 
     tick: int
@@ -123,13 +123,12 @@ class HandlerTracker:
     """Computes a run of a user's code, and records the handler calls in the `watched` ticks.
 
     Attributes:
-        detailed: The peers whose containers are compared by content, which is slow. For other peers
-            only the sizes are compared.
-        with_lines: Whether to also record the lines that the `detailed` peers execute.
+        detailed: The peers whose lists, dicts and sets are copied to detect changes, which is slow.
+            For other peers only the sizes are recorded.
+        with_lines: Whether to also record executed lines and `timers` for the `detailed` peers.
         last_states: The variables of each peer after its last recorded call.
         started: The peers that have run `start`.
-        timers: The handlers that will run without a message, by (tick, peer). Only recorded with
-            `with_lines`, for running `detailed` peers.
+        timers: The names of the handlers that are scheduled to run, by (tick, peer).
     """
 
     def __init__(
@@ -179,7 +178,7 @@ class HandlerTracker:
         host.make_runner = partial(_WatchedRunner, self, cluster.events)
 
     def _watch_cpp(self, cluster: Cluster) -> None:
-        """Set up recording for a student's C++. Its only visible state is the member list."""
+        """Set up recording for a student's C++. Of its variables, we see only the member list."""
         from ringscope.nodes.cpp.peer import logged_members
         from ringscope.simulation.hosts.cpp_host import CppCall
 
@@ -204,7 +203,7 @@ class HandlerTracker:
             self._messages = MessageTracker(all_message_numbers)
 
     def _watch_program(self, cluster: Cluster) -> None:
-        """Set up recording for an ordinary program. Its only visible state is what it reports."""
+        """Set up recording for a standalone program. Each short run of its threads is a "call"."""
         from ringscope.why.nodes.program_steps import WatchedProgram, WatchedStep
 
         def watch(step: WatchedStep) -> None:
@@ -234,16 +233,16 @@ class HandlerTracker:
     def calls(self, first: int, last: int, with_routine: bool = False) -> list[HandlerCall]:
         """Return the recorded calls from tick `first` to tick `last` inclusive, in order.
 
-        Steps that only exchanged TCP acknowledgements are left out unless `with_routine` is set.
+        Calls that only exchanged TCP acknowledgements are left out unless `with_routine` is set.
         """
         every = (call for tick in range(first, last + 1) for call in self._calls.get(tick, ()))
         return [call for call in every if with_routine or not call.is_routine]
 
     def lineage(self, started: OperationStarted, last: int) -> Lineage:
-        """Return the handler calls that worked on the operation `started`, up to tick `last`.
+        """Return the handler calls that worked on one client operation, up to tick `last`.
 
-        This includes the chain of calls that led to its answer, even if they belong to no
-        operation. For example, a timer may send a log that contains many operations.
+        This includes the chain of calls that led to the answer, even if they belong to no
+        operation. An example is a timer that sends several clients' writes in one message.
         """
         calls, number = self.calls(started.tick, last), started.transaction
         answers = (
@@ -257,7 +256,7 @@ class HandlerTracker:
         return Lineage([c for c in calls if c.transaction == number or c in chain], answer)
 
     def _link(self, tick: ComputedTick) -> None:
-        """Attach to each call of `tick` its sent and handled messages, and its exception."""
+        """Link the handler calls made during `tick` to their messages and exceptions."""
         sent, received, _ = self._messages.on_tick(tick)
         for traced in sent:
             content: Any = tick.cluster.network.sent_in(traced.layer)[traced.original][2]

@@ -102,9 +102,9 @@ def _answering(ended: OperationEnded, started: OperationStarted | None) -> Answe
 def group_step(
     calls: Sequence[HandlerCall], fact: HandlerRan, suspect: str = ""
 ) -> ExplanationStep:
-    """Return one explanation step for several calls that all did what `fact` describes.
+    """Return one entry of an explanation for several handler calls that did the same thing.
 
-    `suspect` is a code location to point the user to, if the calls look suspicious.
+    `fact` says what they did. `suspect` is a code location to point the user to, or "".
     """
     fact = replace(fact, peers=tuple(sorted({call.peer for call in calls})))
     return new_step(fact, "cause", (call.cause.traced for call in calls if call.cause), suspect)

@@ -30,7 +30,7 @@ class NodeDetection(FoundDetection):
     """Explains a suspicion or removal by a user's node that keeps its own member list."""
 
     def explain(self) -> DetectionParts:
-        """Return the answer, the steps and the root causes of the suspicion or removal."""
+        """Explain why `self._observer` suspected or removed `self._member`, with the causes."""
         tick, incidents, pair = self._tick, self._incidents, {self._observer, self._member}
         first = max(0, tick - _WATCHED_TICKS)
         handlers = HandlerTracker(range(first, tick + 1), detailed=[self._observer])
@@ -59,7 +59,7 @@ class NodeDetection(FoundDetection):
         return DetectionParts(answer, [*steps, new_step(plain, "effect")], found)
 
     def _concerns_member(self, message: SentMessage) -> bool:
-        """Return whether the message is from the member, or from the observer to the member."""
+        """Return whether a message is from `self._member`, or from `self._observer` to it."""
         source, target = message.traced.source, message.traced.target
         return source == self._member or (source, target) == (self._observer, self._member)
 

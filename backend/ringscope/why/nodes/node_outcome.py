@@ -43,9 +43,9 @@ def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[Explan
 
 
 def _lineage_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
-    """Return steps for an operation's request, its handler calls and its missing messages.
+    """Return an operation's timeline: the request, its handler calls and its missing messages.
 
-    `part` is the role of the request's step in the explanation, such as "root".
+    `part` labels the request in the timeline, for example as the root cause ("root").
     """
     started = traced.started
     asked = ClientAsked(
@@ -104,7 +104,7 @@ class NodeOutcome(ExplainedOutcome):
         return answer.peer if answer else self._ended.coordinator
 
     def between(self) -> list[ExplanationStep]:
-        """Return the steps between the root causes and the effect."""
+        """Return the middle of the explanation: the calls and lost messages behind the outcome."""
         others = [
             step
             for number, group in self._other_messages.items()
@@ -135,9 +135,9 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _errors(self) -> list[ExplanationStep]:
-        """Steps for exceptions that crashed a peer and so may have affected the operation.
+        """Timeline entries for exceptions that crashed a peer and may have affected the operation.
 
-        They cannot be proven as root causes, because no rerun can leave out an exception.
+        The search for causes cannot find them, because it works by leaving out scenario lines.
         """
         if self._is_plain:
             return []
@@ -152,7 +152,7 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _logged(self) -> ReplicasLogged | None:
-        """A fact on the results that the replicas wrote to the course's log for this operation.
+        """Which replicas logged success or failure for this operation in the course's log file.
 
         None if they logged nothing, or if this kind of peer writes no log.
         """
@@ -235,11 +235,11 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _other_messages(self) -> dict[int, MissingMessages]:
-        """Messages that did not arrive and may have affected the operation, but are not its own.
+        """Lost or late messages that are not part of the operation, but may have affected it.
 
-        For a wrong answer, these are the messages of each write that it contradicts, by transaction
-        number. For a timeout, the only entry, 0, may hold messages to and from the last peer that
-        worked on the operation.
+        - For a wrong answer, each key is the number of a write that the answer contradicts. The
+          value holds that write's messages.
+        - For a timeout, the key 0 may hold messages to and from the last peer that worked on it.
         """
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
@@ -268,10 +268,11 @@ class NodeOutcome(ExplainedOutcome):
 
     @cached_property
     def _before(self) -> list[ExplanationStep]:
-        """At most one step on the state of the key before the operation.
+        """A timeline entry that describes the key before the operation, or an empty list.
 
-        For a wrong answer or a missing copy, it shows which peers held which value. For a refusal,
-        it shows the create or delete that explains it, or that the key was never written.
+        After a wrong answer or a missing copy, it shows which peers held which value. If the
+        operation was refused, it shows the earlier create or delete, or that the key was never
+        written.
         """
         started, calls = self._traced.started, self._run.calls
         if (self.wrong and self._traced.stored) or self._lacks_copies:
@@ -311,10 +312,10 @@ class NodeOutcome(ExplainedOutcome):
         return KeyHolders(started.tick, (), started.key, started.transaction, dict(holders))
 
     def _copy_steps(self) -> Iterator[ExplanationStep]:
-        """Yield steps on how the key's copies changed, and on crashes and leaves of their holders.
+        """Yield timeline entries on peers that stored or dropped the key, or stopped with it.
 
-        For a wrong answer, the steps go back to the operations that it contradicts. Otherwise they
-        go back to the last write.
+        They begin with the last write before this operation. If its answer was wrong, they begin
+        with the operations that the answer contradicts.
         """
         traced, key = self._traced, self._traced.started.key
         writes = [event.version[1] for event in traced.stored if event.tick < self._started]
@@ -340,9 +341,9 @@ class NodeOutcome(ExplainedOutcome):
 
 
 def _gained(call: HandlerCall) -> list[str]:
-    """Return the displayed values that a call wrote, if they contain a string.
+    """Return the values with a string in them that a handler call wrote, formatted for display.
 
-    We later look for calls that lost these values. Numbers are too common to be traced like that.
+    They are used to find where a written value got lost. Numbers are too common to trace like that.
     """
     changes = (*call.changes, *store_changes(call))
     values = [repr(change.new) if change.how == "stored" else change.new for change in changes]

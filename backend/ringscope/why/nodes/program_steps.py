@@ -1,4 +1,4 @@
-"""Record the steps of an ordinary program, which has no handler calls that could be recorded."""
+"""Record what a standalone program does, although it has threads instead of handler calls."""
 
 from collections.abc import Callable, Container, Sequence
 from typing import Any, NamedTuple
@@ -13,11 +13,11 @@ from ringscope.why.nodes.state import NodeState, state_of
 
 
 class WatchedStep(NamedTuple):
-    """What a program's peer did in response to one packet, one client request, or passing time.
+    """What a standalone program did on one peer, in response to a packet, a client or passing time.
 
     Attributes:
-        name: The functions of the threads that ran, or the kind of the client's operation.
-        is_routine: Whether the step only exchanged TCP acknowledgements.
+        name: A label for display, such as the threads that ran or the kind of client operation.
+        is_routine: Whether it did nothing but send or receive TCP acknowledgements.
     """
 
     tick: int
@@ -33,9 +33,9 @@ class WatchedStep(NamedTuple):
 
 
 class WatchedProgram(ProgramRunner):
-    """A program runner that calls `report` for each step in the `watched` ticks.
+    """Runs a program, and passes `report` a record of each reaction to a packet, client or time.
 
-    `events` must be the list to which the cluster appends its events.
+    Only the `watched` ticks are recorded. `events` must be the cluster's own list of events.
     """
 
     def __init__(

@@ -42,10 +42,9 @@ class _Record:
 
 
 class _Variables(dict[str, Any]):
-    """A `NodeState` that also records which of its entries are aliases.
+    """A snapshot of a node's variables by name, which also knows its duplicate entries.
 
-    `doubles` names the disk entries that are the same object as the node's store, or as the
-    attribute of the same name.
+    `doubles` names these. An example is `disk['log']` after `self.disk["log"] = self.log`.
     """
 
     doubles: Container[str] = ()
@@ -127,7 +126,7 @@ def is_word(value: object) -> bool:
 
 
 def differences(old: NodeState, new: NodeState) -> Iterator[StateChange]:
-    """Yield the changes between two snapshots. For containers, only the changed parts are given."""
+    """Yield the changes between two snapshots. For a dict, list or set, yield the changed parts."""
     for name in {**old, **new}:
         if not (is_alias(new, name) and (is_alias(old, name) or name not in old)):
             yield from _entry(name, "", old, new, name)

@@ -1,8 +1,8 @@
 """Select about a dozen handler calls of a run that explain a violation: its *story*.
 
-The violation is a wrong answer, a false invariant or a stuck peer. The story shows where it
-surfaced, what it contradicts, and the calls that `suspects` ranks highest. This code knows nothing
-about the protocol, so a suspect is only a hint about where to look.
+The violation is a wrong answer, a false invariant or a stuck peer. The story has the calls in which
+the violation shows, and the calls that look most suspicious (see the module `suspects`). This code
+knows nothing about the protocol, so a suspicious call is only a hint about where to look.
 """
 
 from collections import defaultdict
@@ -54,7 +54,7 @@ def record_story(rerun: Rerun, ticks: Collection[int], peers: Collection[int]) -
 
 
 class Story:
-    """Selects the few handler calls that an explanation of a violation shows as steps.
+    """Selects the few handler calls to show in the explanation of a violation.
 
     Add the essential calls with the `show` methods. Then `steps` adds the most suspicious other
     calls, up to a total of `STEPS`.
@@ -62,7 +62,7 @@ class Story:
     Args:
         calls: All candidate calls, in order.
         symptoms: The calls in which the violation becomes visible, the most important first.
-        written: The displayed values that should not have been lost.
+        written: Values that should have been kept, as text. A call that removes one is suspicious.
         is_stuck: Whether something failed to happen. Then calls that sent nothing rank higher.
         aside: Calls that are unrelated to the violation, and so are not ranked.
     """
@@ -87,13 +87,13 @@ class Story:
 
     @property
     def calls(self) -> list[HandlerCall]:
-        """The calls that have been selected as steps so far."""
+        """The handler calls that have been selected for the explanation so far."""
         return [call for group in self._shown.values() for call in group]
 
     def show(self, calls: Iterable[HandlerCall | None], most: int = STEPS) -> None:
-        """Add up to `most` of `calls` to the explanation, in order, until it has `STEPS` steps.
+        """Select the first `most` of `calls` for the explanation, skipping any that it already has.
 
-        Calls that it already has are skipped.
+        Nothing more is added once the explanation is full, at `STEPS` entries.
         """
         end = min(STEPS, len(self._shown) + most)
         for call in calls:
@@ -108,10 +108,10 @@ class Story:
         self.show(self._ranking.best_of(calls), most)
 
     def show_causes(self, roots: Collection[Incident], causes: CauseTracker, until: int) -> None:
-        """Add calls to the explanation that show the effect of the root causes `roots`.
+        """Select up to three handler calls that show the effect of the faults in `roots`.
 
-        Up to two are calls that a root cause triggered or delayed. One more may be a call whose
-        message a root cause kept from arriving by tick `until`.
+        Two may be calls that a fault triggered or delayed. The third sent a message that, because
+        of a fault, had not arrived by tick `until`.
         """
         calls = [call for group in self._by_tick.values() for call in group]
         self.show_best(_calls_affected_by(calls, roots, causes), 2)
@@ -121,12 +121,12 @@ class Story:
 
     @property
     def missed(self) -> list[TracedMessage]:
-        """The messages that a root cause blocked, among those sent by the calls that are shown."""
+        """The messages from the selected calls that a fault stopped, as found by `show_causes`."""
         shown = {*self.calls}
         return [message.traced for message in self._missed if message.sender in shown]
 
     def steps(self) -> list[ExplanationStep]:
-        """Add the most suspicious remaining calls, up to `STEPS`, and return all steps in order."""
+        """Return the selected handler calls as a timeline, filled up with suspicious calls."""
         suspects = [
             candidate for candidate in self._ranking.first(SUSPECTS) if candidate.is_handler
         ]
@@ -153,10 +153,7 @@ class Story:
         return steps
 
     def _fact(self, call: HandlerCall) -> HandlerRan:
-        """Return the fact for a call, with the changes that lost data listed first.
-
-        Timers are mentioned only if the call did nothing else.
-        """
+        """Describe a handler call for the user, listing removed or lowered values first."""
         fact, lost = call_fact(call, self._operations), losses(call)
         if not (fact.changes or fact.sendings or fact.answers):
             return _with_timers(fact, call)
@@ -184,8 +181,8 @@ class Story:
 def place_of(call: HandlerCall, name: str = "") -> str:
     """Return the code location where a call changed the variable `name`: `handler, file:line`.
 
-    Without a name, prefer a line that lost data, then one that changed or sent something. If no
-    lines were recorded, return only the handler's name, or "" for an ordinary program.
+    Without a name, prefer a line that removed data, then one that changed or sent something. If no
+    lines were recorded, return just the handler's name, or "" if the peer's code has no handlers.
     """
     line = _deciding_line(call, name)
     if line is None:
@@ -229,7 +226,7 @@ def _calls_affected_by(
 def _messages_blocked_by(
     calls: Iterable[HandlerCall], roots: Collection[Incident], causes: CauseTracker, until: int
 ) -> list[SentMessage]:
-    """Return the messages of these calls that a root cause kept from being handled by `until`."""
+    """Return the messages sent by `calls` that a fault in `roots` stopped, as of tick `until`."""
     sent = [message for call in calls for message in call.sent] if roots else []
     return [
         message
@@ -268,9 +265,9 @@ def _deciding_line(call: HandlerCall, name: str) -> CodeLine | None:
 def _relevant_values(call: HandlerCall) -> tuple[tuple[str, str], ...]:
     """Return (name, value before the call) for the few variables that best explain a call.
 
-    First come variables that differ from the message field of the same name, since a missing
-    comparison of these is a common bug. Then come variables that the call tested. Long values, and
-    values that the call's changes already show, are left out.
+    First come mismatches with the handled message, such as a `term` that differs from the message's
+    `term`, since a missing comparison is a common bug. Then come variables that the call tested.
+    Long values and overwritten variables are left out.
     """
     if call.is_restart:
         return ()

@@ -86,7 +86,7 @@ def compaction(call: HandlerCall) -> list[StateChange]:
 def _lowered(call: HandlerCall) -> Iterator[str]:
     """Yield the variables and dict entries whose value the call decreased.
 
-    In a dict only tuples count, such as versions, because numbers there are often counters.
+    In a dict we look only at tuples, such as versions. Numbers there are often harmless counters.
     """
     for name in {change.name for change in call.changes if change.how == "changed"}:
         old, new = call.before[name], call.after[name]
@@ -144,7 +144,7 @@ class Ranking:
     Args:
         calls: All candidate calls, in order.
         symptoms: The calls in which the violation becomes visible.
-        written: The displayed values that should not have been lost.
+        written: Values that should have been kept, as text. A call that removes one scores higher.
         is_stuck: Whether something failed to happen. Then calls that sent nothing score higher.
         aside: Calls that are unrelated to the violation, and get no score.
     """
@@ -182,9 +182,9 @@ class Ranking:
         self._shown.append(call)
 
     def best_of(self, calls: Iterable[HandlerCall]) -> Iterator[HandlerCall]:
-        """Yield the calls that are not shown yet, the highest score first.
+        """Yield `calls`, the most suspicious first, except those passed to `mark_as_shown`.
 
-        The scores are updated before each item, so calls like those already shown move down.
+        Calls that resemble a marked call come later, even if it was marked during the iteration.
         """
         rest = {call: None for call in calls if call in self._scores}
         while best := self._best(rest, self._shown):
@@ -192,10 +192,10 @@ class Ranking:
             yield best
 
     def not_yet_shown(self) -> Iterator[HandlerCall]:
-        """Yield the calls that the explanation does not show yet, the highest score first.
+        """Yield the handler calls that the explanation does not show yet, most suspicious first.
 
-        Stops at the first idle call (no message and no effect) that repeats a shown call's code
-        path.
+        Stops at a call that would add nothing: it handled no message, had no effect, and ran the
+        same lines as a shown call.
         """
         for call in self.best_of(self._scores):
             shown_paths = (self._paths.get(shown_call) for shown_call in self._shown)

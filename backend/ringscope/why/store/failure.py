@@ -12,7 +12,7 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 class FailureReason(NamedTuple):
-    """One reason for a refusal: an earlier operation, a key never written, or a missing copy.
+    """One reason why the store refused a client operation, such as an earlier delete of the key.
 
     If a replica had no copy because its memory was empty, `incident` is the crash, leave or start
     that emptied it.
@@ -53,7 +53,7 @@ def _value(copy: Copy | None) -> str | None:
 
 
 def _written_before(traced: TracedOperation, copy: Copy) -> FailureReason:
-    """Return a reason for a refusal that names the earlier operation which produced `copy`."""
+    """Blame a refused operation on the earlier write, such as a delete, that produced `copy`."""
     started, value = traced.started, copy.value
     state: KeyState = "absent" if value is None else "differs"
     if value is not None and not OPERATIONS[started.kind].compares:

@@ -45,16 +45,16 @@ COPY_MESSAGE_TYPES = (Transfer, HandOverReply, Relay, LeaveTransfer)
 
 
 class _Link(NamedTuple):
-    """One fact in the chain from the write to the wrong answer, with its messages."""
+    """One statement about why an operation missed an earlier write, with the messages involved."""
 
     fact: CopyObtained | CopyRepaired | DecidedEarly | WriteLost | WriteMissed
     messages: tuple[TracedMessage, ...] = ()
 
 
 def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWrite | None":
-    """Find the write that a wrong answer should have reflected, or return None if there is none.
+    """Return the write that a wrong answer, such as a stale read, has missed, or else None.
 
-    This is a write that one of the contradicted operations made or observed.
+    The answer contradicts the operations in `wrong.others`. One of them made or saw this write.
     """
     for other in reversed(wrong.others):
         if writes := [
@@ -95,7 +95,7 @@ class MissedWrite:
         self._links = [*self._chain()]
 
     def steps(self) -> Iterator[ExplanationStep]:
-        """Yield a step for the write, then steps on how peers missed or lost it, in time order."""
+        """Yield the missed write's timeline: who stored it, and how peers missed or lost it."""
         stored = [event for event in self._traced.stored if self._is_write(event)]
         peers = sorted({event.peer for event in stored if event.cause == "write"})
         writer, copy = self._writer, self._copy
@@ -113,7 +113,7 @@ class MissedWrite:
             yield new_step(fact, part, messages.values())
 
     def unlisted_holders(self) -> Iterator[HoldersUnlisted]:
-        """Yield a fact if none of the peers that had the write was in the coordinator's list."""
+        """Yield a note if no peer with the missed value was in the coordinator's member list."""
         traced, started = self._traced, self._traced.started
         copies = {**traced.copies[started.tick], **traced.disks_at_start}
         holders = sorted(peer for peer, copy in copies.items() if copy == self._copy)
@@ -123,7 +123,7 @@ class MissedWrite:
             yield HoldersUnlisted(started.tick, (started.coordinator,), *about)
 
     def _chain(self) -> Iterator[_Link]:
-        """Yield facts on why the replicas that replied lacked the write, and how others lost it."""
+        """Explain why the replicas that replied lacked the missed value, and who else lost it."""
         traced, started = self._traced, self._traced.started
         query = next((round_ for round_ in reversed(traced.rounds) if round_.is_query), None)
         replies = query.counted_replies() if query else {}
@@ -156,9 +156,9 @@ class MissedWrite:
         return event.version == self._copy.version
 
     def _follow(self, peer: int, copy: Copy | None, tick: int) -> Iterator[_Link]:
-        """Yield the facts that explain why `peer` had `copy` in `tick` instead of the write.
+        """Explain why `peer` had `copy` in `tick`, and not the value of the missed write.
 
-        The peer's last stop and start are added to `incidents`.
+        The peer's last stop and start are added to the possible causes, `self.incidents`.
         """
         if copy is not None and copy.value == self._copy.value:
             return
@@ -175,10 +175,10 @@ class MissedWrite:
             yield from self._copied(got[-1], copy)
 
     def _lost(self, had: CopyStored, stored: list[CopyStored], until: int) -> Iterator[_Link]:
-        """Yield a fact on how a peer lost the write by tick `until`, if it did.
+        """Describe how a peer lost the value that it stored in the event `had`, up to `until`.
 
-        `had` is the event in which the peer stored the write, and `stored` has all events in which
-        it stored the key. The fact names the first crash, leave, drop or overwrite after `had`.
+        Yields the first crash, leave, drop or overwrite after that event, if any. `stored` lists
+        the events in which this peer stored any value of the key.
         """
         peers, copy = (had.peer,), (had.key, had.value)
         ends = [
@@ -245,11 +245,10 @@ class MissedWrite:
         yield _Link(fact, to_peer)
 
     def _copied(self, got: CopyStored, copy: Copy) -> Iterator[_Link]:
-        """Yield facts on where a peer got `copy`, which it had instead of the missed write.
+        """Explain where a peer got the wrong value `copy`, which it stored in the event `got`.
 
-        `got` is the event in which it stored `copy`. If another peer sent it, that peer is
-        explained too. Copies that are older than the missed write need no explanation and yield
-        nothing.
+        If another peer sent it, continue with how the sender got it. Nothing is yielded for a value
+        that is simply older than the write which the operation should have seen.
         """
         is_earlier_write = got.cause == "write" and copy.version[1] < self._writer.transaction
         if got.tick < self._writer.tick or is_earlier_write:

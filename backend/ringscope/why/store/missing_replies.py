@@ -28,13 +28,13 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 class MissingReply(NamedTuple):
-    """A replica's reply that was delayed, never arrived or did not count.
+    """Describes a replica whose reply was slow, never arrived or did not count.
 
     Attributes:
-        in_time: Whether a reply still arrived in time to count.
+        in_time: True if the reply was slow, but still arrived in time to count.
         absence: The replica's crash or leave, if it was down when a request was due.
-        requests: The requests to the replica that arrived late or never.
-        replies: The replica's replies that arrived late or never.
+        requests: The requests to the replica that were delayed or lost. A request may be resent.
+        replies: The replica's replies that were delayed or lost.
     """
 
     exchange: ReplicaExchange
@@ -102,7 +102,7 @@ def _involved(replica: int, reason: NoReplyReason) -> set[int]:
 
 
 def network_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
-    """Yield steps for replicas that were down, and for late or lost requests and replies."""
+    """Describe the replicas that were down, and the requests and replies that were late or lost."""
     started, missing = traced.started, missing_replies(traced, round_)
     about = (started.coordinator,), started.transaction
     if down := [entry for entry in missing if entry.absence]:
@@ -135,7 +135,7 @@ def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
 
 
 def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
-    """Yield a step for each reason why replicas sent no reply, or a reply that did not count."""
+    """Explain why replicas that got a request sent no reply, or a reply that did not count."""
     number = traced.started.transaction
     # Reasons with the same text share one step.
     alike: dict[str, list[ReplicaExchange]] = defaultdict(list)

@@ -1,7 +1,7 @@
-"""Find the repair that gave an old value a new version, and the operation that caused it.
+"""Find out which operation made the store repair a key, to explain how a write got lost.
 
-A repair stores an old value again. If it has a new version, it can replace a later write, and then
-an explanation has to name the operation that caused it.
+A repair writes an existing value to the replicas again. If the repair uses a new version number,
+that old value can replace a later write.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -25,12 +25,12 @@ from ringscope.why.facts.store import CopyRepaired
 
 
 class _RepairQuery(NamedTuple):
-    """What the query round of a repair revealed.
+    """What we record when a peer queries the replicas before it repairs (rewrites) a key.
 
     Attributes:
         settles: Whether a replica began the repair by itself, and not for a client.
-        overridden: By replica, the version of the write for which it had reserved ("promised") the
-            key. The repair overrides these promises.
+        overridden: Maps a replica to the version of the write that had reserved the key there. The
+            repair overrides that reservation.
     """
 
     settles: bool
@@ -40,7 +40,7 @@ class _RepairQuery(NamedTuple):
 def find_repair(
     rerun: Rerun, stored: CopyStored, on_tick: Callable[[ComputedTick], object] | None = None
 ) -> CopyRepaired | None:
-    """Return a fact about the repair that created the version of the copy `stored`.
+    """If a peer repaired a key by rewriting it with the version in `stored`, describe that repair.
 
     Returns None if a client's write created that version, or if no repair is found. This computes
     the run again up to the repair, and calls `on_tick` after each tick.
@@ -68,10 +68,9 @@ def find_repair(
 def _find_promises(
     cluster: Cluster, query: QueryRequest, earlier: Mapping[Version, _RepairQuery]
 ) -> Iterator[tuple[int, Version]]:
-    """Yield (replica, version) for each replica that has reserved the key for a client's write.
+    """Yield (replica, version of a write) for each replica at which a write has reserved the key.
 
-    If a replica reserved it for one of the `earlier` repairs instead, yield the version of the
-    write which that earlier repair overrode.
+    A repair in `earlier` may have taken over the reservation. The original write is then reported.
     """
     for peer in query.replicas:
         if promise := cluster.store_node(peer).replica.promises.get(query.key):
@@ -88,7 +87,7 @@ def _with_operations(
     operations: Mapping[int, OperationStarted],
     outcomes: Mapping[int, Outcome],
 ) -> CopyRepaired:
-    """Add to `fact` the operation that needed the repair, and the write that it overrides."""
+    """Add to the record of a repair which operation caused it, and which write it overrode."""
     if not (query and query.settles):
         repairer = operations[write.transaction]
         fact = replace(fact, repairer=repairer.transaction, repairer_kind=repairer.kind)

@@ -17,9 +17,9 @@ from ringscope.why.traced_operation import TracedOperation
 
 
 def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
-    """Return the steps for all rounds of an operation, in order of time.
+    """Return an operation's timeline: the requests to the replicas, and their replies or silence.
 
-    `part` is the role of the first step, which is the client's request.
+    It begins with the client's request. `part` labels that entry, for example as the "root" cause.
     """
     rounds, started = traced.rounds, traced.started
     peers, number = (started.coordinator,), started.transaction
@@ -42,7 +42,7 @@ def round_steps(traced: TracedOperation, part: Part) -> list[ExplanationStep]:
 
 
 def tally(traced: TracedOperation) -> RoundTally:
-    """Return a fact that compares the replies in the operation's last round with its quorum."""
+    """Report how many replicas answered the operation's last request, and how many were needed."""
     last, started = traced.rounds[-1], traced.started
     return RoundTally(
         traced.last_tick,
@@ -84,7 +84,7 @@ def _reason(before: Round, round_: Round) -> NextRound:
 
 
 def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
-    """Yield steps for the replies that counted. Equal replies of one tick share a step."""
+    """Describe the replies that counted towards the quorum, merging equal replies of one tick."""
     alike: dict[ReplicasReplied, list[TracedMessage]] = defaultdict(list)
     number, key = traced.started.transaction, traced.started.key
     for message, reply in round_.counted_replies().values():

@@ -56,19 +56,19 @@ class ReplicaExchange:
 
 
 class Round:
-    """One query or write round of an operation, from tick `since` to tick `until`.
+    """A coordinator's request to all replicas, and their replies, from tick `since` to `until`.
 
     Attributes:
         exchanges: The messages of the round, by replica.
         quorum: The number of replies needed. The coordinator may raise it during the operation.
         discarded: The replies that match this round, but that the coordinator does not count.
-        wait: The peers that the store was waiting for, if the operation timed out in this round.
+        wait: The absent peers that kept the replicas from answering, if the round timed out.
 
     Args:
         all_replies: The replies to the whole operation, by replica. A late reply may count in the
             next round.
-        counts_declines: Whether a reply that declines a repair counts towards the quorum. This is
-            so if the scenario's protocol version `RULES` is 9 or higher.
+        counts_declines: Whether a reply counts even if the replica refuses to take part in a repair
+            of the key. This is so from version 9 of the protocol on.
     """
 
     def __init__(
@@ -94,7 +94,7 @@ class Round:
 
     @property
     def is_long(self) -> bool:
-        """Whether the round took longer than the two ticks of a fault-free round."""
+        """Whether this exchange with the replicas took longer than the usual two ticks."""
         return self.until - self.since > ROUND_TICKS
 
     @property
@@ -145,7 +145,7 @@ class Round:
 
 
 class RoundTracker:
-    """Collects the rounds of one operation. Call `on_tick` for every tick from its start on."""
+    """Groups an operation's messages into rounds: one request to the replicas, and the replies."""
 
     def __init__(self, started: OperationStarted) -> None:
         self.rounds: list[Round] = []
@@ -158,9 +158,10 @@ class RoundTracker:
         self._replies: dict[int, list[DeliveredReply]] = defaultdict(list)  # by replica
 
     def on_tick(self, tick: ComputedTick) -> None:
-        """Add the operation's messages in `tick` to its rounds.
+        """Record the operation's requests and replies in `tick`.
 
-        The tick must have been computed with message events switched on.
+        Call this for each tick from the operation's start. The tick must have `MessagesSent`
+        events.
         """
         coordinator = tick.cluster.store_node(self._started.coordinator).coordinator
         running = coordinator.pending.get(self._started.transaction)
@@ -209,9 +210,9 @@ class RoundTracker:
         ]
 
     def _round(self, message: RoundMessage, tick: ComputedTick) -> Round:
-        """Return the round that `message` belongs to, starting a new round if necessary.
+        """Return the `Round` object to record the request `message` in.
 
-        A repeated request to the same replicas belongs to the current round.
+        A resent request to the same replicas uses the last one. Any other request gets a new one.
         """
         replicas, quorum = self._started.replicas, self._started.quorum
         if self._pending:

@@ -1,4 +1,4 @@
-"""Explain the outcome of an operation on the built-in store, from its rounds."""
+"""Explain an operation's outcome on the built-in store, from the replicas' messages."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -36,7 +36,7 @@ def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[Explan
 
 
 class StoreOutcome(ExplainedOutcome):
-    """Explains the outcome of an operation on the built-in store by its rounds."""
+    """Explains an operation's outcome on the built-in store, from its requests and replies."""
 
     @cached_property
     def _missed(self) -> MissedWrite | None:
@@ -44,9 +44,9 @@ class StoreOutcome(ExplainedOutcome):
 
     @cached_property
     def _reasons(self) -> list[FailureReason]:
-        """The reasons why the operation was refused, or [] if it was not correctly refused.
+        """The reasons why the store refused the operation, such as a deleted key.
 
-        The list is also empty if a buggy store reported a failure without a quorum.
+        The list is empty if the store did not refuse it, refused it wrongly, or had no quorum.
         """
         ended = self._ended
         is_refused = ended.outcome == "failure" and ended.answered >= self._traced.started.quorum
@@ -114,15 +114,15 @@ class StoreOutcome(ExplainedOutcome):
         return RefusalDecided(*about, "absent")
 
     def between(self) -> list[ExplanationStep]:
-        """Return the steps between the root causes and the effect."""
+        """Return the middle of the explanation: relevant earlier writes, requests and replies."""
         earlier = self._missed.steps() if self._missed else self._reason_steps()
         return in_order(earlier, round_steps(self._traced, "root" if self._is_plain else "cause"))
 
     def _reason_steps(self) -> Iterator[ExplanationStep]:
-        """Yield a step for each reason why the operation was refused.
+        """Yield a timeline entry for each reason why the operation was refused.
 
-        Two reasons are marked as root causes. One is a key that was never written. The other is an
-        earlier operation without which this one succeeds, provided that no fault is to blame.
+        A key that was never written is marked as the root cause. So is an earlier write, if no
+        fault is to blame and the operation succeeds in a rerun without that write.
         """
         for fact in merge_facts(reason.fact for reason in self._reasons):
             writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
@@ -131,18 +131,15 @@ class StoreOutcome(ExplainedOutcome):
             yield new_step(fact, "root" if is_root else "cause")
 
     def notes(self) -> list[AnyFact]:
-        """Return the notes to show after the steps, such as caveats and suggested fixes.
+        """Return the explanation's closing notes, such as caveats and suggested fixes.
 
-        For the built-in store, they also say whether an unsuccessful write can still take effect,
-        and whether the coordinator had removed all peers with the newest value.
+        They may also say whether an unsuccessful write can still take effect, or that a value was
+        missed because its holders were not in the coordinator's member list.
         """
         return [*self.left_out(), *self._write_state(), *super().notes()]
 
     def left_out(self) -> list[AnyFact]:
-        """Return a fact if a wrong answer ignored a write that only unlisted peers had.
-
-        Unlisted peers are those missing from the coordinator's member list.
-        """
+        """For a wrong answer, add a note if the coordinator did not list any peer with the data."""
         return [*self._missed.unlisted_holders()] if self._missed else []
 
     def cures(self) -> list[AnyFact]:
@@ -156,7 +153,7 @@ class StoreOutcome(ExplainedOutcome):
             yield StoreWaits(self._ended.tick, wait.awaited, *about)
 
     def _write_state(self) -> Iterator[WriteState]:
-        """For a write that did not succeed, yield a fact on whether it can still take effect."""
+        """For a write that did not succeed, report whether it can still take effect."""
         traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
         is_undecided = ended.outcome == "failure" and not self._reasons
         if ended.outcome == "success" or is_undecided or not traced.started.writes:
