@@ -41,17 +41,17 @@ SHORT_REPORT_GAPS = 6
 
 
 class Reached:
-    """Accumulates the coverage of many runs. `coverage_of` turns it into a report.
+    """Accumulates what many test runs have exercised. `coverage_of` turns it into a report.
 
     Attributes:
         branches: The ids of the branches taken in a user's code; see `nodes.branches`.
         failing_sizes: The group sizes that were skipped because they fail even without faults.
-        states: Maps the hash of each abstract state to the first schedule that reached it.
+        states: Maps a hash of each cluster state seen to the number of the first run that had it.
         unjudged: The number of runs whose history was too complex for the consistency checker.
-        excused: The number of runs that had violations, but all with an exemption.
-        excuses: For each exemption, the number of those runs that used it.
-        unchecked: For each property, the number of runs that did not check it.
-        exercised: The indexes of the invariants that were exercised, because their inputs changed.
+        excused: The number of runs with violations that the peers are not to blame for.
+        excuses: The same runs, counted by the name of the reason, such as "lost-replicas".
+        unchecked: For each property, the number of runs that gave it nothing to check.
+        exercised: The indexes of the invariants that read some value that changed.
         checks: The number of runs that checked each property.
     """
 
@@ -72,9 +72,9 @@ class Reached:
     def callbacks(
         self,
     ) -> tuple[Callable[..., object], Callable[..., object], Callable[..., object]]:
-        """Three functions that count runs with incomplete checks in this object.
+        """The callbacks `on_unjudged`, `on_excused` and `on_unchecked` for `first_violation`.
 
-        Pass them to `first_violation` as `on_unjudged`, `on_excused` and `on_unchecked`.
+        They update this object's counters of runs that could not be checked completely.
         """
         return self.add_unjudged, self.add_excused, self.unchecked.update
 
@@ -198,25 +198,24 @@ class Covered(msgspec.Struct, frozen=True):
 
 
 class Coverage(msgspec.Struct, frozen=True):
-    """A report on which code, states and properties a search has exercised.
+    """A report on which code, states and properties the runs of a failure search have exercised.
 
     Attributes:
-        schedules: The number of schedules that were run.
-        handlers: The handlers of a user's node.
-        roles: The roles of a user's node, such as `role = leader`.
-        messages: The kinds of messages, except those of the built-in membership protocol.
-        states: The number of abstract states, which combine the peers' roles with the kinds of
-            messages sent in a tick.
-        recent_states: The number of states first reached in the last quarter of the schedules.
+        schedules: The number of runs. Each has a generated scenario, called a *schedule*.
+        handlers: Which handlers of a user's node were called, and which were not.
+        roles: Which roles a user's node took, such as `role = leader`, and which it did not.
+        messages: Which kinds of messages were sent, apart from the built-in membership protocol.
+        states: The number of different combinations of roles and message kinds seen in a tick.
+        recent_states: The number of those that were first seen in the last quarter of the runs.
         lines: A summary in sentences, which leaves out `code` and `checks`.
-        unjudged: The number of schedules that were too complex for the consistency checker.
-        excused: The number of schedules that had violations, but all with an exemption.
-        excuses: For each exemption, the number of those schedules that used it.
-        unchecked: The properties that no schedule has checked.
+        unjudged: The number of runs that were too complex for the consistency checker.
+        excused: The number of runs that had violations, but none that the peers are to blame for.
+        excuses: The same runs, counted by the name of the reason, such as "lost-replicas".
+        unchecked: Properties that had nothing to check in any run. `checks` is more complete.
         code: The line and condition coverage of a node in Python.
-        unchanged: The texts of the invariants whose inputs never changed in any schedule.
+        unchanged: The texts of the invariants whose inputs never changed in any run.
         checks: How often each property was checked.
-        lacking: The unchecked properties that keep the search from passing.
+        lacking: The required properties that no run has tested. They keep the search from passing.
     """
 
     schedules: int = 0
@@ -291,10 +290,11 @@ class Coverage(msgspec.Struct, frozen=True):
 def coverage_of(
     scenario: Scenario, reached: Reached, numbers: range, promise: Collection[str] = ()
 ) -> Coverage:
-    """Build the coverage report of a search in `scenario` from the data in `reached`.
+    """Build a report on which code and properties the test runs of `scenario` have exercised.
 
     Args:
-        numbers: The numbers of the schedules that were run.
+        reached: The statistics that were collected during the runs.
+        numbers: The sequence numbers of the runs.
         promise: Properties that the user asked for, which must be checked for the search to pass.
     """
     profile = profile_of(scenario)

@@ -1,7 +1,7 @@
-"""Decide whether a finding in a student's C++ breaks a requirement of the assignment.
+"""Decide whether a violation found in a student's C++ breaks a requirement of the assignment.
 
-The assignment's design has quorums but no versions, so it permits some wrong answers.
-`excuses.course` tracks the situations in which they can occur.
+The assignment's design stores values without version numbers. A replica cannot tell an old value
+from a new one, so the assignment permits some wrong answers.
 """
 
 from collections.abc import Iterator, Sequence
@@ -49,7 +49,7 @@ def judge_finding(
 
     Args:
         name: The property that was violated at `tick`.
-        excuse: The sentence of the exemption that applies to the violation, if any.
+        excuse: A sentence that says why the student is not to blame, if that is already known.
     """
     tracker = HandlerTracker(range(scenario.first_client_tick, tick + 1))
     limits = CourseLimits(scenario)

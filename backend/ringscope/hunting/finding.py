@@ -22,20 +22,19 @@ CUT_SHORT = "The shrinking was stopped, so some of these lines may not be needed
 
 
 class Finding(msgspec.Struct, frozen=True):
-    """A run that violates a guarantee, shrunk as far as possible.
+    """A bug found by the failure search: a violation, and a small scenario that reproduces it.
 
     Attributes:
         broken: The violation.
-        conf: The text of a scenario that reproduces the run, with an explanation in comments.
+        conf: The text of the scenario, with an explanation in comments.
         run: The run id.
         key: The key that the clients use, or "" unless they use exactly one.
-        schedule: The number of the schedule that the run was shrunk from.
-        faults: The fault class of that schedule.
+        schedule: The number of the generated scenario in which the bug first appeared.
+        faults: The kind of faults that this scenario was generated with, such as "crash".
         actions: The lines of the timeline.
-        needs: The names of the assumptions that would forbid this run, or that the search dropped.
-            An assumption is left out if a short search found the same violation under it.
-        advice: Notes on what the peers may not be designed for, and how to declare that. If the run
-            is not fully shrunk, the reason is given instead.
+        needs: The faults that the bug seems to need, as names of assumptions such as "loss".
+        advice: Notes on what the peers may not be designed for, and how to declare that. If the
+            scenario is not fully simplified, the reason is given instead.
         summary: A shorter form of `conf`. It names the cause without the steps that led to it.
         is_repeatable: False if the violation did not occur again when the run was repeated.
     """
@@ -65,11 +64,11 @@ def make_finding(
     """Build the report of the violation `broken`, which occurs when `scenario` runs with `seed`.
 
     Args:
-        schedule: The number of the schedule that `scenario` was shrunk from.
-        faults: The fault class of that schedule.
+        schedule: The number of the generated scenario in which the violation first appeared.
+        faults: The kind of faults that this scenario was generated with, such as "crash".
         needs: The kinds of faults that the violation needs, from `tried_needs`.
-        caveat: Why the run is not fully shrunk. If given, it replaces the explanation of the
-            violation, and nothing is simulated.
+        caveat: Why `scenario` is not fully simplified. If given, it replaces the explanation of the
+            violation, which would take another run to work out.
     """
     profile = profile_of(scenario)
     advice = [caveat] if caveat else [*profile.advise(seed, broken)]

@@ -1,18 +1,15 @@
-"""Decide which violations of properties count as broken guarantees.
+"""Decide which violations of properties count as bugs, and which are due to extreme faults.
 
 The built-in store guarantees the following:
 
 - A write that is reported as failed has no effect.
 - All operations are linearizable, provided that quorums overlap, no live member is taken for dead,
-  and the newest copy is not lost with its last replica. In an outage of the whole group, a copy on
-  a disk is not lost.
+  and the newest copy survives. If the whole group crashes, a copy on a disk is enough.
 - An operation gets an answer if its quorum is reachable.
 - After the faults end, member lists and copies recover in time.
 
-A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count.
-
-A user's node guarantees its properties within the fault model that it declares. Its exemptions only
-mark the limits of that model; see `lost_state` and `excuses.silences`.
+A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count. A
+user's node is exempt if the faults are worse than it has to survive; see `lost_state`.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
@@ -62,19 +59,18 @@ _PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
     """Return a key that is equal for two violations if they seem to show the same bug.
 
-    The key has three parts:
+    The key has the property's name, the false condition or the exception's location, and a flag.
+    The flag separates two special cases from other violations of the same property:
 
-    1. The name of the property.
-    2. The condition that was false, or the location of the exception.
-    3. Whether no client was ever answered, or a condition became false a second time. Without
-       this flag, a timeout could shrink to a group that is simply too small to work.
+    - No client ever got an answer. That may only mean that the group is too small to work.
+    - A condition became false for a second time.
     """
     is_special = broken.kind in ("never-answered", "relapse")
     return broken.property, broken.claim or broken.place, is_special
 
 
 def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
-    """Return the property names in `promise`, which the user requires to hold in any case.
+    """Split the user's option `promise`, such as "consistency,progress", into property names.
 
     Raises `ScenarioError` if a name is not a property of `scenario`.
     """
@@ -106,16 +102,16 @@ def first_violation(
 ) -> Violation | None:
     """Run `scenario` and return the earliest violation that breaks a guarantee, or None.
 
-    A violation is ignored if it is exempt, for example because all replicas had crashed.
+    A violation is ignored if the property recovers by the end of the run. It is also ignored if it
+    is *exempt*: the peers are not to blame, for example because all replicas had crashed.
 
     Args:
         chosen: The properties whose violations count even if they are exempt.
         drive: Advances the cluster to the end of the run.
         on_unjudged: Called if the history was too complex for the consistency checker.
         on_excused: Called with the violations if there are some and all are exempt.
-        on_unchecked: Called with the names of the properties that the run did not check.
-        is_lean: Whether to allow a faster simulation of the network. If it finds a violation, the
-            caller must confirm that in a normal run.
+        on_unchecked: Called with names of properties that are known to have had nothing to check.
+        is_lean: Whether to allow a faster network. Confirm any violation in a normal run then.
         on_checked: Called with a `RunCheck` for each property.
     """
     with deferred_gc():
@@ -162,9 +158,9 @@ def _checks_of(
     excused: Sequence[Violation],
     chosen: Collection[str],
 ) -> Iterator[RunCheck]:
-    """Yield, for each property, whether the run checked it, violated it or was skipped.
+    """Yield a `RunCheck` for each property, which says whether the run has really tested it.
 
-    `chosen` names the properties for which exemptions do not apply.
+    `chosen` names the properties that must hold even under extreme faults.
     """
     scenario, violated = run.scenario, {violation.property for violation in violations}
     is_outside = any(verdict.name == assumptions.NAME for verdict in verdicts)
@@ -221,10 +217,10 @@ def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
 def _with_hidden_violations(
     broken: Violation, run: Evidence, excuses: Collection[str]
 ) -> Iterator[Violation]:
-    """Yield `broken` with any exemption filled in, then later violations of the same property.
+    """Yield the violation `broken`, and later violations of its property that it may be hiding.
 
-    A property reports only its first violation, so an exempt violation could hide a real one. We
-    therefore remove the events that the exemption covers, and check the run again.
+    A violation that is due to extreme faults is yielded with that reason in its `excuse`. It may
+    hide a real bug, so where possible we drop its events and check the run again.
     """
     name, events = broken.property, run.events
     for _ in range(_MAX_EXCUSED_KEYS):
@@ -256,8 +252,8 @@ def _check_again(
 ) -> list[Violation]:
     """Return the violations that the properties find in `shown`, an edited copy of `events`.
 
-    The helper observers, which track facts for the properties, still receive `events`. Both
-    sequences must have the same length.
+    Member lists and copies are still tracked from the original `events`, so that they stay correct.
+    Both sequences must have the same length.
     """
     monitor, observers = new_monitor(scenario)
     trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])
@@ -270,7 +266,10 @@ def _check_again(
 def _record(
     cluster: Cluster, drive: Callable[[Cluster, EventDispatcher], object]
 ) -> list[AnyEvent]:
-    """Run `cluster` and return all events. Checking them afterwards is faster than tick by tick."""
+    """Run `cluster` to the end by calling `drive`, close it, and return its events.
+
+    Checking the properties from this list is faster than checking them during the run.
+    """
     recorder = _Recorder()
     with closing(cluster):
         drive(cluster, recorder)
@@ -289,7 +288,7 @@ class _Recorder(EventDispatcher):
 class _DirtyReads:
     """Finds reads that returned the value of a write that had been reported as failed.
 
-    `first` is the earliest such violation, or None. No exemption applies to it.
+    `first` is the earliest such violation, or None.
     """
 
     def __init__(self, events: Iterable[AnyEvent]) -> None:

@@ -1,11 +1,10 @@
-"""Limit how many peers may lose their state while a user's store still has to be correct.
+"""Decide how many peers may lose their data before a user's store is no longer blamed for errors.
 
-No protocol can keep data if all copies are erased, one after the other. The assumption `crashes`
-does not prevent that, because it only limits how many peers are down at the same time. The search
-therefore counts the *different* peers that have lost their state in a run. It checks consistency
-and durability until that count exceeds `max_lost_peers`.
+No protocol can keep data if all copies are erased, one after the other. A limit on how many peers
+are down at the same time does not prevent that. So we count the *different* peers that have lost
+their state in a run. Above `max_lost_peers`, consistency and durability are no longer checked.
 
-The count is based only on crashes and restarts, so it does not matter where a node keeps its data.
+The count is based on crashes and restarts, so it does not matter where a node keeps its data.
 """
 
 from collections.abc import Iterable

@@ -1,8 +1,8 @@
-"""Test whether a violation really needs the faults in its finding.
+"""Test whether a bug really needs the faults of the run in which it was found.
 
-A shrunk run may contain a lost message, although another run would show the same bug without one.
-This module looks for such runs. Each trial is limited by a count, so that a finding is the same on
-every machine unless the search runs out of time.
+That run may contain a lost message, although another run would show the same bug without one. This
+module looks for such runs. It tries a fixed number of them, so that the result is the same on every
+machine unless time runs out.
 """
 
 from collections.abc import Collection, Iterator
@@ -38,9 +38,9 @@ FAULTLESS_SEEDS, FAULTLESS_TICKS = 100, 6_000
 def without_faults(state: ShrinkState, judge: FindViolation) -> ShrinkState | None:
     """Look for a seed with which the violation in `state` occurs without any faults.
 
-    Returns a new state to shrink, or None. Seeds are tried only if the peers have random timeouts,
-    because a fault often just triggers early what such a timeout would cause later. For the same
-    reason, the trial runs are twice as long.
+    Returns a new state to shrink, or None. This is tried only for peers with random timeouts. An
+    unlucky timeout can have the same effect as a fault, such as an election. It usually takes
+    longer, so the trial runs are twice as long.
 
     Args:
         judge: Runs a scenario with a seed, and returns its violation or None.
@@ -65,16 +65,15 @@ def tried_needs(
     promise: Collection[str],
     deadline: float,
 ) -> list[Need]:
-    """For each kind of fault in `needs`, test whether the violation also occurs without it.
+    """For each kind of fault in `needs`, such as loss, test whether the bug also occurs without it.
 
-    Returns the needs with the results in `Need.tried` and `Need.is_refuted`. If the user has
-    switched off some of the node's assumptions, only the needs for those are tested and returned.
-    They share one test, with all assumptions switched on again.
+    Returns the entries with `Need.tried` and `Need.is_refuted` filled in. If the user has forced
+    faults that the node is not designed for, only those are returned, after one joint test.
 
     Args:
-        found: The shrunk run that has the violation.
-        plan: The plan of the search that found the run.
-        promise: The properties whose violations count even if they are exempt.
+        found: The simplified run that shows the bug.
+        plan: The generator of test scenarios that found the run.
+        promise: The properties that must hold even under extreme faults.
     """
     declared, cost = found.scenario.capabilities.assumptions, profile_of(found.scenario).run_cost
     groups = [(declared, [need for need in needs if need.is_dropped])]
@@ -100,7 +99,10 @@ def _is_same_kind(violation: Violation | None, other: Violation) -> bool:
 
 
 def _confined(found: Violated, assumed: Assumptions, promise: Collection[str]) -> Violation | None:
-    """Rerun `found` with its faults weakened to satisfy `assumed`, and return any violation."""
+    """Repeat the run `found` with its faults weakened to fit `assumed`, and return any violation.
+
+    `promise` names the properties that must hold even under extreme faults.
+    """
     bare = _supposing(found.scenario.with_(timeline=()), assumed)
     confinement = Confinement(bare, RandomStream(found.seed, "needs").randbelow)
     actions = found.scenario.timeline
@@ -126,7 +128,11 @@ def _search(
     promise: Collection[str],
     count: int,
 ) -> Iterator[Violation | None]:
-    """Run `count` schedules that satisfy `assumed`, and yield the violation of each, or None."""
+    """Run `count` random scenarios that fit `assumed`, and yield the violation of each, or None.
+
+    They resemble the scenario of `plan` that led to the run `found`. `promise` names the properties
+    that must hold even under extreme faults.
+    """
     given = plan.scenario
     start = _supposing(bare_scenario(given, given.peers, given.ticks), assumed)
     if not has_only_demo_lines(given):

@@ -1,4 +1,4 @@
-"""Describe which kinds of faults a finding needs, in terms of the assumptions of a node."""
+"""Describe which kinds of faults it takes to show a bug, such as lost messages or restarts."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
@@ -17,15 +17,15 @@ POWER_CUT = "a power cut"
 
 
 class Need(NamedTuple):
-    """A kind of fault that occurs in a finding, and the assumption that would forbid it.
+    """A kind of fault that occurs in a failing run, and the assumption that would rule it out.
 
     Attributes:
-        name: The name of the assumption, such as "loss".
+        name: The name of the assumption that a node can declare, such as "loss".
         value: The value of the assumption that forbids the fault, such as False.
         noun: The fault in words, such as "a lost message".
-        is_dropped: Whether the node declares the assumption, but the scenario has dropped it.
-        tried: How many schedules passed under the assumption; see `need_trials`.
-        is_refuted: Whether the same violation also occurred under the assumption.
+        is_dropped: Whether the node declares the assumption, but the run had the fault anyway.
+        tried: How many extra runs without this kind of fault have passed; see `need_trials`.
+        is_refuted: Whether the same violation also occurred without this kind of fault.
     """
 
     name: str
@@ -90,11 +90,10 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield a paragraph on which faults a violation needs, or nothing if `needs` is empty.
+    """Yield a paragraph such as "This run needs a lost message ...", or nothing without `needs`.
 
-    The paragraph names the assumptions under which the violation would still occur. It never
-    recommends an assumption. A few dozen passing schedules do not prove that the node is correct
-    under it, and an author who declares it may hide a real bug.
+    It also says if the bug occurred without one of these faults. It never advises the author to
+    assume that a fault does not happen, because that could hide a real bug.
     """
     if not needs:
         return
@@ -120,7 +119,10 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
 
 
 class _ReorderDetector:
-    """Detects whether a message has overtaken an earlier message on the same link."""
+    """Detects whether a message of the store has overtaken an earlier one on the same link.
+
+    Duplicates, and messages that are held in a clogged link, do not count.
+    """
 
     def __init__(self) -> None:
         self.handlers = {MessagesSent: self.on_event}

@@ -1,13 +1,12 @@
-"""The nemesis, which injects the faults of a swarm schedule while the run is in progress.
+"""The nemesis, which watches a running cluster and injects faults at critical moments.
 
-It cycles through the phases of a tactic (see `parts`), and does not depend on any protocol. In each
-phase it:
+It works with any protocol, and follows a plan (`parts.Tactic`). For each fault in the plan it:
 
 1. waits for a trigger, such as a peer becoming leader,
 2. chooses the target peers,
 3. ends the previous fault, if that fault may end early,
 4. injects the new fault, and
-5. sends client operations to both sides of the fault.
+5. sends client operations to the target peers and to the others.
 """
 
 from collections import defaultdict
@@ -95,9 +94,9 @@ class Nemesis:
     # --- the start ------------------------------------------------------------------------------
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Schedule the next fault if the last tick had an event that triggers it.
+        """Schedule the next fault if the last tick had the awaited event, such as a new leader.
 
-        `roles` contains the current roles of each peer, such as `role = leader`.
+        `roles` has the state of each peer, such as `role = leader`, and is used to detect leaders.
         """
         dice, watch, start, now = self._dice, self._watch, self._phase.start, self._cluster.tick
         watch.observe(events, roles)
@@ -278,10 +277,10 @@ class Nemesis:
         return LinkSet(here, None, fault not in ("mute", "hush"), "targets")
 
     def _set_clocks(self, struck: Sequence[int], bound: int, until: int) -> None:
-        """Skew clocks so that a lease seems to last longer on the peers `struck` than on others.
+        """Skew clocks until tick `until`, so that a lease seems to last longer on `struck` peers.
 
-        With a probability of one half, their clocks go back by `bound` ticks. Independently, the
-        other clocks may go forward by the same amount.
+        The clocks of `struck` may go back by `bound` ticks, and the other clocks may go forward by
+        as much. Each of the two happens with a probability of one half.
         """
         for peers, by in ((struck, -bound), (self._others(struck), bound)):
             for peer in filter(self._clients.is_available, peers if self._dice.chance(50) else ()):
@@ -317,9 +316,9 @@ class Nemesis:
         return is_allowed
 
     def inject(self, fault: Fault) -> Fault | None:
-        """Inject `fault`, weakened if the assumptions require it.
+        """Inject `fault`, or a weaker form if the peers are not designed for it.
 
-        Returns the fault that was injected, or None if it was rejected.
+        Returns the fault that was injected, or None if nothing was.
         """
         # A new clock skew replaces an earlier one on the same peer, and the two must not overlap.
         replaced = []
@@ -338,7 +337,7 @@ class Nemesis:
     # --- the end --------------------------------------------------------------------------------
 
     def _end_early(self) -> None:
-        """End the previous phase's faults now, and correct their recorded end ticks."""
+        """End the most recent faults now if they may end early, and correct their end ticks."""
         now, clients = self._cluster.tick, self._clients
         for index in self._endable:
             fault = self._actions[index]
@@ -362,7 +361,7 @@ class Nemesis:
         return has_ended
 
     def _end_duplication(self) -> None:
-        """End all duplication faults, because they double forwarded messages at every hop."""
+        """End the injected duplication faults, since they double forwarded messages at each hop."""
         for index, action in enumerate(self._actions):
             if isinstance(action, DuplicateMessages):
                 self._end(index)
@@ -389,9 +388,9 @@ class Nemesis:
             self._clients.give_up_on(peer)
 
     def withdraw(self, count: int) -> None:
-        """End the period of faults by restarting the crashed peers.
+        """End the period of faults, and leave up to `count` peers down for the rest of the run.
 
-        Up to `count` peers are chosen to stay down instead. They are crashed now if necessary.
+        The chosen peers are crashed now if they are running. Other crashed peers are restarted.
         """
         lost = self._choose_lost(count) if count else []
         # Restart first, so that the new crashes stay within the limit on peers that are down.
@@ -408,9 +407,9 @@ class Nemesis:
             self._restart(peer)
 
     def _choose_lost(self, count: int) -> list[int]:
-        """Choose up to `count` peers to stay down, either at random or the busiest first.
+        """Choose up to `count` peers, running or crashed, that will be down until the run ends.
 
-        The busiest peers are likely to include the leader or the only server.
+        The choice is random, or prefers the busiest peers, which are likely to include the leader.
         """
         size, dice, peers = self._cluster.size, self._dice, self._others(())
         peers = self._watch.busiest_first(peers) if dice.chance(50) else dice.sample(peers, size)

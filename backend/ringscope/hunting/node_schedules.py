@@ -19,9 +19,9 @@ SWARM = "swarm"
 
 
 def unfit_classes(scenario: Scenario) -> set[str]:
-    """Return the fault classes that a search skips by default for the peers of `scenario`.
+    """Return the names of the kinds of faults that are not tried by default on these peers.
 
-    For example, peers without a disk do not get the class "disk".
+    For example, the result contains "disk" if the peers of `scenario` use no disk.
     """
     capabilities = scenario.capabilities
     unfit = {"churn", "rejoin"} if capabilities.relies_on_disk else {REBOOT}
@@ -84,9 +84,9 @@ def fit_operations(
 
 
 def writes_numbers(scenario: Scenario) -> bool:
-    """Return whether the search must write numbers instead of values such as "v7".
+    """Return whether generated client operations must write numbers instead of values like "v7".
 
-    It must if the peers may compute with values, and `scenario` itself writes only integers.
+    They must if the peers may compute with values, and `scenario` itself writes only integers.
     """
     operations = (action for action in scenario.timeline if isinstance(action, ClientOperation))
     values = [operation.value or "" for operation in operations if operation.stores]

@@ -32,23 +32,23 @@ FaultName: TypeAlias = Literal[
 
 
 class Trigger(NamedTuple):
-    """An observable event that can start a phase. The peer concerned is called its *subject*.
+    """An event in a run that can set off a fault. The peer concerned is called its *subject*.
 
     The values of `sort` are:
 
-    - `role`: The peer takes the role `name`.
+    - `role`: The peer takes the role `name`, such as `role = leader`.
     - `sends`, `gets`: The peer sends or is sent a message of the kind `name`, after a silence.
     - `disk`: The peer changes its disk.
     - `answer`: The peer completes a client operation successfully.
-    - `wins`: The peer is about to receive a rare kind of message that has made a leader before.
+    - `wins`: The peer seems about to win an election, because a vote or similar is on its way.
     - `tick`: A tick has passed. The subject is a random peer.
 
-    Three more sorts have no subject, and refer to the peers that are currently reachable:
+    Three more sorts have no subject:
 
-    - `step`: A peer changes its role or its disk, or a kind of message is sent for the first time
-      in this phase. Idle messages, such as heartbeats, do not count.
-    - `served`: The retrying client has completed all its operations.
-    - `settled`: There is a leader, no client is retrying, and there has been no recent step.
+    - `step`: A reachable peer changes its role or disk, or sends a kind of message that is new
+      since the last fault. Heartbeats and similar messages do not count.
+    - `served`: The client that was started with the last fault has completed its operations.
+    - `settled`: That client is done, no step is recent, and a leader (if needed) is reachable.
     """
 
     sort: Literal[
@@ -61,12 +61,12 @@ class Triggers(NamedTuple):
     """What fault-free trial runs have revealed about a protocol, for use in timing faults.
 
     Attributes:
-        every: The events that can start a fault: an answer, a disk write, a role or a message.
-        prominent: The triggers that only a minority of the peers shows, such as the leader role.
+        every: The events that can set off a fault, such as a disk write or a change of role.
+        prominent: The events that point to a leader, because they occur on few peers.
         rare: The kinds of messages that a stable group does not send, such as those of an election.
             If there are none, it contains all kinds.
-        servers: The positions (0 for the first, -1 for the last) of peers with a job that no other
-            peer takes over, such as a configuration master.
+        servers: The peers with a fixed job, such as a configuration master. 0 stands for peer 1,
+            and -1 for the peer with the highest number.
         idle: The kinds of messages that a stable group sends without clients, such as heartbeats.
         regrouping: The kinds of operations that take peer numbers, and so may change the group.
     """
@@ -90,17 +90,17 @@ class Triggers(NamedTuple):
 
 
 class Start(NamedTuple):
-    """The condition under which a phase of a fault plan injects its fault.
+    """Describes when to inject a fault: after an event in the run, or after a time limit.
 
     Attributes:
-        triggers: The events that can start the phase.
-        chance: The probability, in percent, that an event of a particular peer starts the phase.
+        triggers: The events to wait for, such as a peer becoming leader.
+        chance: The probability, in percent, of reacting when a peer has such an event.
         delay: The maximum number of ticks from the event to the fault.
-        silence: How many quiet ticks must precede a `sends`, `gets` or `settled` trigger.
-        patience: The phase starts without a trigger this many ticks after the previous phase. If 0,
-            it waits forever.
-        steps: A `step` trigger (any progress of the protocol) is first ignored a random number of
-            times, which is less than `steps`.
+        silence: For a message event, the minimum ticks since the peer's last message of that kind.
+            For the event `settled`, the minimum ticks since the protocol last made progress.
+        patience: The time limit, in ticks after the previous fault. 0 means no limit.
+        steps: For the event `step` (any progress of the protocol), react to a random one of the
+            first `steps` occurrences.
     """
 
     triggers: Sequence[Trigger] = ()
@@ -115,14 +115,12 @@ class Target(NamedTuple):
     """Describes which peers a fault affects: one main peer, and possibly some others.
 
     Attributes:
-        peer: How to choose the main peer. `subject` is the peer that triggered the fault. The other
-            values choose among the reachable peers. If there is no leader, the busiest peer counts
-            as `leader`.
-        company: How many peers are affected in total, from the main peer `alone` to `all`.
-            `witnesses` is a minority, drawn from the main peer and the peers that it has just
-            received messages from.
-        reboots: Which unaffected peers reboot when the fault begins. `rest` means all of them.
-            `pivots` means those that the previous fault did not affect either.
+        peer: The main peer. It is the one that triggered the fault ("subject"), or a reachable
+            "leader", "follower" or "any" peer. Without a leader, the busiest peer counts as leader.
+        company: How many peers are affected in total, from "alone" to "all". "witnesses" is a
+            minority, chosen from the main peer and the peers that it has just heard from.
+        reboots: Which other peers reboot when the fault begins: "nobody", the "rest", or "pivots"
+            (those that the previous fault did not affect either). See also `Tactic.spares_servers`.
     """
 
     peer: Literal["subject", "leader", "follower", "any"] = "subject"
@@ -131,13 +129,12 @@ class Target(NamedTuple):
 
 
 class End(NamedTuple):
-    """How long the fault of a phase lasts.
+    """How long an injected fault lasts.
 
     Attributes:
-        ticks: The approximate maximum duration. The actual one is random, from half of this up.
-        early: Whether the next lasting fault ends this one. With `next`, this fault ends when the
-            next one begins. With `trigger`, it ends as soon as the next one is triggered, so that
-            an old and a new leader can meet briefly.
+        ticks: The duration is random, between about `ticks / 2` and `ticks`.
+        early: When to end the fault sooner: "never", when the "next" fault begins, or at the next
+            fault's "trigger". The last option lets an old and a new leader meet briefly.
     """
 
     ticks: int = 30
@@ -148,11 +145,10 @@ class Sides(NamedTuple):
     """The client operations that accompany a fault, on the affected peers and on the others.
 
     Attributes:
-        inside: The number of operations that are sent to the main affected peer.
+        inside: The number of operations that are sent to one affected peer, such as an old leader.
         burst: Whether those operations are writes in consecutive ticks.
         outside: The number of writes that a client retries on the other peers until they succeed.
-        reads_first: Whether that client first retries a read until it is answered. A write would
-            hide the loss of the previous write.
+        reads_first: Whether that client reads first, to see any lost value before it overwrites it.
     """
 
     inside: int = 0
@@ -162,7 +158,7 @@ class Sides(NamedTuple):
 
 
 class Phase(NamedTuple):
-    """One stage of a tactic: a fault with its start condition, target, duration and clients.
+    """One step in a plan of faults: a fault, when and whom it hits, and what clients do meanwhile.
 
     Attributes:
         jam: A kind of message that is dropped everywhere during the fault, so that the protocol
@@ -178,16 +174,16 @@ class Phase(NamedTuple):
 
 
 class Weather(NamedTuple):
-    """The background faults of a tactic, which last through all its phases.
+    """The background faults of a test run, which continue while other faults come and go.
 
     Attributes:
         late: The percentage of the message kinds that get a delay fault.
         lost: The percentage of the message kinds that get a loss fault.
         twice: The percentage of the message kinds that get a duplication fault.
-        stuck: The number of message kinds that are mostly very late, or never reach a majority.
-        replays: The percentage of the message kinds for which old messages are delivered again. It
-            is doubled for rare kinds.
-        snags: The number of rare message kinds that are always late or often lost.
+        stuck: How many message kinds to hinder badly, by long delays or by loss to a majority.
+        replays: The percentage of the message kinds for which old messages are delivered again.
+            Unusual kinds, such as those of an election, have twice the chance.
+        snags: How many unusual kinds of messages to delay, or to drop half of the time.
         jitter: The maximum random delay of every message, in ticks.
         loss: The percentage of all messages that are lost.
         has_gap: Whether the links between two halves of the group are cut or very slow. One peer,
@@ -211,23 +207,22 @@ class Weather(NamedTuple):
 
 
 class Tactic(NamedTuple):
-    """The plan for one swarm schedule: its faults, when they happen, and what the clients do.
+    """The plan for one test run: its faults, when they happen, and what the clients do.
 
     Attributes:
         length: The number of ticks during which faults are injected.
-        weather: The background faults, which last through all phases.
+        phases: The faults to inject one after the other. The list is repeated.
+        weather: The background faults, which last the whole time.
         most: The maximum number of faults that the phases inject in total.
-        load: The share of the operations that is sent at random times, in eighths.
+        load: How much of the operation budget is sent at random times, from 0 (none) to 8 (all).
         checks: The percentage of confirmed writes that are read back at once through other peers.
-        eager: The probability, in percent, that a peer gets an operation as soon as it restarts or
-            becomes leader.
+        eager: The chance, in percent, of an immediate operation on a restarted peer or new leader.
         own_group: The probability, in percent, of keeping the scenario's group size.
         spares_servers: Whether faults avoid peers with a fixed job, such as a configuration master.
         audits: Whether clients also read keys that seem to be missing from a peer's state.
         fresh_keys: Whether each write uses a new key, so that no later write can hide its loss.
-        regroups: The percentage of writes that try to change the group's membership.
-        rush: The probability, in percent, that clients contact a peer in the same tick in which it
-            wins an election.
+        regroups: The percentage of writes that are replaced by a request to add or remove a member.
+        rush: The chance, in percent, that clients contact a peer just as it wins an election.
     """
 
     length: int

@@ -1,8 +1,8 @@
 """Deliver an old message again, just when its receiver might mistake it for a new one.
 
-A delay that is chosen in advance rarely hits that moment. But a duplicate has no effect while it is
-in flight. So the swarm can decide at the right moment that a message was duplicated earlier, and
-add the matching fault to the scenario afterwards.
+A duplicate with a delay chosen in advance rarely hits that moment. So we record messages, and
+choose the moment during the run. Afterwards we add a fault to the scenario that duplicates the
+message with exactly that delay. This gives the same run, because a message in flight has no effect.
 """
 
 from collections import defaultdict
@@ -25,8 +25,9 @@ _MAX_REPLAYS = 150
 class Replays:
     """Records delivered messages, and delivers some of them a second time on request.
 
-    About `share` percent of the message kinds are replayed. This works only with a `SmallNet`, and
-    only if the peers' assumptions allow duplication, reordering and unbounded delay.
+    Each kind of message takes part with a chance of `share` percent, or twice that if it is rare.
+    Nothing happens unless the run uses the search's fast network, and the peers are designed for
+    duplicates with any delay.
     """
 
     def __init__(
@@ -45,7 +46,7 @@ class Replays:
         self._done: list[tuple[Held, int]] = []
 
     def observe(self) -> None:
-        """Remember the messages that have just arrived."""
+        """Record the newly arrived messages of the chosen kinds, so `send_to` can repeat them."""
         for held in self._network.take_arrived() if self._network else ():
             _, _, sent, _, (source, target, message) = held
             if message.kind in self._kinds and source != target and sent >= self._first:
@@ -54,7 +55,7 @@ class Replays:
                     old.append(held)
 
     def send_to(self, peers: Collection[int]) -> None:
-        """Deliver old messages to `peers` in the next tick, one for each sender and kind."""
+        """Deliver recorded messages to `peers` again in the next tick, one per sender and kind."""
         dice, network = self._dice, self._network
         if network is None or not peers:
             return
@@ -65,7 +66,7 @@ class Replays:
                     self._done.append((held, after))
 
     def faults(self) -> Iterator[DuplicateMessage]:
-        """Yield a `DuplicateMessage` fault for each replay, so that a scenario can reproduce it."""
+        """Yield a fault for each message that was delivered again, to reproduce the run later."""
         for (_, _, sent, index, (source, target, message)), after in self._done:
             earlier = self._watch.traffic[sent - self._first][:index]
             earlier_count = sum(

@@ -1,15 +1,14 @@
-"""Generate schedules: scenarios with random faults and competing clients.
+"""Generate *schedules*: test scenarios with random faults and competing clients.
 
-A schedule depends only on its plan and its number, so it is the same in every process and on every
-machine. Most fault classes randomise an *example*, which is a line such as `DROP 0.3`. That way
-every registered fault can take part. The classes in `aimed` choose their peers and ticks
+Each schedule uses one *fault class*, such as "loss". Most classes take an example line, such as
+`DROP 0.3`, and randomise its values. The classes in `aimed` choose their peers and ticks
 deliberately instead, and `swarm` reacts to the run.
 
-No schedule builds on an earlier one, because that found fewer bugs. Of ten bugs in Multi-Paxos, Zab
-and Kafka, independent schedules found six, with ten seconds for each bug. When every second
-schedule continued an earlier one, the search found four by favouring rare branches, three by
-favouring rare pairs of branches across peers, and four by favouring runs in which a disk had lost
-entries.
+A schedule depends only on the generator's settings and its own number, so it is the same on every
+machine. None builds on an earlier one, because that found fewer bugs. We measured this on ten bugs
+in Multi-Paxos, Zab and Kafka, with ten seconds for each. Independent schedules found six. When
+every second schedule continued a promising earlier one, the result depended on what was favoured:
+rare branches found four, rare pairs of branches across peers three, and lost disk entries four.
 """
 
 from collections.abc import Iterator, Sequence
@@ -100,14 +99,14 @@ class Schedule(NamedTuple):
 
 
 class SchedulePlan(Protocol):
-    """A source of schedules for a search, which are numbered from 0."""
+    """A generator of test scenarios (*schedules*) for the failure search, numbered from 0."""
 
     @property
     def count(self) -> int | None:
         """The number of schedules, or None if it is unlimited."""
 
     def schedule(self, number: int) -> Schedule:
-        """Return the schedule with this number."""
+        """Return the test scenario with this `number`, together with the seed to run it with."""
 
 
 # --- examples -------------------------------------------------------------------------------------
@@ -126,7 +125,10 @@ def _read_classes(faults: Names) -> Sequence[str]:
 
 
 def examples(faults: str) -> Sequence[Fault]:
-    """Return the example faults of a fault class. Raise `ScenarioError` if it is unknown."""
+    """Return template faults for a category name, such as `FAIL 3` and `RESTART 3` for "crash".
+
+    `faults` may also be the verb of a fault, such as "flap". Other names raise `ScenarioError`.
+    """
     if faults == MIXED:
         special = MessageFault | StepCrash | Forget | HealOnly | Kill
         general = (fault for fault in all_faults() if not issubclass(fault, special))
@@ -190,10 +192,10 @@ _OPERATIONS: Sequence[type[ClientOperation]] = (
 
 
 class RandomSchedules(msgspec.Struct, frozen=True):
-    """A plan whose schedules add random faults and competing clients to `scenario`.
+    """Generates test scenarios (*schedules*) by adding random faults and clients to `scenario`.
 
-    Faults and writes normally end early, so that the peers can recover before the run ends. Reads
-    continue. Some fault classes also vary the number of peers and replicas.
+    Faults and writes normally stop some time before the run ends, so that the peers can recover.
+    Reads continue. Some kinds of faults also vary the number of peers and replicas.
 
     Attributes:
         seed: The seed from which all schedules are generated.
@@ -219,10 +221,9 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         msgspec.structs.force_setattr(self, "operations", operations)
 
     def schedule(self, number: int) -> Schedule:
-        """Return schedule `number`, which uses `number` as the seed of its run.
+        """Return the test scenario with this `number`. The seed of its run is `number` too.
 
-        This is slow for the fault class "swarm", which has to simulate the run to choose its
-        faults.
+        This can be slow, because some scenarios choose their faults by simulating the run.
         """
         drawn = self.draw(number)
         if isinstance(drawn, Schedule):
@@ -233,7 +234,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         return Schedule(drawn.played, number, SWARM)
 
     def draw(self, number: int) -> Schedule | Swarm:
-        """Return schedule `number`, or a `Swarm` that will generate the schedule as it runs."""
+        """Return the test scenario with this `number`, possibly with its faults still undecided.
+
+        The result is a `Swarm` if the faults are chosen during the run, and else a `Schedule`.
+        """
         randbelow = RandomStream(self.seed, f"schedule {number}").randbelow
         profile = profile_of(self.scenario)
         if not (profile_classes := profile.own_classes()):
@@ -303,10 +307,10 @@ class RandomSchedules(msgspec.Struct, frozen=True):
         return Schedule(scenario.with_actions(actions), number, faults)
 
     def _limits_lost_state(self, number: int) -> bool:
-        """Return whether schedule `number` limits how many different peers may crash.
+        """Return whether test scenario `number` should crash only a few different peers.
 
-        Consistency is checked only until too many peers have lost their state. Some schedules have
-        no limit, because the other properties must survive any number of crashes.
+        Peers without disks lose data in a crash, so many crashes make it impossible to check
+        consistency. Some scenarios still get no limit, to test the other properties.
         """
         if not profile_of(self.scenario).may_limit_lost_state():
             return False
@@ -315,9 +319,9 @@ class RandomSchedules(msgspec.Struct, frozen=True):
 
 @lru_cache(maxsize=256)
 def _ruled_out_by(faults: str, assumed: Assumptions) -> str:
-    """Return the name of an assumption that rules out the fault class `faults`, or "".
+    """Return the name of an assumption that forbids the whole category `faults`, or "".
 
-    A class is ruled out only if all its example faults are forbidden.
+    For example, `crashes=0` forbids the category "crash", and the result is "crashes".
     """
     if not assumed.declared or faults in (*AIMED, REBOOT, SWARM):
         return ""
@@ -333,9 +337,10 @@ def _without_crashes(scenario: Scenario) -> Scenario:
 
 
 def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
-    """Return `classes` in the order of use, with the class "swarm" repeated many times.
+    """Return the names of the fault categories `classes` in the order in which to try them.
 
-    That class finds most bugs in users' nodes, except those that need peers to join and leave.
+    "swarm" (faults timed by watching the run) is repeated many times. It finds most bugs in users'
+    nodes, except those that need peers to join and leave.
     """
     if SWARM not in classes:
         return classes
@@ -348,9 +353,8 @@ def _rotation(scenario: Scenario, classes: Sequence[str]) -> Sequence[str]:
 def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenario:
     """Return `scenario` with a random group size, no larger than before, and 1 to 5 replicas.
 
-    The number of replicas stays if the scenario sets it or a quorum. If `faults` is "haste", the
-    operation timeout is shortened too. Nothing changes if the scenario's actions or its kind of
-    peer need the original group.
+    The replicas are kept if the user has set their number or a quorum size. `faults="haste"` also
+    shortens the default timeout. Nothing changes if the scenario has actions or needs its size.
     """
     has_actions = scenario.timeline or scenario.has_course_schedule
     if has_actions or not profile_of(scenario).runs_in_any_group:
@@ -412,8 +416,8 @@ def _clients(
 ) -> Iterator[Action]:
     """Yield `count` client operations: a create for each key, then bursts that each use one key.
 
-    Most bursts come near the start or end of one of the `disturbances`, and some coordinators are
-    peers that these faults affect. An operation whose coordinator is down is not retried elsewhere.
+    `disturbances` are the faults of the run. Most bursts come near the start or end of one of them,
+    and some operations go through a peer that one of them affects.
     """
     affected = [peer for fault in disturbances for peer in fault.peers if peer <= at.peers]
     changes = [tick for fault in disturbances for tick in _change_ticks(fault, scenario)]
@@ -455,11 +459,11 @@ def _change_ticks(fault: Action, scenario: Scenario) -> Iterator[int]:
 
 
 class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
-    """A plan that tries one fault on every peer of `scenario`, at every tick in a range.
+    """A plan that tries one fault on each peer of `scenario`, at every tick in a range.
 
     Attributes:
         fault: An example of the fault, such as `FAIL`, `RESTART 3 KEEP` or
-            `CUT BETWEEN 3 AND OTHERS`.
+            `CUT BETWEEN 3 AND OTHERS`. Peers that are declared `reliable` are not stopped.
         first: The first tick to try.
         last: The last tick to try, or None for the end of the scenario.
         lasting: The duration of a lasting fault, in ticks. For a fault with a prerequisite, such as
@@ -490,7 +494,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
 
     @cached_property
     def _variants(self) -> Sequence[Fault]:
-        """The faults to try: the example `fault`, once for each possible choice of peers."""
+        """The faults to try: for `self.fault = "FAIL 3"`, these are `FAIL 1`, `FAIL 2`, etc."""
         fault = example(self.fault)
         named = [*dict.fromkeys(fault.peers)]
         # These faults name only the peer that they stop or start.
@@ -512,7 +516,7 @@ class ExhaustiveSchedules(msgspec.Struct, frozen=True, dict=True):
         return len(self._variants) * (self._last - self.first + 1)
 
     def schedule(self, number: int) -> Schedule:
-        """Return schedule `number`. Schedules are ordered by tick, and then by peer."""
+        """Return test scenario `number`. Each peer gets the fault before the next tick is tried."""
         later, which = divmod(number, len(self._variants))
         tick, fault = self.first + later, self._variants[which]
         over = tick + self.lasting
@@ -549,10 +553,10 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
 
 
 def check_assumptions(plan: SchedulePlan) -> None:
-    """Raise `ScenarioError` if the peers' assumptions forbid the group size or faults of `plan`.
+    """Raise `ScenarioError` if `plan` asks for faults or a group size that the peers rule out.
 
-    It is also raised for a crash within a step that can never take effect. The default fault
-    classes always pass, because they adapt to the assumptions.
+    An example is message loss for a node that assumes none. A crash in the middle of a handler is
+    rejected too if it cannot happen. The default faults adapt to the peers, so they are accepted.
     """
     if not isinstance(plan, RandomSchedules | ExhaustiveSchedules):
         return
@@ -577,9 +581,9 @@ def check_assumptions(plan: SchedulePlan) -> None:
 
 
 def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:
-    """Raise `ScenarioError` if `plan` asks for a crash within a step that can never take effect.
+    """Raise `ScenarioError` if `plan` asks for an impossible crash in the middle of a handler.
 
-    Every schedule would pass, which would be misleading.
+    An example is a crash after a message that is never sent. Each run would misleadingly pass.
     """
     validator = plan.scenario.validator()
     if isinstance(plan, ExhaustiveSchedules):

@@ -88,9 +88,9 @@ class ShrinkState:
         self.steps.pop(0)(self)
 
     def cut_short(self) -> "ShrinkState":
-        """Return a copy with no remaining steps, so that unfinished shrinking can be reported.
+        """Return a copy that is marked as finished, to report the smallest scenario so far.
 
-        Comments and default settings are removed from its scenario, which may take one more run.
+        Comments and default settings are removed from the scenario, if a rerun confirms the result.
         """
         state = copy(self)  # Another thread may still be taking a step.
         # The copy gets its own cache, so that it cannot affect further shrinking.
@@ -116,8 +116,8 @@ class ShrinkState:
     ) -> bool:
         """Run a changed scenario, and keep it if it still has the same kind of violation.
 
-        Returns whether the change was kept. Once the limit on runs is reached, all changes are
-        rejected.
+        Returns whether the change was kept. It is also rejected if the scenario is invalid or
+        unsuitable for the peers, or if the limit on runs is reached.
 
         Args:
             actions: The new timeline, or None to keep the current one.
@@ -177,7 +177,7 @@ def _scenario(old: Scenario, rules: Mapping[str, object], actions: Iterable[Acti
 
 
 def shrink(scenario: Scenario, seed: int, broken: Violation, judge: FindViolation) -> ShrinkState:
-    """Run all shrinking steps, and return the smallest run with the same kind of violation."""
+    """Simplify `scenario` step by step, for as long as it keeps the same kind of violation."""
     state = ShrinkState(scenario, seed, broken, judge)
     while state.steps:
         state.take_step()
@@ -321,9 +321,9 @@ def _leave_out(state: ShrinkState) -> None:
 def _leave_out_among(
     state: ShrinkState, may_go: Callable[[Action], bool], hoped: int = 1 << 30
 ) -> None:
-    """Try to remove the actions for which `may_go` is true, in ever smaller chunks.
+    """Remove actions for which `may_go` is true, in ever smaller chunks, if the violation stays.
 
-    The caller wants at most `hoped` of them to remain. We stop early if that is out of reach.
+    We give up early if far more than `hoped` of these actions are left.
     """
 
     def candidates() -> list[int]:
@@ -374,7 +374,7 @@ def _single_message_faults(state: ShrinkState, fault: MessageFault) -> list[Acti
 
 
 def _simplify_step_crashes(state: ShrinkState) -> None:
-    """Try to replace each crash within a step by an ordinary crash in that tick or the next."""
+    """Try to replace each crash in the middle of a handler by a plain crash between two ticks."""
     for fault in [action for action in state.actions if isinstance(action, StepCrash)]:
         incidents = IncidentTracker()
         RunInputs.of(state.scenario, state.seed).play([incidents])
@@ -442,7 +442,7 @@ def _cut_links(state: ShrinkState) -> None:
 
 
 def _cuts(state: ShrinkState, fault: NetworkFault) -> list[Action]:
-    """Return one-tick cuts that cover the store messages lost while `fault` was active."""
+    """Return a `CUT` fault for each tick and sender that lost store messages during `fault`."""
     lost: dict[tuple[int, int], set[int]] = {}
 
     def on_event(event: AnyEvent) -> None:
@@ -465,7 +465,7 @@ def _replace(state: ShrinkState, index: int, actions: Iterable[Action]) -> bool:
 
 
 def _restore_assumptions(state: ShrinkState) -> None:
-    """Try to remove each name from the `ALLOW` setting, which switches off a node's assumptions."""
+    """Try to shorten `ALLOW`, the setting that permits faults that a node is not designed for."""
     for name in (state.scenario.allow or "").replace(",", " ").split():
         others = [other for other in (state.scenario.allow or "").split(",") if other != name]
         state.try_change(rules={"allow": ",".join(others) or None})
@@ -508,10 +508,9 @@ def _drop_peers(state: ShrinkState) -> None:
 
 
 def _depends_on_size(state: ShrinkState) -> bool:
-    """Return whether the violation would be meaningless in a smaller group.
+    """Return whether a smaller group might be stuck even with correct code, and so hide the bug.
 
-    That applies to a liveness violation in which a peer stays down, if the node has declared how
-    many failures it tolerates for only one group size.
+    For example, a node that tolerates 2 crashed peers out of 5 may be stuck if 2 of 3 are down.
     """
     crashes = sum(isinstance(action, Fail | StepCrash) for action in state.actions)
     return (
@@ -542,10 +541,7 @@ def _drop_bystanders(state: ShrinkState) -> None:
 
 
 def _without_peer(action: Action, peer: int) -> Action:
-    """Return `action` with `peer` removed from the sources and targets of its links.
-
-    The peer stays where it is the only source or the only target.
-    """
+    """Return `action` with `peer` taken out of its sources and targets, if others remain."""
     if not (links := vars(action).get("links")):
         return action
     here, there = (
@@ -581,7 +577,7 @@ def _close_gaps(state: ShrinkState) -> None:
 
 
 def _sooner(action: Action, after: int, ticks: int) -> Action:
-    """Return `action` moved `ticks` earlier. A start or end up to tick `after` does not move."""
+    """Move the start and end ticks of `action` `ticks` earlier, if they are later than `after`."""
     values = {}
     if action.tick > after:
         values["tick"] = action.tick - ticks

@@ -1,8 +1,8 @@
-"""Crash peers within a step, for example halfway through a broadcast.
+"""Crash peers in the middle of a handler (a *step*), for example halfway through a broadcast.
 
-A crash that is chosen in advance rarely coincides with a send. It is even less likely to hit one of
-the few peers that received the previous victim's last message. So the search decides during each
-send whether to crash, and adds the matching fault to the scenario afterwards.
+Some bugs need a chain of such crashes, in which each peer passes a message to just one other peer
+and then crashes. Crashes that are chosen in advance rarely do that. So the search decides during
+each send whether to crash, and adds the matching fault to the scenario afterwards.
 """
 
 from collections import defaultdict
@@ -30,10 +30,10 @@ _SHARE_IF_RELIABLE, _SHARE_IF_LOSSY = 50, 15
 
 
 def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
-    """Decide at random whether a schedule crashes peers in the middle of their turns.
+    """Decide at random whether a test run should crash peers in the middle of their handlers.
 
-    The result is always False if the peers do not support such crashes or assume that none happen.
-    It is also False if `scenario` already has one.
+    The result is False if the peers do not support such crashes or assume that none happen. It is
+    also False if `scenario` already contains such a crash.
     """
     assumed = scenario.assumptions
     if not (
@@ -48,7 +48,7 @@ def draws_step_crashes(scenario: Scenario, dice: Dice) -> bool:
 class RandomCrashPoint:
     """A `CrashPoint` callback that crashes peers at randomly chosen sends.
 
-    It is active for all peers of `cluster` between the calls of `begin` and `end`.
+    Call `begin` to activate it. It stops after a few crashes, or when `end` is called.
 
     Args:
         kinds: The kinds of messages at which a peer may crash.
@@ -87,10 +87,9 @@ class RandomCrashPoint:
         self._cluster.active_faults.crash_points.clear()
 
     def _aim(self, told: Sequence[int]) -> None:
-        """Choose at random which send causes the next crash.
+        """Choose at random how many more sends, and of which kind, happen before the next crash.
 
-        `told` are the peers that received the final message of the peer that crashed last. They are
-        preferred as the next victim.
+        `told` are the peers that got a message from the last crashed peer. They often crash next.
         """
         dice, size = self._dice, self._cluster.size
         if told and (self._is_chain or dice.chance(40)):

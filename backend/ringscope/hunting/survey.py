@@ -1,4 +1,4 @@
-"""Observe a protocol in fault-free trial runs, to find out how the swarm should test it.
+"""Observe a protocol in fault-free trial runs, to find out when and where to inject faults.
 
 The trials show which group sizes work, which roles and messages indicate a leader, and whether a
 peer has a fixed special job.
@@ -34,8 +34,8 @@ class Survey(NamedTuple):
     """The results of the fault-free trial runs of a protocol.
 
     Attributes:
-        sizes: The group sizes for schedules, repeated to weight the random choice. It is empty if
-            the user's scenario has its own actions, in which case its size and actions are kept.
+        sizes: The group sizes to test, repeated to weight the random choice. It is empty if the
+            user's scenario has its own actions, because its size must then stay the same.
         triggers: The events that can be used to time faults.
     """
 
@@ -47,9 +47,9 @@ class Survey(NamedTuple):
 def survey(scenario: Scenario) -> Survey:
     """Find out which group sizes to test for `scenario`, and which events can trigger faults.
 
-    Small groups are preferred: they run quickly, and among three peers every message can decide a
-    majority. But a user's node may be written for one size. It gets a smaller size only if that
-    passes a fault-free trial run, or if the node's assumptions declare it.
+    Small groups are preferred, because they run quickly and a single lost vote matters more. But a
+    user's node may be written for one size. So we use a smaller group only if a fault-free trial
+    run passes with it, or if the node declares that it supports that size.
     """
     may_resize, smaller = has_only_demo_lines(scenario), _smaller_sizes(scenario)
     profile = profile_of(scenario)
@@ -77,7 +77,7 @@ def failing_sizes(scenario: Scenario) -> Sequence[int]:
 
 
 def _declared_sizes(scenario: Scenario) -> range:
-    """Return the group sizes that the node declares as a range in its assumption `peers`.
+    """Return the group sizes that the node says it supports, such as 3 to 7 for `peers=(3, 7)`.
 
     The result is empty if it declares no range. An open range ends at the size of `scenario`. Sizes
     above `_LARGEST_DECLARED` are left out.
@@ -130,7 +130,7 @@ def _triggers(kinds: Sequence[str], roles: Sequence[str]) -> list[Trigger]:
 
 
 class _Trial:
-    """A trial run that records the roles and messages of a group once it has stabilised.
+    """A trial run that records what each peer does after start-up, such as leading or voting.
 
     The constructor performs the run, and sends client operations to the peers. There are no faults,
     except that the peer `isolated` is cut off throughout if it is not 0.
@@ -182,10 +182,9 @@ class _Trial:
             self._shown[trigger].append(peers)
 
     def triggers(self) -> Triggers:
-        """Return the roles and messages seen in this trial, as events that can trigger faults.
+        """Return the events that can be used to time faults, such as a peer becoming leader.
 
-        A role or message counts as a sign of a leader if it occurs repeatedly, but only on a
-        minority of the peers.
+        Events that occurred repeatedly, but on a minority of peers, go into `Triggers.prominent`.
         """
         kinds = profile_of(self._scenario).message_kinds() or sorted(self._reached.messages)
         every = _triggers(kinds, sorted(self._reached.roles))
@@ -209,7 +208,7 @@ class _Trial:
         )
 
     def _jobs(self, peer: int) -> set[Trigger]:
-        """Return triggers for the message kinds that only `peer` repeatedly sent or received."""
+        """Return the special jobs of `peer`: kinds of messages that it alone sends or receives."""
         return {
             trigger
             for trigger, ticks in self._shown.items()
@@ -217,10 +216,10 @@ class _Trial:
         }
 
     def _servers(self) -> list[int]:
-        """Return which peers have a fixed special job: 0 for the first peer, and -1 for the last.
+        """Return the peers with a fixed special job, as indexes into the list of peers.
 
-        Such a peer is the only one to send or receive some kind of message. It keeps that job in a
-        second trial in which it is cut off, whereas a leader would be replaced.
+        Only the first peer (0) and the last (-1) are tested. Such a peer alone sends or receives
+        some kind of message. Unlike a leader, it is not replaced when we cut it off in another run.
         """
         size = self._peers
         return [

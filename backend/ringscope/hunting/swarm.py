@@ -1,11 +1,11 @@
-"""Swarm schedules, which each enable only a few kinds of faults and time them by watching the run.
+"""Swarm testing: each run gets only a few kinds of faults, injected at critical moments.
 
-If every schedule had all faults, they would mask each other. For example, nothing is committed in a
-network that loses half of its messages. A swarm schedule runs in four stages:
+If every run had all faults, they would mask each other. For example, nothing is committed in a
+network that loses half of its messages. A run has four stages:
 
 1. The group starts without faults.
-2. The `Nemesis` injects the faults of a random tactic, while `Clients` sends operations.
-3. The faults end. Some schedules then stay fault-free for so long that liveness is due.
+2. The `Nemesis` injects faults according to a random plan, while `Clients` sends operations.
+3. The faults end. Some runs then wait for so long that the peers must have recovered.
 4. Final operations check the data and the progress of the peers.
 """
 
@@ -43,13 +43,13 @@ _AIMED_LOSS_PERCENT = 55
 
 
 class Swarm:
-    """A schedule whose faults and operations are chosen while it runs. It can run only once.
+    """A test run whose faults and operations are chosen while it runs. Run it only once.
 
     Args:
         operations: The maximum number of client operations.
-        number: The number of the schedule, which influences its tactic and how it ends.
-        step_draws: The random source for crashes within a step, or None to disable them.
-        limits_lost_state: Whether to crash at most `max_lost_peers` different peers.
+        number: The index of this run in the search, which influences its faults and how it ends.
+        step_draws: The random source for crashes in the middle of a handler. None disables them.
+        limits_lost_state: Whether to crash only a few different peers, so that some data survives.
 
     Attributes:
         scenario: The scenario from which to create the cluster, with the chosen size and length.

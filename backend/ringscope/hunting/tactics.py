@@ -1,8 +1,8 @@
-"""Choose the tactic of a swarm schedule, which is its plan of faults; `parts` defines the terms.
+"""Choose a random plan of faults (a `parts.Tactic`) for one run of the failure search.
 
-Many tactics are composed at random by `composition`. The fixed patterns in this module repeat a few
-phases, with background faults that suit them. Many bugs need exactly that: the same fault several
-times, and nothing else that would mask it.
+A plan is either built from random parts by the module `composition`, or is one of the fixed
+patterns here. A pattern repeats one or a few faults, with background faults that suit them. Many
+bugs need just that: the same fault several times, and nothing else that would mask it.
 """
 
 from collections.abc import Callable, Sequence
@@ -61,7 +61,7 @@ def _stragglers(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _depose_leaders(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a tactic that cuts off or stops each new leader, and then sends it operations."""
+    """Return a plan of faults that cuts off or stops new leaders, while clients still use them."""
     weather = Weather(late=dice.choose((0, 0, 0, 30)), twice=dice.choose((0, 0, 0, 100)))
     fault: FaultName = dice.choose((*("isolate",) * 5, "stall", "cut", "pause", "crash"))
     becomes_leader, target = [dice.choose(triggers.prominent)], _target_of(fault)
@@ -101,7 +101,7 @@ def _rival(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _competing_leaders(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a tactic with delays as long as timeouts, so that several peers compete to lead."""
+    """Return a plan of faults that delays messages until peers time out and compete to lead."""
     late, twice, reboot_chance = dice.choose(((50, 0, 0), (30, 100, 0), (0, 0, 100), (0, 0, 100)))
     start = Start([dice.choose(triggers.prominent)], 100, dice.ticks(8, 16), dice.ticks(8))
     return Tactic(
@@ -118,7 +118,7 @@ def _competing_leaders(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def _contention(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a tactic with many concurrent clients, and delays and losses that vary the quorums."""
+    """Return a plan with many concurrent clients, and random message delays and losses."""
     return Tactic(
         dice.ticks(25, 40),
         [Phase(Start(), _ALONE, "heal")],
@@ -207,9 +207,9 @@ def _outage(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
-    """Return a random plan of faults for a run in which only a few peers may lose their state.
+    """Return a random plan of faults for a run in which only a few peers are allowed to crash.
 
-    The plan crashes the peers that matter most: those that two quorums share, or else the busiest.
+    It crashes the busiest peers, or the peers that must pass data on to the next quorum.
     """
     if dice.chance(70 if triggers.servers else 20):
         return _outage(dice, triggers)  # `Nemesis.reboot` begins with the busiest peer.
@@ -217,10 +217,10 @@ def draw_loss_tactic(dice: Dice, triggers: Triggers) -> Tactic:
 
 
 def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
-    """Return a random plan of faults for schedule `number`, suited to the protocol's `triggers`.
+    """Return a random plan of faults for run `number` of a search.
 
-    The plan is either a fixed pattern or composed of random parts. Fixed patterns find most of
-    their bugs early, so later schedules use composed plans more often.
+    `triggers` describes the protocol, such as whether it has a leader. The plan is a fixed pattern
+    or is composed of random parts. Later runs use fewer patterns, which soon stop finding new bugs.
     """
     tactics: list[Callable[[Dice, Triggers], Tactic]] = [
         _outage,

@@ -1,4 +1,4 @@
-"""Generate values for the parameters of actions: random for schedules, weaker for shrinking."""
+"""Generate values for fault parameters: random ones for tests, milder ones to simplify a test."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from functools import singledispatch
@@ -34,10 +34,10 @@ RandBelow: TypeAlias = Callable[[int], int]
 
 
 class Dice:
-    """The source of random choices for one schedule.
+    """The source of random choices for one test run.
 
-    Callers give durations that suit a protocol of the usual speed. These are multiplied by a factor
-    that is drawn once from `stretches`, to suit protocols with longer timeouts.
+    `ticks` multiplies durations by a factor, so that they also suit protocols with long timeouts.
+    The factor is chosen once, at random, from the argument `stretches`.
 
     Attributes:
         ending: The length of a short fault-free period at the end of a run, in ticks.
@@ -72,7 +72,7 @@ class Dice:
 
 
 def settle_tick(scenario: Scenario) -> int:
-    """Return a tick by which all initial peers know each other, if there are no faults."""
+    """Return a tick by which the initial peers should know each other, if there are no faults."""
     # These peers expect no clients before the course's tests send them.
     if scenario.first_client_tick:
         return INSERT_TICK + scenario.schedule_delay

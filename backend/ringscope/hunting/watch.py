@@ -63,7 +63,7 @@ class Watch:
         self._last_seen: dict[tuple[Trigger, int], int] = {}
 
     def observe(self, events: Sequence[AnyEvent], roles: Mapping[int, Roles]) -> None:
-        """Record the events, messages and roles of the last tick, and update the known leaders."""
+        """Record the last tick's events, messages and peer `roles`, such as `role = leader`."""
         self._events, self._earlier_roles, self._roles = events, self._roles, roles
         self.heard, self.sent = self.sent, self._cluster.network.store_sent
         self.traffic.append(self.sent)
@@ -95,10 +95,10 @@ class Watch:
             self._clients.leaders = [peer for peer, kind in recent if kind in self._leader_kinds]
 
     def note_steps(self, apart: Collection[int]) -> None:
-        """Record whether the protocol made progress in the last tick, for the trigger `step`.
+        """Record whether the protocol made progress in the last tick, which can set off a fault.
 
-        Progress is a new role, a disk write or a new kind of message. The peers in `apart` are
-        unreachable, so they are ignored.
+        Progress is a change of state such as becoming leader, a disk write or a new kind of
+        message. The peers in `apart` are unreachable, so they are ignored.
         """
         peers = [
             peer
@@ -122,18 +122,19 @@ class Watch:
                 yield peer
 
     def forget(self) -> None:
-        """Start a new phase: treat all kinds of messages as unseen, and restart the idle timer."""
+        """Forget the kinds of messages seen so far, and count the current tick as progress."""
         self._kinds.clear()
         self._last_step = self._cluster.tick
 
     def triggered_peers(
         self, trigger: Trigger, silence: int, apart: Collection[int]
     ) -> Iterator[int]:
-        """Yield the peers on which `trigger` fired in the last tick.
+        """Yield the peers that had the event `trigger` in the last tick, such as becoming leader.
 
         Args:
-            silence: How many quiet ticks must precede a `sends`, `gets` or `settled` trigger.
-            apart: The peers that are currently unreachable.
+            silence: For a message event, the minimum ticks since the peer's last such message. For
+                the event "settled" (the group is idle), the minimum ticks without progress.
+            apart: The unreachable peers. They cannot win an election or count as a leader.
         """
         match trigger.sort:
             case "tick":

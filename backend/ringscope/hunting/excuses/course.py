@@ -98,9 +98,9 @@ class CourseLimits:
         return min(ticks, default=None)
 
     def disturbed_operation(self, transaction: int | None) -> int | None:
-        """Return the tick at which the operation `transaction` began, if it was disturbed.
+        """Return the start tick of an operation that coincided with a fault or re-replication.
 
-        It was disturbed if it coincided with a fault or with re-replication. Otherwise return None.
+        The result is None if operation `transaction` did not, or if `transaction` is None.
         """
         matching = [
             operation for operation in self._operations if operation.transaction == transaction

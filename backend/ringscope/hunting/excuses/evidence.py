@@ -1,4 +1,4 @@
-"""Derive facts about faults and membership from a finished run, for deciding on exemptions."""
+"""Derive facts from a finished run, to decide whether the peers are to blame for a violation."""
 
 from collections import defaultdict
 from collections.abc import Sequence
@@ -29,7 +29,7 @@ _Observer = TypeVar("_Observer", bound=EventObserver)
 
 
 class Evidence:
-    """The recorded events of a finished run, with queries that are used to decide on exemptions."""
+    """The events of a finished run, with queries on whether extreme faults explain a violation."""
 
     def __init__(self, scenario: Scenario, events: Sequence[AnyEvent]) -> None:
         self.scenario, self.events = scenario, events
@@ -67,9 +67,9 @@ class Evidence:
     def critical_ticks(self, broken: Violation) -> tuple[int, int]:
         """Return the first and last tick of the period in which the violation `broken` arose.
 
-        Only a fault in this period can make the violation exempt. For a wrong answer, it is the
-        time during which the client waited. For a lost write, it begins when no running peer has
-        the write and ends when no disk has it.
+        For a wrong answer, it is the time during which the client waited. For a lost write, it
+        lasts from about when no running peer has the write until no disk has it. The fault behind
+        the violation may be earlier.
         """
         if broken.kind == "lost-write" and broken.key:
             lost = find_lost_write(self.scenario, self.events, broken.key)
@@ -125,9 +125,9 @@ class Group:
 
     @property
     def is_gone(self) -> bool:
-        """Whether the group has no members left, and some peer is down or leaving.
+        """Whether the group has no members left, and not all peers have come back.
 
-        Peers that are waiting to join then cannot know that the group no longer exists.
+        Peers that restart then wait to join, because an absent peer might still be in the group.
         """
         return not self.members and len(self.presence.running) < len(self.presence.lives)
 
@@ -149,9 +149,8 @@ class Group:
     def is_taken_for_dead(self, peer: int) -> bool:
         """Return whether `peer` is alive, but another member has dropped it from its member list.
 
-        This stays true across restarts. Suppose that peers 4 and 5 remove peer 1 during a
-        partition. If one of the three restarts during the partition, peers 4 and 5 still serve
-        without peer 1.
+        This is also true if one of the two has restarted since then, and a fault has kept them from
+        finding each other again.
         """
         if not self.is_split or peer not in self.members:
             return False
@@ -169,8 +168,8 @@ class Group:
     def _removes_live_member(self, now: int, observer: int, peer: int) -> bool:
         """Return whether it is a mistake for `observer` to remove `peer` at tick `now`.
 
-        It is a mistake if `peer` is a live member. A removal soon after a restart of `peer` may be
-        a late reaction to its crash. That is a mistake only if a fault has separated the two peers.
+        It is if `peer` is a live member. Soon after a restart, the removal counts as a correct
+        reaction to the crash, unless a fault between the two peers may have caused it instead.
         """
         if observer in self._outsiders or peer not in self.members:
             return False
@@ -178,7 +177,7 @@ class Group:
         return is_settled or self.were_separated(observer, peer)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Update the members, their lists and the split status from `event`."""
+        """Update the members, their member lists and the other attributes from `event`."""
         if type(event) in DISTURBANCES:
             self._faults.on_disturbance(event)
         else:
