@@ -111,7 +111,7 @@ export interface Unwatch {
   run: string;
 }
 
-/** Get the state of `run` after `tick` ticks, as a frame without history. */
+/** Get the state of `run` after `tick` ticks. The field `history` of the response is null. */
 export interface Seek {
   run: string;
   tick: number;
@@ -272,9 +272,9 @@ export interface Health {
  * A scenario in the server's library.
  *
  * Attributes:
- *     shipped: Whether it comes with Ringscope or from a served file. If so, no client can change
- *         it.
- *     summary: Its first comment, or a sentence generated from its settings.
+ *     shipped: Whether it comes with Ringscope or from a served file. If so, an upload can hide it
+ *         but not change it.
+ *     summary: The comment at its top, or a sentence generated from its settings.
  *     notes: Warnings as in `CheckedConf`. They are only set in the response to an upload.
  */
 export interface ScenarioInfo {
@@ -444,8 +444,7 @@ export interface SharedLesson {
 /**
  * The differences between the runs with the ids `a` and `b`.
  *
- * Results are compared for the first `until` ticks. Action lines are compared for the whole
- * timelines, including later ticks.
+ * Operations and marks are compared for the first `until` ticks, and action lines for all ticks.
  *
  * Attributes:
  *     differ_at: The number of ticks after which their states first differ, or None if they never
@@ -485,11 +484,11 @@ export interface Variables {
 }
 
 /**
- * Notes on a node's build that its author should read before submitting it.
+ * Compiler results that a student should read before submitting a solution.
  *
  * Attributes:
- *     built: A sentence on how the node is compiled, or an empty string if it is not compiled.
- *     blocking: Reasons why it would fail to build with `make`, or after it is submitted.
+ *     built: A sentence on how the code is compiled, or an empty string if it is not compiled.
+ *     blocking: Problems that could cost points in the course, such as an error from `make`.
  *     warnings: The compiler's warnings.
  */
 export interface Remarks {
@@ -635,10 +634,9 @@ export interface ApiIndex {
  *         holds the ticks since the observer last saw a newer heartbeat of the member, at most
  *         254, or `NOT_LISTED` (255). For a paused observer, time stops at its last turn. The
  *         field is None if the matrix was too large to send this time.
- *     ages_side: The side length of `ages`. It is the number of peers N, up to `AGES_SIDE`. In
- *         larger clusters, each cell covers ceil(N / ages_side) observers and as many members, and
- *         holds their highest value. A peer's own entry and observers that are down count only if
- *         the cell covers nothing else.
+ *     ages_side: The side length of `ages`, normally the number of peers. Above `AGES_SIDE` peers,
+ *         square blocks of cells are merged into their highest value. Merging ignores a peer's own
+ *         entry and observers that are down, unless the block has nothing else.
  *     keys: The first `KEYS_SHOWN` of the `key_count` keys, in byte order. In a frame sent to the
  *         dashboard, None means that they are the same as in the previous frame.
  *     faults: The active faults, in the order in which they began.
@@ -648,11 +646,14 @@ export interface ApiIndex {
  *     looks: How to draw each peer that runs a user's node. It is empty if no node has a custom
  *         look, a timer or a member list.
  *     repairs: The repair messages for `keys` that were sent in the last tick and were not lost.
- *     unknown: The parts that are missing because the snapshot was reconstructed from a log. With
- *         "messages", there are no messages and no faults. With "ages", a cell is either 0 for
- *         listed or `NOT_LISTED`. With "positions", peers and keys are spaced evenly in order.
- *         With "keys", the replicas are the peers that answered, and the holders are those that
- *         reported success.
+ *     unknown: The parts that are missing because the snapshot was rebuilt from a log.
+ *
+ * Each value in `unknown` has this effect:
+ *
+ * - "messages": There are no messages and no faults.
+ * - "ages": A cell of `ages` is either 0 (listed) or `NOT_LISTED`.
+ * - "positions": Peers and keys are spaced evenly on the ring, in order.
+ * - "keys": A key's `replicas` are the peers that answered, and its `holders` reported success.
  */
 export interface Snapshot {
   tick: number;
@@ -735,7 +736,7 @@ export interface EventsPage {
  *     every: The sampling step. If too many messages match, only one in `every` is listed.
  *     counts: The number of matching messages per tick, including those that are not listed.
  *     ids: Names such as `100m5`: the send tick, `m` (membership) or `s` (store), and the index
- *         among the messages of that layer and tick. A duplicate has the original's id plus `+1`.
+ *         among the messages of that layer and tick. Its duplicates are `100m5+1`, `100m5+2` etc.
  *     fates: The delivery outcomes: 0 normal, 1 lost, 2 cut off, 3 held back.
  *     arrivals: The arrival ticks. Null means that the message has not arrived, or never will.
  *     keys: The first 8 keys of each message. `more_keys` has the number of further keys.
@@ -768,11 +769,11 @@ export interface MessageWindow {
  * Attributes:
  *     headline: A summary in about 20 words, with the cause first.
  *     answer: The exact answer, including what would have happened without the root causes.
- *     faults: For a question about a message, the faults that would lose, delay or duplicate just
- *         that message if they were injected in the tick of the first step.
+ *     faults: For a question about a message, scenario lines that you can try in order to lose,
+ *         delay or duplicate only that message. Inject them in the tick of the first step.
  *     notes: Sentences to show after the steps, such as a suggested fix.
  *     facts: The content of `answer` and then of `notes`, as structured data.
- *     tick: The tick that decided the matter.
+ *     tick: The tick of the event being explained, such as the end of an operation.
  *     key: The key that the question is about, or empty.
  *     transaction: The number of the operation that the question is about, or 0.
  *     without: The scenario lines that are the root causes.
@@ -874,8 +875,8 @@ export interface StepResult {
 /**
  * The progress of a job that grades programs: `done` of `total` programs are graded.
  *
- * When the job has finished, `book` and `exports` hold the grades, and `job` is also the id of a
- * `LogGrading` for the programs' logs.
+ * When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
+ * used to fetch the programs' graded logs.
  */
 export interface ProgramGrading {
   job: string;
@@ -1052,8 +1053,8 @@ export interface FaultStruck {
  * Item i of each list, except `copies`, describes message i.
  *
  * Attributes:
- *     fates: The delivery outcome: 0 arrives in the next tick, 1 is lost by chance, 2 is cut off,
- *         and 3 is held back.
+ *     fates: The delivery outcome: 0 arrives without extra delay, 1 is lost by chance, 2 is cut
+ *         off, and 3 is held back.
  *     arrivals: The tick of arrival, or 0 for never. If it is -1, the tick is not known yet, and a
  *         later `MessagesReleased` reports the arrival.
  *     keys: The keys that the message is about. Empty in the membership layer.
@@ -1196,9 +1197,9 @@ export interface ReplicaAnswered {
  * Attributes:
  *     accepted: The number of replicas that confirmed the write, or allowed the operation.
  *     answered: The number of replicas that replied in the last round of messages.
- *     logged: Set only for a timeout in a student's C++. `fail` means that the code logged a
- *         failure where a success was expected. `unclear` means that its logged result may be
- *         right.
+ *     logged: For a student's C++, why a logged result counts as a timeout. `fail` means that the
+ *         code logged "fail" although the key's state allowed the operation. `unclear` means that
+ *         we cannot tell whether the logged result is right.
  */
 export interface OperationEnded {
   event: "OperationEnded";
@@ -1230,7 +1231,7 @@ export interface CopyStored {
   cause: "disk" | "repair" | "stabilisation" | "write";
 }
 
-/** `peer` dropped its copy of `key`, which has moved to other replicas that all have it. */
+/** `peer` dropped its copy of `key`, for example because the key has moved to other replicas. */
 export interface CopyDropped {
   event: "CopyDropped";
   tick: number;
@@ -1289,7 +1290,7 @@ export interface NodeSaid {
   place?: string;
 }
 
-/** A user's code printed a line. For Python nodes, only runs in the dashboard report this. */
+/** A user's code printed a line. Runs in the dashboard report this, but other runs may not. */
 export interface NodePrinted {
   event: "NodePrinted";
   tick: number;
@@ -1412,13 +1413,13 @@ export interface _OperationMessagesSent {
  *     operations: The kinds of client operations that the node handles.
  *     messages: The kinds of messages that the node handles.
  *     uses_ring: Whether the node places keys on the ring.
- *     lists: Whether the node or a built-in protocol keeps the member lists. Null if neither does.
+ *     lists: Who keeps the member lists: the `node`, a built-in `protocol`, or null for nobody.
  *     gossip: The kinds of the node's messages that belong to the membership layer.
  *     source: The file or folder of the code.
  *     title: The display name of the code.
  *     shows_variables: Whether its variables can be read before and after each handler.
  *     writes_log: Whether it writes the dbg.log lines about members and results itself.
- *     tick_ms: The length of a tick in milliseconds for an ordinary program, else null.
+ *     tick_ms: Milliseconds per tick if the code is a program that uses sockets, else null.
  *     can_be_graded: Whether any of the course's scenarios apply to the node.
  *     has_steps: Whether a peer can be crashed in the middle of a handler.
  *     ring_size: The number of positions in its `RingLayout`, or null if it has no layout.
@@ -1450,9 +1451,8 @@ export interface NodeInfo {
  * Attributes:
  *     verb: The words that its line begins with, such as `FAIL` or `PARTITION HALVES`.
  *     peers: The peers that it names.
- *     words: A phrase to follow "You", such as "crashed peer 3".
- *     deed: That phrase without the peers, for joining actions as in "crashed peers 3 and 5". It
- *         is empty if the action cannot be joined with others.
+ *     words: What the action did, such as "crashed peer 3".
+ *     deed: `words` without the peers at its end, such as "crashed". It may be empty.
  *     text: Its line without the tick.
  *     until: The tick at which a lasting fault ends by itself, if any.
  *     is_fault: True for a fault, and false for a client operation.
@@ -1485,8 +1485,8 @@ export interface Section {
  * Attributes:
  *     summary: The outcome in words.
  *     check: The first failed check, or else the first undecided one. Null if the run passed.
- *     of_properties: The outcome from properties such as linearizability alone, ignoring the
- *         points of any course test.
+ *     of_properties: The outcome if only the checked properties, such as linearizability, count.
+ *         It ignores the points of the course's test.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1546,11 +1546,11 @@ export interface NodeSetting {
 }
 
 /**
- * One input field of the form for a fault. The fields are in the order of the timeline line.
+ * One input field of the dashboard's form for a fault.
  *
- * To build the line, write `before` and the value, separated by a space. Omit both if the field is
- * `optional` and empty. The two sides of a set of links (`FROM` and `TO`, or `BETWEEN` and `AND`)
- * must be given or omitted together.
+ * The form builds a scenario line from its fields, in order. Each field adds its keyword `before`
+ * and its value, as in `UNTIL 200`. An empty `optional` field adds nothing. The fields `FROM` and
+ * `TO` must be filled in together or not at all, and so must `BETWEEN` and `AND`.
  *
  * `kind` decides what may be entered:
  *
@@ -1580,16 +1580,15 @@ export interface FaultField {
  *     text: Paragraphs that may contain `*emphasis*` and code between backticks.
  *     question: A question that the learner must answer before the next step.
  *     chapter: The title of the chapter that begins here, or "".
- *     since: The time from which a story animates the run up to `tick`. If null, only `tick`
- *         is shown.
- *     asked: The messages and answers of the highlighted operations.
+ *     since: The tick from which the run is animated up to `tick`, or null for no animation.
+ *     asked: For each highlighted client operation, its messages and the replicas' answers.
  *     hunt: The text of a scenario in which the learner must find a failure before the question.
  *     wrong: Whether the step shows a wrong answer or a mistake, and is coloured as a failure.
- *     suggest: Action lines without `AT <tick>` that the learner can try in a branch from here.
+ *     suggest: Actions, such as `FAIL 3`, that the learner can try in a copy of the run.
  *     values: The copies of the highlighted key, as (peer, value) pairs.
  *     offers: The button label for each line of `suggest`.
- *     carrier: The message that has just made the highlighted observer list the highlighted peer,
- *         if any. It is known only for users' code.
+ *     carrier: If the step shows one peer adding another to its member list, the message that
+ *         caused this. It is known only for users' code.
  *     warnings: Warnings for the author about highlights that have no effect.
  */
 export interface LessonStep {
@@ -1666,9 +1665,9 @@ export interface CheckDifference {
 }
 
 /**
- * A notable event on the timeline, such as a crash or a failed operation.
+ * A notable event on the dashboard's timeline, such as a crash or a failed operation.
  *
- * `text` is a sentence for people. Programs should read `kind` and the fields after it instead.
+ * `text` is a sentence for people. Programs should use the other fields instead of parsing it.
  *
  * Attributes:
  *     peer: The peer that the mark is about, if any.
@@ -1677,8 +1676,8 @@ export interface CheckDifference {
  *     count: The number of peers or operations that share the mark.
  *     key: The key of the operation that the mark is about, or that violates a property.
  *     transaction: The number of that operation.
- *     detail: What distinguishes marks of the same kind: an operation's kind, a fault's verb, a
- *         rejected line, a new role, a node's sentence, the failed handler, or a property's name.
+ *     detail: A value that depends on `kind`, such as "read" for an operation, the name of a
+ *         violated property, a fault's keyword, a new role, or the handler that raised.
  *     injected: Whether a user crashed, started or removed the peer during the run.
  *     brief: A shorter sentence if `text` quotes an exception or gives advice, else empty.
  *     file: The file in which a user's code raised an exception.
@@ -1769,13 +1768,13 @@ export interface Report {
  *     official, strict: The result under each rubric, or null if that rubric was not requested.
  *     notes: Additional information for the reader.
  *     error: Why the logs could not be graded, or null.
- *     page: The id of a grading that contains only this student's grades.
+ *     page: The id of a result page that shows only this student's grades.
  *     missing: The scenarios for which there is no log.
  *     to_mend: For each rubric, the distinct causes of lost points.
  *     uncorrected: The original grade, if the final grade differs. The first note says why.
  *     needs_scenario: Whether the error is that the log's scenario is unknown.
  *     maximum: The full marks of the whole assignment, or 0 if unknown.
- *     verdict: Anything besides the checks that decides about passing, such as a correction.
+ *     verdict: An extra pass or fail result, such as a correction by staff, or null.
  */
 export interface LogSetGrade {
   path: string;
@@ -1835,20 +1834,19 @@ export interface MarkSheet {
 }
 
 /**
- * A run that violates a guarantee, shrunk as far as possible.
+ * A bug found by the failure search: a violation, and a small scenario that reproduces it.
  *
  * Attributes:
  *     broken: The violation.
- *     conf: The text of a scenario that reproduces the run, with an explanation in comments.
+ *     conf: The text of the scenario, with an explanation in comments.
  *     run: The run id.
  *     key: The key that the clients use, or "" unless they use exactly one.
- *     schedule: The number of the schedule that the run was shrunk from.
- *     faults: The fault class of that schedule.
+ *     schedule: The number of the generated scenario in which the bug first appeared.
+ *     faults: The kind of faults that this scenario was generated with, such as "crash".
  *     actions: The lines of the timeline.
- *     needs: The names of the assumptions that would forbid this run, or that the search dropped.
- *         An assumption is left out if a short search found the same violation under it.
- *     advice: Notes on what the peers may not be designed for, and how to declare that. If the run
- *         is not fully shrunk, the reason is given instead.
+ *     needs: The faults that the bug seems to need, as names of assumptions such as "loss".
+ *     advice: Notes on what the peers may not be designed for, and how to declare that. If the
+ *         scenario is not fully simplified, the reason is given instead.
  *     summary: A shorter form of `conf`. It names the cause without the steps that led to it.
  *     is_repeatable: False if the violation did not occur again when the run was repeated.
  */
@@ -1998,16 +1996,16 @@ export interface FaultView {
 }
 
 /**
- * How to draw one peer that runs a user's node. See `Look`.
+ * How the dashboard draws one peer of a user's node. The node's `_look_` method can set this.
  *
  * Attributes:
  *     label: The lines of text beside the peer, or null if the node has no `_look_` method.
  *     arc: The timer to draw as an arc around the peer.
  *     timers: The timers that are due first.
- *     row: The cells that `_look_` returned.
- *     lists: One row for each of the node's first few list attributes.
+ *     row: The peer's row in the table beside the ring, if the node defines one.
+ *     lists: The contents of the node's first few list attributes, each as a table row.
  *     error: The location and message of an exception, if drawing has failed.
- *     pointers: Maps each peer that this peer points to, to the name of the pointer.
+ *     pointers: The peers that this one refers to, such as its successor, each with a label.
  */
 export interface LookView {
   label?: readonly string[] | null;
@@ -2038,13 +2036,14 @@ export interface Repair {
  *
  * Attributes:
  *     value: The value written or read. If there is a `request`, it is the answer as JSON.
- *     answers: What each replica did with its copy, even if it sent no reply.
+ *     answers: Whether each replica could carry out the operation, even if it sent no reply.
  *     request: The request line of a workload's operation, such as `write x 3`, else empty.
  *     reads: Whether this is a workload's operation that changes nothing.
  *     logged: For a timeout, what a student's C++ logged instead of a valid answer.
- *     path: For a node with a `RingLayout`, the first 200 messages before the operation ended.
- *     replies: The first reply message of each replica. Target 0 is the client. The field is left
- *         out if replies were not tracked, as in the replay of a log or in a very large batch.
+ *     path: The operation's first 200 messages, if the user's code declares a ring layout.
+ *     replies: Each replica's first reply. Its `target` is 0 if it went to the client. The field
+ *         is left out if replies were not tracked, as in the replay of a log or a very large
+ *         batch.
  */
 export interface OperationView {
   transaction: number;
@@ -2096,21 +2095,19 @@ export interface Series {
  * Attributes:
  *     standing: The status of the property: "holds", "open" (undecided) or "violated".
  *     text: A sentence that gives the reason.
- *     key: A key that shows the problem, if it is about keys.
+ *     key: The key in the store that is affected, if any.
  *     cures: Suggested fixes, if the store is waiting for peers.
  *     kind: The type of the problem, or empty if there is none.
  *     peers: The peers that the verdict is about.
  *     transaction: The number of the operation that the verdict is about.
  *     claim: The user's invariant or liveness condition that is false.
  *     place: The `file:line` of an exception.
- *     brief: A shorter `text`, if that quotes an exception or gives advice. Otherwise empty.
+ *     brief: A short version of `text`, without exception details or advice. It may be empty.
  *     advice: What the user can do, for example `cures` or `needed_timeout` as a sentence.
- *     checked: How many cases, such as keys or answers, were checked. Null if they are not
- *         counted.
+ *     checked: How many cases, such as keys or answers, were checked. Null if not counted.
  *     needed_timeout: The `OPERATION_TIMEOUT` to set, if operations had too little time.
- *     unchanged: The user's invariants that were not exercised, because their inputs never
- *         changed.
- *     deadline: For an open verdict, the last tick that recovery may take, or null for no limit.
+ *     unchanged: The user's invariants that are untested, as the variables in them never changed.
+ *     deadline: The tick by which an undecided property must hold again, or null for no limit.
  */
 export interface PropertyChange {
   tick: number;
@@ -2157,11 +2154,11 @@ export interface PrintedLine {
  * Attributes:
  *     operations: The number of operations.
  *     standing: The status. It is "open" if the check is too expensive, or no answer was checked.
- *     since: The tick of the first result that no order explains, or in which checking stopped.
- *     misplaced: The transactions that contradict each other. The last one does not fit `order`.
- *     order: Transactions in a sequential order that explains all results, or as many as possible.
- *     wrong: The transactions with a wrong answer, at most 25. For a key of the built-in store
- *         with more than 100 operations, only the first is listed.
+ *     since: The tick in which the check found the first wrong answer, or gave up. Otherwise null.
+ *     misplaced: The operations that the first wrong answer contradicts, then its own operation.
+ *     order: Operation numbers in a sequential order that explains the correct answers.
+ *     wrong: The numbers of the operations with a wrong answer, at most 25. For a key of the
+ *         built-in store with more than 100 operations, only the first is listed.
  *     checked: The number of checked answers, or null after a wrong answer or a stopped check.
  */
 export interface KeyVerdict {
@@ -2183,7 +2180,7 @@ export interface KeyVerdict {
  *     title: A short label, such as "peer 3 is down".
  *     says: A longer description, as a clause.
  *     does: The kind of effect, which decides how the period is drawn.
- *     peer: The only affected peer, or null if the disturbance affects messages.
+ *     peer: The affected peer, if any. It is null for a network fault.
  *     since: The first tick of the period.
  *     until: The tick after the last one, or null while the period lasts.
  */
@@ -2227,13 +2224,13 @@ export interface ExplanationStep {
 }
 
 /**
- * A lasting fault, such as message loss or a partition, began in this tick.
+ * States that a lasting fault, such as message loss or a partition, began in this tick.
  *
  * Attributes:
  *     line: The scenario line of the fault.
  *     says: A clause that describes what the fault does.
- *     deed: What a user does by adding this line, such as `split the network`.
- *     named: The peers that `deed` names.
+ *     deed: The fault as a user's action, to follow "you", such as `split the network`.
+ *     named: The numbers of the peers that appear in the text of `deed`, if any.
  */
 export interface FaultActive {
   kind: "fault-active";
@@ -2282,10 +2279,10 @@ export interface PeersChanged {
 }
 
 /**
- * The run contains the action `line`, which is neither a lasting fault nor a start or stop.
+ * States that the run applied a one-off action, such as a client operation.
  *
- * `is_operation` says whether it is a client operation. `deed` describes the action in words that
- * follow "you", such as `sent READ x`.
+ * Crashes, starts and lasting faults have their own classes. `line` is the action as a scenario
+ * line, and `deed` is the action in words, such as `sent READ x`.
  */
 export interface LineApplied {
   kind: "line-applied";
@@ -2310,8 +2307,8 @@ export interface NoFaultYet {
  *     injected: The actions that the user added during the run.
  *     written: The actions that are written in the scenario.
  *     of_test: The actions that the course's test generates.
- *     by: `lines` if one of these actions is responsible, `code` for an exception in the peers'
- *         code, or `settings` if the scenario's settings schedule the change.
+ *     by: The kind of origin. It is "lines" for the actions above, "code" for an exception in the
+ *         peers' code, and "settings" for the scenario's settings.
  */
 export interface IncidentOrigin {
   kind: "incident-origin";
@@ -2346,9 +2343,9 @@ export interface OperationOtherwise {
 }
 
 /**
- * Without the scenario `lines`, only the operations `others` would have had another outcome.
+ * States which client operations end differently if the actions in `lines` are left out.
  *
- * This covers the operations that had ended by `tick`.
+ * `others` has their numbers, and is empty if nothing changes. Only operations up to `tick` count.
  */
 export interface OperationsUnchanged {
   kind: "operations-unchanged";
@@ -2382,7 +2379,7 @@ export interface ViolatedAnyway {
   name: string;
 }
 
-/** Whether the observer would list `member` after this tick without the scenario `lines`. */
+/** States whether a peer would list `member` if the actions in `lines` were left out. */
 export interface ListOtherwise {
   kind: "list-otherwise";
   tick: number;
@@ -2393,7 +2390,7 @@ export interface ListOtherwise {
   deeds: Readonly<Record<string, string>>;
 }
 
-/** Without the scenario `lines`, the grading check would have passed. */
+/** States that a failed grading check would pass if the actions in `lines` were left out. */
 export interface CheckOtherwise {
   kind: "check-otherwise";
   tick: number;
@@ -2404,13 +2401,13 @@ export interface CheckOtherwise {
 }
 
 /**
- * Leaving out any one of the scenario `lines` helps, but perhaps only by coincidence.
+ * States that omitting any one action in `lines` avoids the problem, perhaps by coincidence.
  *
  * Attributes:
- *     has_roots: Whether there are also proven root causes.
+ *     has_roots: Whether the explanation also names definite causes.
  *     transaction: The operation that is being explained, or 0.
  *     name: The property that is being explained, or empty.
- *     peers: If a suspicion or removal is being explained, the observer and the member.
+ *     peers: If a suspicion or removal is being explained, the peer that made it and its target.
  */
 export interface MaybeLuck {
   kind: "maybe-luck";
@@ -2447,7 +2444,7 @@ export interface WithDisks {
   outcome: Outcome;
 }
 
-/** Only the root causes in `lines` were still active while the operation ran. */
+/** States that only some faults blamed for a timeout, those in `lines`, were still active. */
 export interface StillInForce {
   kind: "still-in-force";
   tick: number;
@@ -2456,7 +2453,7 @@ export interface StillInForce {
   transaction: number;
 }
 
-/** The root causes in `lines` had all ended by `tick`, long before the operation started. */
+/** States that the faults in `lines` caused a timeout, but had ended long before, by `tick`. */
 export interface LongOver {
   kind: "long-over";
   tick: number;
@@ -2473,9 +2470,9 @@ export interface CauseUnknown {
 }
 
 /**
- * The grading check also fails without the scenario's `AT` lines and the injected actions.
+ * States that the grading check `check` still fails if the actions in `lines` are left out.
  *
- * `lines` lists all these actions.
+ * These are the scenario's `AT` lines and the actions that the user added during the run.
  */
 export interface FailsAnyway {
   kind: "fails-anyway";
@@ -2486,12 +2483,12 @@ export interface FailsAnyway {
 }
 
 /**
- * A client sent an operation to a peer.
+ * States that a client sent an operation to a peer.
  *
  * Attributes:
- *     request: The text of the request, if it belongs to a workload.
- *     round: The kind of the first round, for the built-in store only. That round is sent to
- *         `replicas`, and needs `quorum` replies.
+ *     request: The request as text, if the user defined this kind of operation.
+ *     round: What the built-in store did first: "query" the `replicas` for their values, or
+ *         "write" to them. It needed `quorum` replies. Empty for a user's code.
  */
 export interface ClientAsked {
   kind: "client-asked";
@@ -2507,11 +2504,11 @@ export interface ClientAsked {
 }
 
 /**
- * A client's operation ended with this `outcome`.
+ * States that a client's operation ended with this `outcome`.
  *
  * Attributes:
  *     got: The result as displayed, if it matters for the explanation.
- *     name: A label for the operation, used when the explanation is about something else.
+ *     name: The request, such as `read x`. If it is set, the text names the operation.
  *     logged: For a timeout, what a student's C++ logged instead of a valid result.
  */
 export interface ClientGot {
@@ -2526,16 +2523,16 @@ export interface ClientGot {
 }
 
 /**
- * An operation returned a result that contradicts other operations.
+ * States that an operation returned a result that contradicts other operations.
  *
  * Attributes:
  *     asked: The request, as displayed.
  *     got: The result, as displayed.
- *     refusal: The words that complete "answered that the key ..." if the operation was refused.
+ *     refusal: What a refusal of this operation says about the key, such as "does not exist".
  *     others: The transaction numbers of the contradicted operations.
  *     reason: The checker's description of the contradiction.
- *     after: The kind, such as "update", of the last contradicted write that had been confirmed
- *         when this operation began. Empty if there is none.
+ *     after: The kind of a contradicted write, such as "update". It is the last one that was
+ *         confirmed before this operation began. Empty if there is none.
  */
 export interface WrongResult {
   kind: "wrong-result";
@@ -2618,7 +2615,7 @@ export interface CopiesNow {
   lacking: readonly number[];
 }
 
-/** From tick `since` to `tick`, no message about `key` was sent to these peers. */
+/** States that no message about `key` was sent to `peers` from tick `since` to `tick`. */
 export interface NoCopySent {
   kind: "no-copy-sent";
   tick: number;
@@ -2674,7 +2671,7 @@ export interface ReplicasDown {
   t_cleanup: number;
 }
 
-/** Messages between the coordinator and `replicas` arrived late (`is_late`) or not at all. */
+/** States that an operation's requests to `replicas`, or their replies, were late or lost. */
 export interface RoundHindered {
   kind: "round-hindered";
   tick: number;
@@ -2735,9 +2732,10 @@ export interface RoundTally {
 }
 
 /**
- * An operation failed because a quorum of replies showed that `key` was in this `state`.
+ * States that the store refused an operation, such as a read of a key that does not exist.
  *
- * `writer` is the operation that put the key into that state, or 0 if none is known.
+ * `state` is what the replicas reported: the key is "absent", "exists" already, or "differs" from
+ * the expected value. `writer` is the operation that caused this, or 0 if none is known.
  */
 export interface RefusalDecided {
   kind: "refusal-decided";
@@ -2750,10 +2748,10 @@ export interface RefusalDecided {
 }
 
 /**
- * An operation timed out because its last round began too late, after `took` ticks.
+ * States that an operation timed out because its last request to the replicas began too late.
  *
- * `is_first_write` is true if that round was a write round that followed a query round. Otherwise
- * it was a repeated round.
+ * That was `took` ticks after the operation's start. `is_first_write` is true if the request was
+ * the write that follows reading the replicas' values. Otherwise it was a retry.
  */
 export interface NoTimeLeft {
   kind: "no-time-left";
@@ -2803,7 +2801,7 @@ export interface ReplicasEmpty {
 }
 
 /**
- * The store does not answer because it is waiting for these peers.
+ * States that the store does not answer because it is waiting for `peers`.
  *
  * `statement` describes the wait, and `advice` says how to end it. `goes_on` is the tick in which
  * the store stops waiting by itself, or None if it never does.
@@ -2818,10 +2816,10 @@ export interface StoreWaits {
 }
 
 /**
- * Peers stored the value that the operation `transaction` wrote.
+ * States that `peers` stored the value that the operation `transaction` wrote.
  *
- * `quorums` is normally empty. It holds the quorum sizes of this write and of the operation being
- * explained if these quorums are so small that they need not share a replica.
+ * `quorums` is empty unless a later operation could miss the write because the quorums are too
+ * small to overlap. It then holds the quorum sizes of the write and of that operation.
  */
 export interface WriteStored {
   kind: "write-stored";
@@ -2834,10 +2832,10 @@ export interface WriteStored {
 }
 
 /**
- * These peers had not stored the write of operation `transaction` by tick `until`.
+ * States that the replicas in `peers` had not stored the write `transaction` by tick `until`.
  *
- * `tick` is the tick in which the write was sent. If it was not sent to these peers at all,
- * `replicas` are the peers to which `coordinator` did send it.
+ * `tick` is the tick in which the write was sent. If `why` is "not-sent", `replicas` are the other
+ * peers to which `coordinator` sent it instead.
  */
 export interface WriteMissed {
   kind: "write-missed";
@@ -2854,9 +2852,9 @@ export interface WriteMissed {
 }
 
 /**
- * Peers lost their copy of `key`, which had this `value`.
+ * States that `peers` lost their copy of `key`, which had this `value`.
  *
- * If a copy with a `higher` or `lower` version replaced it, `by` is the value of that copy.
+ * If `how` is "higher" or "lower", a newer or older version overwrote it with the value `by`.
  */
 export interface WriteLost {
   kind: "write-lost";
@@ -2901,13 +2899,13 @@ export interface CopyObtained {
 }
 
 /**
- * A peer repaired `key`: it sent the old `value` to the replicas again, with a new version.
+ * States that a peer wrote an existing `value` of `key` again, with a new version (a repair).
  *
- * A repair can override a *promise*, by which the replicas had reserved the key for a write.
+ * A repair makes a quorum hold the value. It can override a write that had reserved the key.
  *
  * Attributes:
- *     repairer: The operation that needed the repair, or None if a replica began it by itself.
- *     promised_to: The write that held the overridden promise, or None if it is not known.
+ *     repairer: The number of the operation that needed the repair. None if a replica began it.
+ *     promised_to: The number of the overridden write, or None if it is not known.
  *     promised_outcome: How that write had ended by then, or None if it had not ended.
  */
 export interface CopyRepaired {
@@ -2933,7 +2931,7 @@ export interface DecidedEarly {
   quorum: number;
 }
 
-/** The observer received its last new heartbeat of `member`, relayed by the peers `via`. */
+/** States when a peer last got a newer heartbeat of `member`, relayed by the peers `via`. */
 export interface LastHeartbeat {
   kind: "last-heartbeat";
   tick: number;
@@ -2943,17 +2941,17 @@ export interface LastHeartbeat {
 }
 
 /**
- * The reason why no newer heartbeat of `member` reached `observer`.
+ * States why peer `observer` got no newer heartbeat of peer `member`.
  *
  * `why` is one of:
  *
- * - `hindered`: messages to the observer were late or lost, as counted in `fates`.
+ * - `hindered`: messages to the observer were late or lost. `fates` counts them.
  * - `stopped`: the member did not increase its heartbeat.
  * - `unlisted`: the member did not list the observer.
- * - `far`: messages to peers that could have relayed the heartbeat were late or lost.
+ * - `far`: messages to peers that could have relayed it were late or lost. `fates` counts them.
  * - `all-shun`: all peers with a newer heartbeat suspected the observer or did not list it.
- * - `most-shun`: the same, but for at least half of the chances to gossip.
- * - `chance`: the peers `knowing` had a newer heartbeat, but randomly chose other targets.
+ * - `most-shun`: those peers suspected or did not list the observer at least half of the time.
+ * - `chance`: the peers in `knowing` had a newer heartbeat, but randomly gossiped to others.
  */
 export interface NoHeartbeat {
   kind: "no-heartbeat";
@@ -2983,12 +2981,12 @@ export interface MemberSilent {
 }
 
 /**
- * The observer suspected or removed `member`.
+ * States that a peer suspected `member`, or removed it from its member list.
  *
  * Attributes:
  *     since: The tick of the last new heartbeat, if a built-in protocol timed the member out.
- *     limit: The most ticks of silence that are allowed, if a timeout decided it.
- *     trigger: For a user's code, a clause on what the observer was handling.
+ *     limit: The timeout in ticks that the member exceeded, if that was the reason.
+ *     trigger: For a user's code, what the peer was doing, such as `handled ping from peer 2`.
  *     place: For a user's code, the location of the line that did it.
  *     by_goodbye: Whether the member's goodbye message caused the removal.
  */
@@ -3006,14 +3004,14 @@ export interface MemberDetected {
 }
 
 /**
- * Whether a suspicion or removal of `member` was correct.
+ * States whether a peer was right to suspect `member`, or to remove it from its member list.
  *
  * Attributes:
- *     down: The member's crash or leave. None if it was up, so that the observer was wrong.
+ *     down: The member's crash or leave. None if the member was up, so that the peer was wrong.
  *     is_cause: Whether that crash or leave caused the suspicion or removal.
  *     back: The tick of the member's recent restart, if it was up again.
- *     lines: The scenario lines of the proven causes, unless another fact names them.
- *     stands_alone: Whether the sentence must name the peers, because no earlier fact does.
+ *     lines: The scenario lines to name as causes. Empty if the explanation names them elsewhere.
+ *     stands_alone: Whether `text` names both peers and the tick, so that it needs no context.
  */
 export interface DetectionJudged {
   kind: "detection-judged";
@@ -3047,7 +3045,7 @@ export interface LastNews {
   message: string;
 }
 
-/** From `tick` to `until`, the observer handled no message from `member`. */
+/** States that a peer handled no message from peer `member` from `tick` to tick `until`. */
 export interface NoNews {
   kind: "no-news";
   tick: number;
@@ -3074,13 +3072,13 @@ export interface ListChanged {
 }
 
 /**
- * Whether a peer has `member` in its member list after this tick, and how that came about.
+ * States whether a peer has `member` in its member list after this tick, and since when.
  *
  * Attributes:
  *     is_up: Whether the member is running.
- *     since: The tick in which the entry was last added or removed. None if it was never added.
- *     undid: Set if the list was correct until the change at `since`. It is the tick in which the
- *         list had become correct, for example by removing a crashed member.
+ *     since: The tick of the last addition or removal. None if there was none since `started`.
+ *     undid: The tick of a correct change that the last change wrongly reversed, or None. For
+ *         example, a crashed member was removed at `undid` and added again at `since`.
  *     started: The tick in which the peer that keeps the list last started.
  */
 export interface ListState {
@@ -3104,7 +3102,7 @@ export interface ListSeen {
   is_listed: boolean;
 }
 
-/** Between `tick` and `until`, these peers suspected, removed or added some of `members`. */
+/** States that `peers` suspected, removed or added some of `members`, from `tick` to `until`. */
 export interface MembersNoticed {
   kind: "members-noticed";
   tick: number;
@@ -3115,14 +3113,14 @@ export interface MembersNoticed {
 }
 
 /**
- * A peer sent a message to `target`. This fact describes its content.
+ * Describes the content of a message that a peer sent to `target`.
  *
  * Attributes:
  *     message: The id of the message.
  *     name: The kind of the message.
- *     content: The content in words. It is empty for a message of the built-in store, which is
- *         described by `purpose`, `keys`, `has_copy` and `value` instead.
- *     trigger: For a user's code, a clause on what the sender was handling.
+ *     content: The content in words. The built-in store instead sets `keys`, the keys concerned.
+ *         If it sent its copy of a key, `has_copy` is true and `value` is the copy's value.
+ *     trigger: For a user's code, what the sender was doing, such as `handled ping from peer 2`.
  *     purpose: What a message of the store is for, if `name` does not say it.
  */
 export interface MessageCarried {
@@ -3179,10 +3177,10 @@ export interface TargetDown {
 }
 
 /**
- * How a peer with a built-in protocol reacted to a message.
+ * States how a peer with a built-in protocol reacted to a message. `how` is a code for that.
  *
- * `other` is a number that some reactions need: a peer for `passed-on` and `unwrapped`, and the
- * store's term for `in-term`. Otherwise it is 0.
+ * `other` is the next receiver of a forwarded message ("passed-on"), or its original sender
+ * ("unwrapped"). For "in-term" it is the peer's term, a kind of epoch number. Otherwise it is 0.
  */
 export interface TargetReacted {
   kind: "target-reacted";
@@ -3212,7 +3210,7 @@ export interface ReplyDecided {
 }
 
 /**
- * `count` messages from `sources` to these peers were not handled by tick `until`.
+ * States that `count` messages from `sources` to `peers` were not handled by tick `until`.
  *
  * Attributes:
  *     names: The kinds of the messages.
@@ -3220,7 +3218,8 @@ export interface ReplyDecided {
  *     lines: The scenario lines of the faults responsible.
  *     down: For "down", how and in which tick the receivers stopped. None if they had not started.
  *     transaction: The operation that they belong to, if it is not the operation being explained.
- *     meanwhile: Whether they were merely sent while the explained operation was running.
+ *     meanwhile: True if they are not part of the operation being explained, but were sent during
+ *         it.
  */
 export interface MessagesMissed {
   kind: "messages-missed";
@@ -3238,13 +3237,13 @@ export interface MessagesMissed {
 }
 
 /**
- * Each of these peers ran a handler with the same trigger and the same effects.
+ * States that each of `peers` ran a handler with the same trigger and the same effects.
  *
  * Attributes:
  *     changes: The changes to variables. After a restart, they are relative to the state before
  *         the crash.
- *     timers: The handlers for which the call set a timer.
- *     cancelled: The handlers whose timers the call cancelled.
+ *     timers: The handlers for which the call set a timer. Left empty for most calls, for brevity.
+ *     cancelled: The handlers whose timers the call cancelled. Also left empty for most calls.
  *     kept: Variables that help to understand the call, such as those that it tested. Each is a
  *         pair (name, value before the call).
  *     error: The location and text of the exception that the call raised, if any.
@@ -3279,9 +3278,9 @@ export interface StepsOmitted {
 }
 
 /**
- * Peer `member` failed to get into a member list, and the attempt ended in this handler call.
+ * Names the handler call at which a failed attempt to add `member` to a member list stopped.
  *
- * `trigger` is the reason for the call. Only the first few calls of an attempt are traced.
+ * It is found by following the join messages for a few hops. `trigger` says why the handler ran.
  */
 export interface TrailEnded {
   kind: "trail-ended";
@@ -3293,9 +3292,9 @@ export interface TrailEnded {
 }
 
 /**
- * A peer ended an operation in a handler call with this `trigger`.
+ * States that a peer's handler ended a client's operation with `outcome`.
  *
- * `helpers` lists all peers that took part in the operation.
+ * `trigger` says why the handler ran. `helpers` lists the peers that worked on the operation.
  */
 export interface PeerAnswered {
   kind: "peer-answered";
@@ -3308,13 +3307,13 @@ export interface PeerAnswered {
 }
 
 /**
- * No peer had answered an operation by this tick.
+ * States that no peer had answered a client's operation by this tick.
  *
  * Attributes:
- *     no_answer: The start of the sentence, worded to suit the kind of peer.
+ *     no_answer: The words with which `text` begins. They depend on the kind of peer.
  *     is_over: Whether the operation timed out in this tick. Otherwise it is still running.
- *     last: The tick of the last handler call for the operation, if any. `peers` made that call.
- *     trigger: The reason for that last call.
+ *     last: The tick of the last handler call for the operation, if any. `peers` holds its peer.
+ *     trigger: Why that last handler ran, for example because of a message.
  */
 export interface NoResult {
   kind: "no-result";
@@ -3449,9 +3448,9 @@ export interface CheckJudged {
 }
 
 /**
- * The client operation that a failed grading check is about.
+ * Names the client operation that a failed grading check is about.
  *
- * `asked` is its request as displayed, and `detail` is the fact that explains its outcome.
+ * `asked` is its request as displayed, and `detail` says why it ended as it did.
  */
 export interface OperationBehind {
   kind: "operation-behind";
@@ -3472,14 +3471,14 @@ export interface LogLine {
 }
 
 /**
- * A check failed only because `lines` create a situation that the test does not expect.
+ * States that a grading check failed because the course's test does not expect some actions.
  *
- * The protocol behaved correctly, since the `properties` hold so far. `how` says what was
- * unexpected:
+ * `lines` has these actions as scenario lines. The protocol seems correct, since the `properties`
+ * hold so far. `how` says what was unexpected:
  *
- * - `joins`, `removals`: the peers logged other joins or removals.
+ * - `joins`, `removals`: the log has different joins or removals than the test expects.
  * - `quorum`: an `operation` that should fail still had a quorum. `peers` are its new replicas.
- * - `count`: the replicas `peers` logged the `operation`, but the test expects `usual` of them.
+ * - `count`: `peers` logged the `operation`, but the test expects `usual` replicas to log it.
  * - empty: something else in the log.
  */
 export interface CheckOutgrown {
@@ -3554,12 +3553,12 @@ export interface Cause {
  *
  * Attributes:
  *     state: "passed" or "failed" is the verdict. "pending" means that the points are still
- *         provisional. "unconfirmed" means that the official runs were impossible or prove
- *         nothing, so the points are those from Ringscope's driver.
- *     summary: The result in sentences. It is empty while pending, or if the advice is enough.
- *     done: The number of official runs that have finished.
- *     total: The number of official runs that are planned.
- *     notes: Sentences that limit or may explain the result.
+ *         provisional. "unconfirmed" means that the runs were impossible or prove nothing, so the
+ *         points are those from Ringscope's simulator.
+ *     summary: The result in sentences. It is empty while pending, or if there is nothing to add.
+ *     done: The number of runs that have finished.
+ *     total: The number of runs that are planned.
+ *     notes: Further hints, for example that the student has changed a scenario file.
  */
 export interface Confirmation {
   state: "failed" | "passed" | "pending" | "unconfirmed";
@@ -3611,15 +3610,15 @@ export interface GradeBook {
 }
 
 /**
- * Describes a crash in the middle of a node's handler, while it sent a message or a reply.
+ * Describes a crash in the middle of a node's handler: what it had sent, and what it had not.
  *
  * Attributes:
  *     handler: The name of the interrupted handler.
- *     place: The location of that send or reply in the code.
- *     kind: The kind of that message, or "" for a reply to a client.
- *     told: The peers to which the handler had already sent this kind of message.
- *     unsent: The kind of the first message that the crash prevented.
- *     untold: The peers that would have received the prevented message.
+ *     place: The `file:line` of the send or reply at which the peer crashed.
+ *     kind: The kind of message that was being sent, or "" for a reply to a client.
+ *     told: The peers to which the handler had already sent a message of `kind`.
+ *     unsent: The kind of the first message that was not sent, or "". It may equal `kind`.
+ *     untold: The peers to which the handler would have sent a message of the kind `unsent`.
  *     unwritten: The disk entries that the handler would have changed.
  */
 export interface Interruption {
@@ -3692,12 +3691,12 @@ export interface Highlight {
 }
 
 /**
- * A question to answer before the run continues. Exactly one choice is right.
+ * A multiple-choice question in a lesson. Exactly one choice is right.
  *
  * Attributes:
  *     ask: The text of the question.
- *     decided: The number of completed ticks at which the run reveals the answer. It is omitted
- *         if that happens at the next step, or if the question is not a prediction.
+ *     decided: How many ticks must have run before the answer is visible. It is omitted if the
+ *         lesson's next step shows the answer, or if the question is not about what happens next.
  */
 export interface QuizQuestion {
   ask: string;
@@ -3740,16 +3739,16 @@ export interface Carrier {
 }
 
 /**
- * A step as it is written in a lesson file.
+ * A step as it is written in a lesson file. It must have either `wait` or `hunt`.
  *
  * Attributes:
- *     wait: The condition that the run must reach, or "" if the step has a `hunt`.
+ *     wait: The run advances until this condition is true, such as `peer 3 is down`.
+ *     hunt: The name of a buggy store in which the learner must find a failure.
  *     name: Lets this and later texts refer to the step's tick with the placeholder `{name}`.
  *     chapter: The title of the chapter that begins here.
- *     span: The number of ticks that are animated before the step.
- *     hunt: The name of a buggy store in which the learner must find a failure.
+ *     span: How many of the ticks leading up to this step are shown as an animation.
  *     wrong: Whether the step is coloured as a failure.
- *     suggest: Action lines without `AT <tick>` that *Try it yourself* offers at this step.
+ *     suggest: Actions, such as `FAIL 3`, that the learner is invited to try at this step.
  */
 export interface StepSource {
   text: string;
@@ -3952,7 +3951,7 @@ export interface TimerView {
   left: number;
 }
 
-/** The visible cells of one peer. `title` is the title of its `Look`, or the name of a list. */
+/** One peer's row in a dashboard table, such as its log. `title` names the table. */
 export interface RowView {
   title: string;
   cells: readonly CellView[];
@@ -4010,10 +4009,11 @@ export interface Fates {
  *
  * Attributes:
  *     why: A code for the reason. It determines the meaning of the other fields.
- *     named: For `not-replica`, the key's replicas according to this replica's own member list.
- *         For `hand-over` and `outage`, the peers that this replica was waiting for.
- *     writer: For `lease`, the operation that held the lease on the key.
- *     asked: For `not-replica`, the key's replicas according to the request.
+ *     named: For "not-replica", the key's replicas according to this replica's own member list.
+ *         Otherwise the peers that it awaited, to get keys ("hand-over") or after crashes
+ *         ("outage").
+ *     writer: For "lease", the operation for which the replica had reserved the key.
+ *     asked: For "not-replica", the key's replicas according to the request.
  */
 export interface NoReplyReason {
   why: "group" | "hand-over" | "incomplete" | "lease" | "leaving" | "not-replica" | "outage" | "outside";
@@ -4023,7 +4023,7 @@ export interface NoReplyReason {
 }
 
 /**
- * The reason why a handler was called: a message, a client's request, a timer or a restart.
+ * The reason why a handler was called, such as a message, a client's request or a timer.
  *
  * Attributes:
  *     sender: The peer that sent the message, or 0 if the call was not for a message.
@@ -4075,10 +4075,10 @@ export interface Sending {
 }
 
 /**
- * A handler's answer to a client, which ended an operation.
+ * Describes how a handler call ended a client's operation.
  *
- * `asked` and `got` are the request and the result, as displayed. For a timeout, `logged` says
- * what a student's C++ logged instead of a valid result.
+ * `asked` and `got` are the request and the result, as displayed. If a student's C++ logged an
+ * invalid result, `logged` says which kind, and the outcome counts as a timeout.
  */
 export interface Answering {
   transaction: number;
@@ -4089,12 +4089,12 @@ export interface Answering {
 }
 
 /**
- * The reasons why a handler call is marked as suspicious.
+ * Why a handler call is marked as suspicious. `reasons` holds codes such as "restart".
  *
  * Attributes:
- *     field: For the reason `stale`, the message field, such as `term`, whose value is lower than
- *         the peer's variable of the same name.
- *     place: For the reason `lowers`, the dict entry that got an older version.
+ *     field: For "stale" (an outdated message), the message field that is lower than the peer's
+ *         variable of the same name, such as `term`.
+ *     place: For "lowers" (a version went down), the dict entry that holds the version.
  *     since: Always 0. It is kept for clients of release 0.10.
  */
 export interface Unusual {
@@ -4218,8 +4218,8 @@ export interface SimilarPair {
  *     peers: The peers involved, as far as the log shows them.
  *     keys: The keys involved, as far as the log shows them.
  *     causes: Sentences about the causes, the most specific first.
- *     specific: Whether each cause is based on log lines. If false, `causes` has only a general
- *         hint about where to look.
+ *     specific: Whether `causes` describes what went wrong in this run. If false, `causes` has at
+ *         most a general hint about where to look.
  *     more: The number of supporting log lines that are not in the check's evidence.
  *     defects: The causes that the student can fix, in structured form.
  */
@@ -4299,7 +4299,7 @@ export interface CountedWork {
  * A student on a roster.
  *
  * Attributes:
- *     aliases: All of the student's ids, such as a login or an email address.
+ *     aliases: The student's known ids, such as a login or an email address.
  *     modified: The time when the grade in Moodle last changed, as Moodle wrote it.
  *     grades: The existing grades on the platform, by column heading. "" means not graded yet.
  *     is_locked: Whether Moodle prevents changes to the grade.
@@ -4346,7 +4346,11 @@ export interface Correction {
   assignment: "mp1" | "mp2" | null;
 }
 
-/** One cell of a peer's row. `column` is its key in a dict, or its number in a list. */
+/**
+ * One cell of a dashboard table, which shows a list or dict of each peer as a row.
+ *
+ * `column` is the entry's key in the dict, or its number in the list.
+ */
 export interface CellView {
   column: string | number;
   text: string;
@@ -4479,8 +4483,7 @@ export interface OpenLectureBody {
 /**
  * Show a question on the students' phones.
  *
- * Leave out `question` to hide the current one. A question whose answer has been revealed stays
- * visible.
+ * Without `question`, the current question is hidden, unless its answer has been revealed.
  */
 export interface ShowQuestionBody {
   scene?: number;
@@ -4569,7 +4572,7 @@ export interface PreviewBody {
 /**
  * Run a scenario with every combination of the settings in `vary`, and with every seed.
  *
- * The response is a stream of JSON lines. Each line has the measures of the newly finished runs.
+ * The response is a stream of JSON lines. Each has newly measured runs, warnings or an error.
  */
 export interface RunExperimentBody {
   vary: Readonly<Record<string, readonly string[]>>;
