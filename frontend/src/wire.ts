@@ -3149,7 +3149,7 @@ export interface MessageMoved {
 }
 
 /**
- * The message with the id `message` was lost or delayed because of `faults`.
+ * The message with the id `message` was lost or delayed. `faults` are the known causes.
  *
  * `fate` is its delivery outcome in words, such as "cut off".
  */
@@ -3294,7 +3294,7 @@ export interface TrailEnded {
 /**
  * States that a peer's handler ended a client's operation with `outcome`.
  *
- * `trigger` says why the handler ran. `helpers` lists the peers that worked on the operation.
+ * `trigger` says why the handler ran. `helpers` lists peers known to have worked on it.
  */
 export interface PeerAnswered {
   kind: "peer-answered";

@@ -147,7 +147,7 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
 
 
 class BadInput(click.ClickException):
-    """An error in the user's input, which is shown as a one-sentence message with exit code 2."""
+    """An error that is shown as a short message with exit code 2, usually for bad input."""
 
     exit_code = 2
 

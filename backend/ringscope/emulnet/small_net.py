@@ -217,5 +217,5 @@ class SmallNet(EmulNet):
                 self._by_arrival[due].append((due, *held[1:]))
 
     def drop_waiting(self, now: int, peer: int) -> None:
-        """Drop the unread messages of a `peer` that crashes at tick `now`. Peers count from 1."""
+        """Drop the unread messages that reached `peer` (from 1) before it stops at tick `now`."""
         self._waiting = [held for held in self._waiting if held[0] >= now or held[4][1] != peer]

@@ -102,7 +102,7 @@ class OperationTracker:
         }
 
     def on_event(self, event: AnyEvent) -> None:
-        """Update the operation that `event` belongs to, ignoring events of unknown operations."""
+        """Add the operation that `event` starts, or update the known operation it belongs to."""
         if handler := self.handlers.get(type(event)):
             handler(event)
 

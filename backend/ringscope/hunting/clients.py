@@ -163,7 +163,10 @@ class Clients:
         return self.absent.get(peer, 0) <= cluster.tick and cluster.state_of(peer) == "member"
 
     def plan(self, tick: int, peer: int, writes: bool = False) -> None:
-        """Schedule a random operation through `peer` for `tick`. `writes` asks for a write."""
+        """Schedule a random operation through `peer` for `tick`. `writes` asks for a write.
+
+        It is skipped if the peer is unavailable then, or if the run has used up its operations.
+        """
         self._planned[tick].append((peer, writes))
 
     def probe_early(self, peer: int, has_restarted: bool = False) -> None:

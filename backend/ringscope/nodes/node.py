@@ -92,7 +92,8 @@ class Node:
         """Send a message to one peer or several peers.
 
         When the message arrives, the receiver's `on_KIND` handler is called with a copy of
-        `fields`. If `kind` is an enum member, its string value is used, or else its name.
+        `fields`. If `kind` is an enum member, the handler may be named after its string value
+        or its name.
         """
         self._runner.send(to, kind, fields)
 

@@ -80,9 +80,10 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
 
 
 def spread_angles(wanted: Sequence[float], gap: float) -> list[float]:
-    """Move the `wanted` angles apart until neighbours differ by about `gap` radians or more.
+    """Move the `wanted` angles apart, aiming for `gap` radians between neighbours.
 
-    The order of the angles is kept. `gap` is reduced if the circle is too small for it.
+    The order of the angles is kept. `gap` is reduced if the circle is too small for it. The number
+    of passes is limited, so a large cluster of angles may stay closer.
     """
     angles, gap = list(wanted), min(gap, 0.95 * _TURN / max(1, len(wanted)))
     order = sorted(range(len(angles)), key=angles.__getitem__)

@@ -94,8 +94,9 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
             a class or the path of a `.py` file.
 
     Raises:
-        ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
-        TypeError: If a keyword is not the name of a setting.
+        ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic
+            or shares state. Under rules before 8, such a node only causes a warning.
+        TypeError: If a keyword is neither the name of a setting nor `name`.
     """
     loaded, notes = load_quietly(scenario, timeline, values)
     NotedText(loaded.text, notes).log_notes(loaded.name)

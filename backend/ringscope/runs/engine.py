@@ -108,7 +108,7 @@ class RunEngine:
         self._observers = EventDispatcher(observers)
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record the events that the grade needs: node errors, crashes and tested operations."""
+        """Record crashes and tested operations for the grade, and the first error of a node."""
         if isinstance(event, NodeFailed):
             self.node_failure = self.node_failure or event
         elif isinstance(event, OperationStarted) and event.kind == self._tested:

@@ -767,7 +767,7 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
 
 
 def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[LossCause]:
-    """Detect that the coordinator logs a fail although a quorum of replicas succeeded."""
+    """Detect that the coordinator logs a fail although the replicas logged enough successes."""
     fails = [result for result in request.failures if result.peer == request.coordinator]
     if not fails or _lacks_quorum(lost, request):
         return

@@ -78,9 +78,9 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         return {rubric: section for rubric, section in both.items() if section is not None}
 
     def official_of(self, test: str) -> Section:
-        """Return the part of the grade that comes from the scenario named `test`, such as "read".
+        """Return the official checks of the scenario named `test`, such as "read".
 
-        For any other name, such as that of a custom scenario, the whole grade is returned.
+        If there are none, as for a custom scenario, all of `section` is returned.
         """
         name = MEMBERSHIP_TESTS.get(test, test)
         checks = [check for check in self.section.checks if check.id.split(".")[0] == name]

@@ -116,9 +116,9 @@ class _HandIn(NamedTuple):
     Attributes:
         origin: The path that the user asked to grade, which contains `path`.
         unread: A sentence about each file that may contain logs but could not be read.
-        has_archive: Whether one of the unreadable files is an archive.
+        has_archive: Whether an archive or a linked folder could not be opened.
         is_file: Whether the user asked to grade just this file. If so, the logs of other scenarios
-            are not considered missing.
+            are not considered missing, unless a roster or a learning platform names the student.
     """
 
     origin: Path

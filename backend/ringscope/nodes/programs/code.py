@@ -57,7 +57,7 @@ class ProgramCode(NodeCode):
 
     @classmethod
     def gather(cls, node: type[Node], file: str, folder: NodeFolder) -> None:
-        """Add the program's folder and its library folders to `folder`."""
+        """Add the program's folder and its library folders to `folder`. May raise `MoreFiles`."""
         folder.include(settings_of(file, own_members(node, Node)).folders)
 
     def __init__(

@@ -283,7 +283,7 @@ class TrailEnded(Fact, frozen=True):
 class PeerAnswered(Fact, frozen=True):
     """States that a peer's handler ended a client's operation with `outcome`.
 
-    `trigger` says why the handler ran. `helpers` lists the peers that worked on the operation.
+    `trigger` says why the handler ran. `helpers` lists peers known to have worked on it.
     """
 
     transaction: int

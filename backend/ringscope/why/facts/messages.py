@@ -112,7 +112,7 @@ class MessageMoved(Fact, frozen=True):
 
 
 class MessageHindered(Fact, frozen=True):
-    """The message with the id `message` was lost or delayed because of `faults`.
+    """The message with the id `message` was lost or delayed. `faults` are the known causes.
 
     `fate` is its delivery outcome in words, such as "cut off".
     """

@@ -391,7 +391,7 @@ def _install_loader() -> None:
     awaiting: set[object] = set()
 
     def await_import(name: str) -> None:
-        """Wait until another thread has finished importing the module `name`.
+        """Wait until another thread has finished importing the user's module `name`.
 
         This replaces Python's import lock, which sees all virtual threads as one real thread.
         """
