@@ -248,8 +248,7 @@ def _as_of(operation: OperationView, until: int) -> OperationView:
     """Return an operation as it was known after `until` ticks."""
     if operation.ended is not None and operation.ended < until:
         return operation
-    # The value of a read, or of a workload's operation, is its answer, which is not known yet.
-    if operation.request or not operation.writes:
+    if not operation.writes:  # The value of a read is its answer, which is not known yet.
         operation = replace(operation, value=None)
     answers = [answer for answer in operation.answers if answer.tick < until]
     replies = operation.replies and tuple(hop for hop in operation.replies if hop.tick < until)
@@ -257,7 +256,8 @@ def _as_of(operation: OperationView, until: int) -> OperationView:
 
 
 def _end(operation: OperationView | None) -> object:
-    return operation and (operation.outcome, operation.value)
+    """Return the outcome and the final value. An operation that is still running has neither."""
+    return operation and (operation.outcome, operation.outcome and operation.value)
 
 
 def _outcome_text(operation: OperationView | None) -> str:
