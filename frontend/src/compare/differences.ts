@@ -1,6 +1,6 @@
 /** Finds the differences between two runs, and describes each with one text for run A and one for run B. */
 import { attributeAt } from "../run/attributes";
-import { ageOf, blockSizeOf, stateLabel } from "../run/peers";
+import { ageOf, blockSizeOf, stateLabel, FULL_PACE, PAUSED_PACE } from "../run/peers";
 import { plural } from "../run/phrasing";
 import { type Comparison, NOT_LISTED, type KeyView, type Mark, type PeerView, type Snapshot } from "../wire";
 
@@ -13,9 +13,6 @@ export interface SnapshotDifference<T> {
 
 /** The maximum number of peers that a text names. For more peers, it gives only their number. */
 const MAX_LISTED = 6;
-/** Special values of a peer's `pace`, which is the number of ticks from one of its turns to the next. */
-const PAUSED_PACE = 0;
-const NORMAL_PACE = 1;
 
 /** Return the peers whose state, speed, member list, suspicions, copy count or attributes differ in two snapshots. */
 export function peerDifferences(a: Snapshot, b: Snapshot): SnapshotDifference<number>[] {
@@ -57,7 +54,7 @@ function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[
 }
 
 const pace = ({ pace }: PeerView): string =>
-  pace === NORMAL_PACE ? "normal pace" : pace === PAUSED_PACE ? "paused" : `every ${pace} ticks`;
+  pace === FULL_PACE ? "normal pace" : pace === PAUSED_PACE ? "paused" : `every ${pace} ticks`;
 
 const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "copy", "copies")}`;
 
