@@ -192,7 +192,7 @@ import os, tempfile
 from pathlib import Path
 from ringscope.grader.programs.sandbox import Sandboxes, SandboxLimits, new_sandbox
 class TooLate:
-    def tell(self, runs, group, user):
+    def report(self, runs, group, user):
         if not os.fork():  # keeps only the pipe from the command, and reads it to its end
             process, = sandboxes._running
             process.stdin and process.stdin.close()
