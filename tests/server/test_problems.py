@@ -19,5 +19,6 @@ def test_problem_kind_is_part_of_the_type_urn() -> None:
 
 def test_every_problem_kind_is_used_in_the_server_code() -> None:
     server = Path(problems.__file__).parent
-    text = "".join(path.read_text("utf-8").split("_TYPE =")[-1] for path in server.glob("**/*.py"))
+    sources = (path.read_text("utf-8") for path in server.glob("**/*.py"))
+    text = "".join(source.split("_TYPE_PREFIX =")[-1] for source in sources)
     assert [kind for kind in get_args(ProblemKind) if f'"{kind}"' not in text] == []
