@@ -7,7 +7,7 @@ from kind_conditions import by_package, conditions, flag_conditions
 #: By package, the conditions on the kind of peer that it may have.  Lower these; never raise one.
 ALLOWED = {
     "cli": 7, "course": 1, "events.py": 2, "exports": 2, "faults": 2, "history": 10,
-    "hunting": 11, "nodes": 8, "notebook": 3, "runs": 5, "scenario": 12, "server": 11,
+    "hunting": 11, "nodes": 8, "notebook": 3, "runs": 4, "scenario": 12, "server": 11,
     "simulation": 7, "teaching": 5, "why": 6,
 }  # fmt: skip
 #: The conditions on flags of `Capabilities` in all packages.  Lower it; never raise it.

@@ -102,10 +102,9 @@ class RunEngine:
         self._operations: list[OperationStarted] = []
         self._crash_ticks: list[int] = []
         self._tested = course_test(inputs.scenario)
-        self.handlers = dict.fromkeys((NodeFailed, OperationStarted, PeerFailed), self.on_event)
-        if inputs.scenario.code or self._tested:
-            observers.append(self)
-        self._observers = EventDispatcher(observers)
+        events_for_grade = (OperationStarted, PeerFailed) if self._tested else ()
+        self.handlers = dict.fromkeys((NodeFailed, *events_for_grade), self.on_event)
+        self._observers = EventDispatcher([*observers, self])
 
     def on_event(self, event: AnyEvent) -> None:
         """Record crashes and tested operations for the grade, and the first error of a node."""
