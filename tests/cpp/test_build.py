@@ -189,6 +189,14 @@ def test_enum_values_are_read_as_a_compiler_would(body: str, values: dict[int, s
     assert enums([f"enum MsgTypes {{ {body} }};"]) == {"MsgTypes": values}
 
 
+@pytest.mark.parametrize(
+    "definition", ["#define FIRST 0\n", "const int FIRST = 0;", "enum Base { FIRST };"]
+)
+def test_enum_may_begin_with_a_named_number(definition: str) -> None:
+    found = enums([definition, "enum MsgTypes { JOINREQ = FIRST, JOINREP };"])
+    assert found["MsgTypes"] == {0: "JOINREQ", 1: "JOINREP"}
+
+
 def test_enums_and_loops_are_read_from_the_text() -> None:
     text = "enum class A : char { X, /* Y, */ Z = 5, W };\ntypedef enum { P, // Q\n R } B;"
     assert enums([text]) == {"A": {0: "X", 5: "Z", 6: "W"}, "B": {0: "P", 1: "R"}}

@@ -11,6 +11,10 @@ FRAMEWORK = re.compile(
 _NO_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
 _ENUM = re.compile(r"\benum\s+(?:class\s+|struct\s+)?(\w*)[^{;()]*\{([^}]*)\}\s*(\w*)")
 _ENUMERATOR = re.compile(r"([A-Za-z_]\w*)\s*(?:=([^,]*)|[^,]*)")
+#: Matches `#define FIRST 0` and `const int FIRST = 0;`.
+_NAMED_NUMBER = re.compile(
+    r"(?:#define|\bconst(?:expr)?[ \t]+\w+)[ \t]+(\w+)[ \t=]+([-\w()]+)(?=[ \t]*[;\r\n])"
+)
 _INTEGER = re.compile(
     r"(?i)\(?(-?)(0x[0-9a-f]{1,16}|0b[01]{1,64}|0[0-7]{0,22}|[1-9][0-9]{0,19})[ul]*"
     r"(?:\s*<<\s*([0-9]{1,2}))?\)?"
@@ -31,11 +35,16 @@ def enums(texts: Iterable[str]) -> dict[str, dict[int, str]]:
 
     A constant is left out if its value is already taken, or unknown, as after `= SOME_MACRO + 1`.
     """
+    sources = [without_comments(text) for text in texts]
+    known: dict[str, int] = {}
+    for source in sources:
+        for constant, expression in _NAMED_NUMBER.findall(source):
+            if (number := _evaluate(expression, known)) is not None:
+                known[constant] = number
     found: dict[str, dict[int, str]] = {}
-    for text in texts:
-        for name, body, alias in _ENUM.findall(without_comments(text)):
+    for source in sources:
+        for name, body, alias in _ENUM.findall(source):
             names = found.setdefault(name or alias, {})
-            known: dict[str, int] = {}
             value: int | None = 0
             for constant, expression in _ENUMERATOR.findall(body):
                 value = _evaluate(expression.strip(), known) if expression else value
