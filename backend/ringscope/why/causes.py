@@ -242,6 +242,9 @@ class CauseTracker(IncidentTracker):
         counts = Counter(message.fate_text for message in messages)
         return Fates(dict(counts), lines_of(self.faults_blocking(messages, until)))
 
+    # Its name in release 0.11.
+    own = property(lambda self: self.find_equivalents)
+
 
 def last_memory_loss(incidents: IncidentTracker, peer: int, until: int) -> Incident | None:
     """Return the incident that last emptied the memory of `peer`, up to tick `until`.

@@ -52,3 +52,6 @@ class AssumptionWatcher(BreachTracker):
         first = next(iter(self.breaches.values()))
         text = f"{verdict.text} But the run has been outside what {self._name} assumes since tick "
         return verdict._replace(standing="open", text=f"{text}{first.tick}.", kind="outside")
+
+    # Its name in release 0.11.
+    respecting = property(lambda self: self.exempt_after_breach)

@@ -122,6 +122,9 @@ class GivenUp:
         cause.finding = f"{moment} {cause.finding}"
         return cause
 
+    # Its name in release 0.11.
+    preceded = property(lambda self: self.with_moment)
+
 
 # Their names in release 0.11.
 first_given_up = find_first_given_up
