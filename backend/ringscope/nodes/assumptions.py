@@ -116,7 +116,7 @@ _NEVER = {
     "crashes": "no peer crashes",
     "power_cuts": "no machine loses power",
     "restarts": "a crashed peer stays down",
-    "partial_steps": "no peer crashes within a step",
+    "partial_steps": "no peer crashes in the middle of a step",
     "skew": "all clocks are right",
 }
 
@@ -134,7 +134,7 @@ def _expected(name: str, value: Any) -> str:
         return type(number) is int and number >= least
 
     if name in ("loss", "duplication", "reordering", "power_cuts", "restarts", "partial_steps"):
-        return "" if type(value) is bool else "False, or True if that may happen"
+        return "" if type(value) is bool else "False (it never happens) or True (it may happen)"
     if name == "reliable":
         is_list = type(value) in (list, tuple, set, frozenset, range)
         if is_list and all(is_int_at_least(peer, 1) for peer in value):
@@ -149,7 +149,7 @@ def _expected(name: str, value: Any) -> str:
     is_pair = type(value) is tuple and len(value) == 2 and is_int_at_least(value[0], 1)
     if is_pair and (value[1] is None or is_int_at_least(value[1], value[0])):
         return ""
-    return "a number of peers, or the least and the most as in (3, 7) or (3, None)"
+    return "a number of peers, or a minimum and a maximum such as (3, 7) or (3, None)"
 
 
 def assumptions_of(
@@ -177,13 +177,13 @@ def assumptions_of(
         return found[0]
     if is_used("Assumptions") or any(type(var) is Assumptions for var in module_globals.values()):
         notes.append(
-            f"{name}: its Assumptions declare nothing there; write assumes = rs.Assumptions(...) "
-            "in the class, outside its methods"
+            f"{name}: the Assumptions object has no effect where it is; write assumes = "
+            "rs.Assumptions(...) in the class, outside its methods"
         )
     elif "assumes" in members and not is_used("assumes"):
         notes.append(
-            f"{name}: assumes declares nothing; write for example "
-            "assumes = rs.Assumptions(loss=False, crashes=0)"
+            f"{name}: assumes has no effect, because it is not an Assumptions object; write for "
+            "example assumes = rs.Assumptions(loss=False, crashes=0)"
         )
     return Assumptions()
 

@@ -124,7 +124,9 @@ def claims_of(
         elif kind == "invariant" or not is_helper or _first_parameter(function) == "nodes":
             claim, flaw = _claim(cls, name), source.describe_always_true(function)
             if kind == "eventually" and claim.only_asserts and not can_be_false:
-                fixes[kind].append(f"{name} {flaw or 'returns nothing; return whether it is true'}")
+                fixes[kind].append(
+                    f"{name} {flaw or 'returns nothing; return whether the condition holds'}"
+                )
                 continue
             found[kind].append(claim)
             if kind == "eventually":
@@ -134,12 +136,15 @@ def claims_of(
             elif not can_fail(
                 function, codes, _PASSING_RESULTS if kind == "invariant" else (True,)
             ):
-                fixes[kind].append(f"{name} can never be false; return whether it is true")
+                fixes[kind].append(
+                    f"{name} can never be false; make it return False when the condition "
+                    "does not hold"
+                )
     for name, function in module_globals.items():
         kind = _kind_by_prefix(name)
         is_ignored = kind and not found[kind] and not mentions.has_name(name)
         if is_ignored and isfunction(function) and function.__module__ == cls.__module__:
-            fix = f"move it into the class {cls.__name__}, under @staticmethod"
+            fix = f"move it into the class {cls.__name__}, and mark it with @staticmethod"
             fixes[kind].append(f"{name} is not checked; {fix}")
     flawed = {
         kind: f"The function {'. The function '.join(texts)}." for kind, texts in fixes.items()
@@ -184,7 +189,10 @@ def _guess_kind(name: str, member: Any) -> str:
 
 
 def _signature_advice(name: str) -> str:
-    return f"write @staticmethod and def {name}(nodes), which gets all running nodes"
+    return (
+        f"define it with @staticmethod as def {name}(nodes), where nodes is the list of all "
+        "running nodes"
+    )
 
 
 def _suggest_fix(kind: str, name: str, member: object, function: Any) -> str:
@@ -219,14 +227,16 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
     tolerates, ticks = plain.get("tolerates", 0), plain.get("recovers_within")
 
     def ignore(key: str, expected: str) -> None:
-        notes.append(f"{name}: {key} is not {expected}, so liveness is checked without it")
+        notes.append(
+            f"{name}: {key} must be {expected}, so the liveness check ignores its current value"
+        )
 
     is_minority = isinstance(tolerates, str) and tolerates == "minority"
     if not (is_minority or (type(tolerates) is int and tolerates >= 0)):
         ignore("tolerates", 'a number of peers or "minority"')
         tolerates = 0
     if ticks is not None and not (type(ticks) is int and ticks >= 1):
-        ignore("recovers_within", "a whole number of ticks from 1 on")
+        ignore("recovers_within", "a whole number of ticks (1 or more)")
         ticks = None
     return Recovery(tolerates, ticks)
 

@@ -133,7 +133,9 @@ class NodeConstants(dict[str, Constant]):
                 try:
                     values[name] = _evaluate(formula, values)
                 except Exception as error:
-                    raise ValueError(f"{name} = {ast.unparse(formula)} fails: {error}") from None
+                    raise ValueError(
+                        f"cannot compute {name} = {ast.unparse(formula)}: {error}"
+                    ) from None
         changed = (name for name in [*given, *self._formulas] if values[name] != self._values[name])
         return {name: values[name] for name in sorted(changed)}
 

@@ -35,11 +35,14 @@ class RingLayout:
 
     def __post_init__(self) -> None:
         if type(self.size) is not int or self.size < 1:
-            raise ValueError(f"the size of a ring is a whole number such as 64, not {self.size!r}")
+            raise ValueError(
+                f"the size of a ring must be a positive whole number such as 64, not {self.size!r}"
+            )
         for name in "peer", "key":
             if not callable(given := getattr(self, name)):
                 raise TypeError(
-                    f"{name} takes a function that returns a position, not {short_text(given)[:40]}"
+                    f"{name} must be a function that returns a position, not "
+                    f"{short_text(given)[:40]}"
                 )
 
 
@@ -86,7 +89,7 @@ class CheckedLayout:
             found = function(*arguments)
         except (Exception, SystemExit) as error:
             where, text = self._code.locate(error, function), describe_error(error)
-            raise ScenarioError.in_code(where, f"{subject} is unknown: {text}") from None
+            raise ScenarioError.in_code(where, f"{subject} cannot be computed: {text}") from None
         if not isinstance(found, Integral) or not 0 <= int(found) < self.size:
             raise ScenarioError.in_code(
                 self._code.locate(Exception(), function),

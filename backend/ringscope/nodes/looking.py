@@ -100,7 +100,9 @@ class _OnlyLooking:
         self.replicas = runner.replicas
 
     def __getattr__(self, name: str) -> NoReturn:
-        raise RuntimeError("_look_ only draws; it cannot send, say, set timers or use random")
+        raise RuntimeError(
+            "_look_ may only draw the node; it cannot use send, say, timers or random"
+        )
 
 
 def _copy_for_drawing(node: Node, idle_ticks: int) -> Node:
@@ -140,7 +142,7 @@ def _color(color: Any) -> Color | None:
     if isinstance(color, int):
         return _NUMBERED[color % len(_NUMBERED)]
     if color is not None and color not in COLORS:
-        raise ValueError(f"a color is a number or one of {join_words(COLORS)}, found {color!r}")
+        raise ValueError(f"color must be a number or one of {join_words(COLORS)}, found {color!r}")
     found: Color | None = color
     return found
 
@@ -148,7 +150,7 @@ def _color(color: Any) -> Color | None:
 def _function(method: object) -> object:
     """Return the function behind a bound method, which is the same for a node and its copy."""
     if method is not None and not callable(method):
-        raise TypeError("timer takes a method without parentheses: timer=self.retry")
+        raise TypeError("timer must be a method without parentheses, as in timer=self.retry")
     return getattr(method, "__func__", method)
 
 
@@ -156,7 +158,9 @@ def _arrows(to: Any, peers: int) -> list[int]:
     targets = [] if to is None else [*to] if isinstance(to, Iterable) else [to]
     for peer in targets:
         if peer not in range(1, peers + 1):
-            raise ValueError(f"an arrow cannot point at {peer!r}; peers are 1 to {peers}")
+            raise ValueError(
+                f"an arrow cannot point at {peer!r}; the peers are numbered 1 to {peers}"
+            )
     return sorted({*map(int, targets)})
 
 
@@ -166,7 +170,7 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
     `peers` is the size of the group. A peer's first label wins, and None is skipped.
     """
     if isinstance(to, str) or not isinstance(to, Iterable):
-        raise TypeError(f"pointers takes a list or a dict, found {short_text(to)[:40]}")
+        raise TypeError(f"pointers must be a list or a dict, found {short_text(to)[:40]}")
     found: dict[int, str] = {}
     for name, target in to.items() if isinstance(to, Mapping) else (("", peer) for peer in to):
         for peer in _arrows(target, peers):
@@ -192,7 +196,7 @@ def _lists(node: Node) -> Sequence[RowView]:
 def _row(title: str, cells: Any, first: int = 1) -> RowView:
     """Build a row from a dict or a list. The columns of a list are numbered from `first`."""
     if isinstance(cells, str | set) or not isinstance(cells, Iterable):
-        raise TypeError(f"cells takes a list or a dict, found {short_text(cells)[:40]}")
+        raise TypeError(f"cells must be a list or a dict, found {short_text(cells)[:40]}")
     if isinstance(cells, Mapping):
         named = islice(cells.items(), MAX_CELLS)
         shown = [_cell(_clip(short_text(key), _CELL_WIDTH), item) for key, item in named]

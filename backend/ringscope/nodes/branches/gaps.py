@@ -69,7 +69,10 @@ class CodeCoverage(msgspec.Struct, frozen=True):
         if not self.lines:
             return
         lines = f"Lines reached: {self.reached_lines} of {self.lines}."
-        varied = f"Conditions both true and false: {self.varied_conditions} of {self.conditions}."
+        varied = (
+            f"Conditions that were both true and false: {self.varied_conditions} of "
+            f"{self.conditions}."
+        )
         yield f"{lines} {varied}" if self.conditions else lines
         shown = sorted(self.gaps, key=lambda gap: gap.kind != "never-reached")[:most]
         yield from (f"  {gap}" for gap in shown)

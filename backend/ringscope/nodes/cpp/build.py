@@ -73,8 +73,8 @@ def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
         raise build_error(name, str(error), sources) from None
     except OSError as error:
         raise ScenarioError(
-            f"this machine cannot build {name} now: {error.strerror or error}; try again, make "
-            f"room, or name other folders in {cache.CACHE_VARIABLE} and TMPDIR"
+            f"this machine cannot build {name} now: {error.strerror or error}; try again, free "
+            f"some disk space, or set {cache.CACHE_VARIABLE} and TMPDIR to other folders"
         ) from error
 
 
@@ -109,7 +109,7 @@ class _Build:
                 note = self._make(program, folder)
             cache.trim()
         if not os.access(program, os.X_OK):
-            raise OSError(f"no program may be run in {program.parents[1]}")
+            raise OSError(f"running programs is not allowed in {program.parents[1]}")
         flags, printed = msgspec.json.decode(note)
         warnings, slips = (
             find(printed, self._sources.modules) for find in (warnings_in, likely_typos_in)

@@ -115,9 +115,9 @@ class CppCode(NodeCode):
         """
         if self._takes_members() == [[False]]:
             raise ScenarioError(
-                f"{self.name} cannot play on a built-in membership, which needs the template's "
-                "`addr`, `inGroup` and `memberList` in `Member`; restore them, or play it with "
-                "its own MP1"
+                f"{self.name} cannot run with a built-in membership protocol, because that needs "
+                "the template's fields `addr`, `inGroup` and `memberList` in `Member`; restore "
+                "these fields, or run the solution with its own MP1"
             )
 
     def built(self) -> Built:

@@ -78,7 +78,7 @@ def compiler_commands() -> list[list[str]]:
 
 def find_compiler() -> Compiler:
     """Return the first C++ compiler that can be run. Raises `ScenarioError` if there is none."""
-    if refusal := missing_posix("a folder of C++"):
+    if refusal := missing_posix("a C++ folder"):
         raise ScenarioError(refusal)
     return _compiler(os.environ.get("CXX", ""), os.environ.get("PATH", ""))
 
@@ -93,9 +93,11 @@ def _compiler(named: str, _path: str) -> Compiler:
             ).stderr  # fmt: skip
             return Compiler(command, version)
     if named.strip():
-        raise ScenarioError(f"CXX names {named}, which cannot be run; set it to g++ or clang++")
+        raise ScenarioError(
+            f"CXX is set to {named}, which cannot be run; set CXX to g++ or clang++"
+        )
     advice = TOOLCHAIN.to_install
-    raise ScenarioError(f"a folder of C++ needs a compiler, and there is none; {advice}")
+    raise ScenarioError(f"a C++ folder needs a compiler, but no compiler was found; {advice}")
 
 
 def tool_environment(temporary: Path | None = None) -> dict[str, str]:

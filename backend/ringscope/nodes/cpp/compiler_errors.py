@@ -113,9 +113,11 @@ def _outdated_log_errors(glue_output: str, sources: NodeSources) -> list[Diagnos
     if not (where := declared or _find_mention("Log::Log", sources, r"class\s+{}\s*\{{")):
         return []
     text = (
-        f"This Log {'has other arguments for' if declared else 'lacks'} {function}, unlike that of "
-        "today's MP2, whose lines the course's graders read. Copy Log.h and Log.cpp from today's "
-        "MP2 template, and call its functions with address, isCoordinator, transID and key."
+        "This Log class differs from the current MP2 template: it "
+        f"{'has different arguments for' if declared else 'lacks'} {function}. The course's "
+        "graders read the lines that the template's Log writes. Copy Log.h and Log.cpp from the "
+        "current MP2 template, and call the log functions with address, isCoordinator, transID "
+        "and key."
     )
     return [Diagnostic(*where, "error", text)]
 
@@ -142,10 +144,10 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", missing[2] or missing[4])
         if _REPLACED_CLASS.match(symbol):
             return None, _changed_framework_message(name, f"it adds {symbol}")
-        near, mistake = missing[1] or "", "is declared, but defined nowhere; write its body"
+        near, mistake = missing[1] or "", "is declared, but never defined; write its body"
     elif twice := _TWICE.search(printed):
         symbol = re.sub(r"\[abi:\w+\]|\(.*", "", twice[2]).removeprefix("_")
-        near, mistake = twice[1], "is defined in two files; define it in one .cpp only"
+        near, mistake = twice[1], "is defined in two files; define it in only one .cpp file"
     else:
         return None, f"{name} cannot be built: {_quote(printed)}"
     files = {basename(path): path for path in sources.modules}
@@ -156,8 +158,8 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
 
 def _changed_framework_message(name: str, sign: str) -> str:
     return (
-        f"{name} has changed the course's framework ({_quote(sign)}), so its peers cannot be "
-        "run live; `ringscope grade-program` grades it with its own Application.cpp"
+        f"{name} has changed the course's framework ({_quote(sign)}), so its peers cannot be run "
+        "live; use `ringscope grade-program` to grade the solution with its own Application.cpp"
     )
 
 

@@ -19,13 +19,15 @@ WARNING_FLAGS = (
     ("clang", 0, "-Wreturn-stack-address"),
 )
 _WARNING = re.compile(r"^(.+?):(\d+):(?:\d+:)? warning: (.*)\[-W([\w-]+)=?\]$", re.MULTILINE)
-_LOCAL = "returns the address of a local variable, which is gone by then"
-_POINTER = "takes the size of a pointer, and not of what it points to"
+_LOCAL = "returns the address of a local variable, which no longer exists after the return"
+_POINTER = "takes the size of a pointer, not the size of the data that it points to"
 #: Messages for code that may work here but fail elsewhere, by the compiler's name for the warning.
 #: These warnings are always shown.
 _HAZARDS = {
-    "return-type": "ends a function without `return`; built by `make` with g++ 13 or clang, the "
-    "program crashes here",
+    "return-type": (
+        "ends a function without `return`; if `make` builds the program with g++ 13 or clang, it "
+        "crashes here"
+    ),
     "uninitialized": "uses a variable that was never set",
     "return-local-addr": _LOCAL,
     "return-stack-address": _LOCAL,
@@ -34,15 +36,20 @@ _HAZARDS = {
 #: Messages for likely typing mistakes. The code may be intentional, so these warnings are shown
 #: only if points are lost.
 _LIKELY_TYPOS = {
-    "parentheses": "assigns with `=` in a condition, where `==` would compare",
-    "empty-body": "has a `;` right after its condition, so what follows runs in any case",
+    "parentheses": "assigns with `=` in a condition; to compare, use `==`",
+    "empty-body": (
+        "has a `;` right after its condition, so the code that follows runs whether the condition "
+        "is true or not"
+    ),
     "unused-value": "computes a value, and does nothing with it",
-    "unused-comparison": "compares with `==`, where `=` would assign",
+    "unused-comparison": "compares with `==`; to assign, use `=`",
     "sizeof-pointer-div": _POINTER,
     "sizeof-array-argument": _POINTER,
     "tautological-compare": "has a comparison whose result is always the same",
-    "array-compare": "compares the addresses of two arrays, and not what is in them",
-    "implicit-fallthrough": "is where one `case` runs on into the next, for lack of a `break`",
+    "array-compare": "compares the addresses of two arrays, not their contents",
+    "implicit-fallthrough": (
+        "is where one `case` continues into the next, because there is no `break`"
+    ),
 }
 
 
@@ -71,7 +78,9 @@ def suspects(warnings: Sequence[Diagnostic], texts: Mapping[str, str]) -> list[D
     template itself has such functions. `texts` has the source files by path.
     """
     return [
-        warning._replace(text="This line ends a function without `return`, and its result is used.")
+        warning._replace(
+            text="This line ends a function without `return`, but the function's result is used."
+        )
         if warning.kind == "return-type"
         else warning
         for warning in sorted(warnings)

@@ -50,7 +50,9 @@ def read_solution(path: Path, looked_at: set[Path], more: Sequence[str] = ()) ->
         if name not in texts:
             looked_at.update((path / name, (path / name).parent) if path.is_dir() else ())
             if (bytes_left := bytes_left - files[name].size) < 0:
-                raise ScenarioError(f"{path}: its sources have more than {MAX_BYTES:,} bytes")
+                raise ScenarioError(
+                    f"{path}: the source files are larger than the limit of {MAX_BYTES:,} bytes"
+                )
             texts[name] = _text(files[name], path / name)
         return texts[name]
 
@@ -94,7 +96,7 @@ def _check_includes(path: Path, texts: Mapping[str, str]) -> None:
     if missing_nodes or any(FRAMEWORK.fullmatch(splitext(name)[0]) for name in missing):
         lacking = join_words([*missing_nodes, "the course's framework"])
         raise ScenarioError(
-            f"{path}: has only {join_words(names)}; add {lacking}, or name the assignment's whole "
+            f"{path}: has only {join_words(names)}; add {lacking}, or pass the assignment's whole "
             "folder"
         )
 
@@ -161,18 +163,18 @@ def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
     if len(detectors) > 1 or len(stores) > 1:
         first, second, *_ = max(detectors, stores, key=len)
         raise ScenarioError(
-            f"{path}: has several solutions, such as {first} and {second}; name the folder of "
-            "one, or use `ringscope grade-program` for a class"
+            f"{path}: has several solutions, such as {first} and {second}; pass the folder of one "
+            "solution, or use `ringscope grade-program` to grade a whole class"
         )
     if found := stores or detectors:
         return next(filter(files.__contains__, (join(found[0], name) for name in CPP_FILES)))
     if any(name.endswith(".c") for name in files):
         raise ScenarioError(
-            f"{path}: is written for the course's old framework in C, which cannot run live; "
-            "`ringscope grade-program` grades it"
+            f"{path}: is written for the course's old C framework, which cannot run live; use "
+            "`ringscope grade-program` to grade it"
         )
     raise ScenarioError(
-        f"{path}: has no {CPP_MAIN}; name the folder with your C++ files, or use `ringscope "
+        f"{path}: has no {CPP_MAIN}; pass the folder with your C++ files, or use `ringscope "
         "grade-log` for logs"
     )
 

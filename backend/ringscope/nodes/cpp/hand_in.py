@@ -98,7 +98,7 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
     needed = {file for path in submitted for file in included(path, texts, texts.__getitem__)}
     for path in sorted(needed.union(units_of(sources)) - {*submitted}):
         if not is_framework_file(path):
-            text = f"This file is not handed in: {_SUBMITS}. Move its code into them."
+            text = f"This file is not submitted: {_SUBMITS}. Move its code into those files."
             yield Diagnostic(path, 1, "hand-in", text)
     code = {path: without_comments(text) for path, text in submitted.items()}
     submitted_names = {name for text in code.values() for name in _declared(text)}
@@ -110,8 +110,8 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
                 if found := re.search(use, text):
                     yield Diagnostic(
                         path, text.count("\n", 0, found.end()) + 1, "hand-in",
-                        f"{name} is declared in your {basename(header)}, and probably not in the "
-                        f"course's; {_SUBMITS}. Declare it in them.",
+                        f"{name} is declared in your {basename(header)}, but probably not in the "
+                        f"course's version. Declare it in a file that is submitted: {_SUBMITS}.",
                     )  # fmt: skip
                     break
 
@@ -129,8 +129,8 @@ def lost_changes(sources: NodeSources) -> Iterator[Diagnostic]:
             if _checksum(code) not in _CHECKSUMS:
                 yield Diagnostic(
                     path, line, "hand-in",
-                    f"{name} is not as in the editions of the course that Ringscope knows. If you "
-                    f"have changed or added it, that is lost: {_SUBMITS}.",
+                    f"{name} does not match any version of the course's code that Ringscope knows. "
+                    f"If you changed or added it, your change will be lost: {_SUBMITS}.",
                 )  # fmt: skip
 
 

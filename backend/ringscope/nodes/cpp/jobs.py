@@ -76,4 +76,4 @@ def _output_of(process: "subprocess.Popen[bytes]") -> str:
     try:
         return process.communicate(timeout=MAX_SECONDS)[0].decode(errors="replace")
     except subprocess.TimeoutExpired:
-        raise CompilerError(f"the compiler has not finished within {MAX_SECONDS} seconds") from None
+        raise CompilerError(f"the compiler did not finish within {MAX_SECONDS} seconds") from None

@@ -5,14 +5,16 @@ import signal
 
 #: These signals come from outside, and are never caused by a bug in the program.
 _FROM_OUTSIDE = ("SIGKILL", "SIGTERM", "SIGHUP", "SIGINT")
-NO_ROOM = "it found no room on the disk"
-KILLED = "it was killed from outside, as when memory is short"
+NO_ROOM = "the disk was full"
+KILLED = "it was killed from outside, which can happen when memory is low"
 #: For each reason, a pattern that matches the error messages of compilers, make and shells.
 _SYMPTOMS = {
     NO_ROOM: "No space left on device|Disk quota exceeded|Disc quota exceeded",
     KILLED: r"(Killed|Terminated) signal terminated|(\]|command:|error:) (Killed|Terminated)\b",
     "it could not start a process": "Cannot fork|Resource temporarily unavailable",
-    "the machine had no file to spare": "Too many open files in system|Input/output error",
+    "the machine had too many open files or an input/output error": (
+        "Too many open files in system|Input/output error"
+    ),
 }
 
 

@@ -137,11 +137,15 @@ class Process:
         # On a timeout, the process is alive but sent an invalid reply.
         with suppress(subprocess.TimeoutExpired):
             code = self._processes[0].wait(1)
-            if why := "it got too little memory" if code == _NO_MEMORY else fault_of_machine(code):
+            if (
+                why := "it did not get enough memory"
+                if code == _NO_MEMORY
+                else fault_of_machine(code)
+            ):
                 self.close()
                 raise ScenarioError(
-                    f"the process of all peers has ended, and not by their code: {why}; play the "
-                    "run again"
+                    "the process that runs all peers has ended, but the peers' code is not the "
+                    f"cause: {why}; start the run again"
                 )
 
     def _read(self) -> bytes:
@@ -174,8 +178,8 @@ def ask(program: Path, calls: Sequence[Call], options: int = 0) -> list[list[int
 
 def _not_started(error: OSError) -> ScenarioError:
     return ScenarioError(
-        f"this machine cannot start the peers now: {error.strerror}; try again, make room, or name "
-        "another folder in TMPDIR"
+        f"this machine cannot start the peers now: {error.strerror}; try again, free some disk "
+        "space, or set TMPDIR to another folder"
     )
 
 

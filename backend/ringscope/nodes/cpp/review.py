@@ -46,14 +46,20 @@ class Review(NamedTuple):
         """Messages on why the solution may not build, or may behave differently, once handed in."""
         return [
             *(
-                f"It plays here, but `make` fails, so it would earn 0. {issue}"
+                f"Your code runs in Ringscope, but `make` fails, so it would earn 0 points. {issue}"
                 for issue in self.errors
             ),
             *(
-                f"It plays here, but may not build when handed in. {issue}"
+                f"Your code runs in Ringscope, but may not build after you submit it. {issue}"
                 for issue in self.hand_in
             ),
-            *(f"It plays here, but may differ when handed in. {issue}" for issue in self.changes),
+            *(
+                (
+                    "Your code runs in Ringscope, but may behave differently after you submit it. "
+                    f"{issue}"
+                )
+                for issue in self.changes
+            ),
         ]
 
 
@@ -62,10 +68,16 @@ def review(sources: NodeSources, built: Built) -> Review:
     errors, hand_in = _errors(sources), [*lost_parts(sources)]
     if errors and not _errors(sources, has_stdint=True):
         # The verdict must not depend on the library of this machine.
-        advice = "`make` fails here, since only older libraries include <stdint.h> unasked."
+        advice = (
+            "`make` fails on this machine, because only older libraries include <stdint.h> "
+            "automatically."
+        )
         errors, hand_in = [], [*hand_in, *_as_hand_in(errors, advice)]
     elif not errors and (handed_in := with_course_includes(sources)) != sources:
-        advice = "It needs an #include that you have added to the course's files; add it to yours."
+        advice = (
+            "This code needs an #include that you added to the course's files; add the #include "
+            "to your own files."
+        )
         hand_in += _as_hand_in(_errors(handed_in), advice)
     errors += _unbuilt_store(sources)
     suspected = suspects([*built.warnings, *built.slips], sources.modules)
@@ -85,7 +97,10 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
     has_store = CPP_STORE in map(basename, units_of(sources))
     for path, text in sources.modules.items():
         if has_store and basename(path) in BUILD_FILES and is_for_mp1(text):
-            advice = f"This file does not build {CPP_STORE}; take that of the MP2 template."
+            advice = (
+                f"This file does not build {CPP_STORE}; replace it with the one from the MP2 "
+                "template."
+            )
             yield Diagnostic(path, 1, "error", advice)
 
 

@@ -28,7 +28,10 @@ def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | Non
     where = f"{code.file_name(first.file)}:{first.line}"
     if first.clock:
         return f"{where}: {first.clock} reads the real clock{also}; count ticks with self.now"
-    return f"{where}: this line draws randomness that no seed repeats{also}; use self.random"
+    return (
+        f"{where}: this line uses randomness that does not come from the run's seed{also}; use "
+        "self.random"
+    )
 
 
 def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | None) -> str:
@@ -43,7 +46,8 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
     name = f"{label.name} (from {defined})" if defined not in ("", where) else label.name
     return (
         f"{where}: {'this line' if change else 'the node'} changes {name}, which all peers share; "
-        "keep state in attributes that start sets on self, and tell other peers by messages"
+        "keep state in attributes of self that you set in start, and send messages to inform "
+        "other peers"
     )
 
 
@@ -53,7 +57,10 @@ def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> It
     for mutable in changed:
         name = mutable.label_of_change(code.shared.initial[mutable]).name
         if name.startswith(classes) and not hasattr(mutable.holder, "cache_info"):
-            yield f"{code.name}: {name} changes, and all peers and runs share it; set it in start"
+            yield (
+                f"{code.name}: {name} changes during a run, but all peers and runs share it; set "
+                "it in the method start instead"
+            )
 
 
 def _only_prints(code: NodeCode, call: OutsideCall) -> bool:

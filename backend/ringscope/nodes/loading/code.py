@@ -128,8 +128,8 @@ class NodeCode:
         self.invariants, self.eventualities = claims.invariants, claims.eventualities
         self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
         notes += (
-            f"{self.name}: the function {helper} is not checked, because other code of the class "
-            "calls it; move the shared part into a function with another name"
+            f"{self.name}: the function {helper} is not checked, because other code in the class "
+            "calls it; move the shared code into a function with another name"
             for helper in claims.helpers
         )
         notes += (f"{self.name}: t{fix[1:-1]}" for fix in claims.flawed.values())
@@ -182,7 +182,7 @@ class NodeCode:
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
         elif self._mentions.has_name("RingLayout") or RingLayout in map(type, variables.values()):
             notes.append(
-                f"{self.name}: its RingLayout declares nothing there; write ring = "
+                f"{self.name}: the RingLayout object has no effect where it is; write ring = "
                 "rs.RingLayout(...) in the class, outside its methods"
             )
 
@@ -330,7 +330,8 @@ class NodeCode:
             is_method = isfunction(member) or (isinstance(member, property) and name != "members")
             if is_method and name in Node.__slots__:
                 raise ScenarioError(
-                    f"{self.name}: Ringscope sets self.{name}; rename the method {name}"
+                    f"{self.name}: Ringscope sets self.{name}, so a method cannot have this name; "
+                    f"rename the method {name}"
                 )
             if not (isfunction(member) and self.is_handler(name)):
                 continue
@@ -341,7 +342,9 @@ class NodeCode:
                 )
             if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
                 raise ScenarioError.in_code(
-                    where, f"{name} takes messages, and has no sender; did you mean {name[3:]}?"
+                    where,
+                    f"{name} would be a message handler, but it has no sender parameter; did "
+                    f"you mean {name[3:]}?",
                 )
 
 
@@ -439,8 +442,8 @@ def _execute(
     ]
     if not nodes:
         raise ScenarioError(
-            f"{sources.main}: has no class derived from ringscope.Node; `ringscope new store` "
-            "writes one"
+            f"{sources.main}: has no class derived from ringscope.Node; run `ringscope new store` "
+            "to create an example"
         )
     cls, make = nodes[-1], _code_class(nodes[-1])
     if folder:
@@ -460,7 +463,9 @@ def from_class(cls: type) -> NodeCode:
     `ScenarioError` if `cls` is not a subclass of `Node`.
     """
     if not issubclass(cls, Node):
-        raise ScenarioError(f"{cls.__name__} is no node; write class {cls.__name__}(rs.Node)")
+        raise ScenarioError(
+            f"{cls.__name__} is not a node class; write class {cls.__name__}(rs.Node)"
+        )
     frozen, fingerprint, enclosed = freeze(cls)
     reference = reference_of(cls.__name__, fingerprint)
     # The ids of stored runs do not cover functions in closures. Include these in the digest only if
@@ -483,7 +488,9 @@ def _scenario(where: str, *owners: object) -> str | None:
         )
     if isinstance(text, str):
         return text
-    raise ScenarioError(f'{where}: SCENARIO must be the text of a .conf, such as "MAX_NNB: 5"')
+    raise ScenarioError(
+        f'{where}: SCENARIO must be a string with the text of a .conf file, such as "MAX_NNB: 5"'
+    )
 
 
 def _from_pickle(

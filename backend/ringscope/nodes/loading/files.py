@@ -107,14 +107,14 @@ def find_node(reference: str) -> NodeCode:
     found = _REFERENCE.fullmatch(reference)
     if found is None:
         raise ScenarioError(
-            f"NODE must be a name such as raft, found {reference[:60]!r}; a scenario cannot name "
-            "a file, so give that with --node"
+            f"NODE must be a name such as raft, found {reference[:60]!r}; a scenario cannot refer "
+            "to a file, so pass the file with --node"
         )
     name, digest = found.groups()
     if (only := os.environ.get(_ONLY_FOLDER)) and not Path(only, f"{name}.py").is_file():
         raise ScenarioError(
-            f"this server is public, and offers no node {name}; its operator can name it after "
-            "`ringscope serve`, or its folder with --nodes"
+            f"this public server does not offer the node {name}; the server's operator can pass "
+            "the node's file to `ringscope serve`, or its folder with --nodes"
         )
     if reference in LOADED:
         return LOADED[reference]
@@ -132,8 +132,8 @@ def find_node(reference: str) -> NodeCode:
                     if _may_have_other_files(path) and load_node(path).reference == reference:
                         return LOADED[reference]
     raise ScenarioError(
-        f"the code of the node {reference} is not here, and a scenario never contains code; name "
-        f"its file or its folder of C++: add `--node {name}.py` to the command, or start the "
+        f"the code of the node {reference} was not found, and a scenario never contains code. "
+        f"Pass the node's file or C++ folder: add `--node {name}.py` to the command, or start the "
         f"server with `ringscope serve {name}.py`"
     )
 
@@ -183,4 +183,4 @@ def write_source(path: Path, source: str) -> None:
         draft.write_text(source, encoding=encoding, newline="\n")
         move_over(draft, path)
     except OSError as error:
-        raise ScenarioError(f"{path.name}: cannot be kept ({error.strerror})") from error
+        raise ScenarioError(f"{path.name}: cannot be saved ({error.strerror})") from error

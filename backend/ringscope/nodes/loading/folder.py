@@ -77,12 +77,12 @@ class NodeFolder:
             sizes = {
                 path: len(content) for path, content in {**sources.modules, **sources.data}.items()
             }
-            fix = "make that smaller"
+            fix = "make that file smaller"
             if self._folders:
-                fix = "name smaller folders, and install large libraries with pip instead"
+                fix = "use smaller folders, and install large libraries with pip instead"
             raise ScenarioError(
-                f"{self._path}: takes more than {self._max_bytes:,} bytes with its other files, of "
-                f"which {max(sizes, key=sizes.__getitem__)} is the largest; {fix}"
+                f"{self._path}: the node's files together are larger than {self._max_bytes:,} "
+                f"bytes, and the largest is {max(sizes, key=sizes.__getitem__)}; {fix}"
             )
         return sources
 
@@ -184,8 +184,8 @@ class NodeFolder:
             content = self._data.get(path.as_posix(), b"")
             if usual != "utf-8" and not content.isascii():
                 sentence = (
-                    f"{path.name}: is opened without an encoding, and this system reads it as "
-                    f'{usual}; add encoding="utf-8", or the one in which it was saved'
+                    f"{path.name}: is opened without an encoding, so this system reads it as "
+                    f'{usual}; add encoding="utf-8", or the encoding in which the file was saved'
                 )
                 yield sentence, _is_utf8(content)
 

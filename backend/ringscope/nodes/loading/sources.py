@@ -52,7 +52,7 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
                 return found
         except msgspec.DecodeError:
             pass
-        raise ScenarioError(f"{file}: this copy of a node is damaged; name the original file")
+        raise ScenarioError(f"{file}: this copy of a node is damaged; use the original file")
 
     @property
     def is_one_file(self) -> bool:

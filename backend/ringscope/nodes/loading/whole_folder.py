@@ -56,7 +56,7 @@ def _paths(top: Path) -> Iterator[Path]:
         folders[:] = sorted(name for name in folders if not _is_foreign(Path(parent, name)))
         names = sorted(name for name in files if _is_plain(name) and not name.endswith(_OUTPUT))
         if (count := count + 1 + len(names)) > MAX_FILES:
-            raise ScenarioError(f"{top}: has more than {MAX_FILES:,} files; name a smaller folder")
+            raise ScenarioError(f"{top}: has more than {MAX_FILES:,} files; use a smaller folder")
         yield Path(parent)
         yield from filter(Path.is_file, (Path(parent, name) for name in names))
 

@@ -69,12 +69,18 @@ class ProgramCode(NodeCode):
     ) -> None:
         if sources is None:
             name = cls.__name__
-            raise ScenarioError(f"{name}: a Program has to be in a file of its own; name that file")
+            raise ScenarioError(
+                f"{name}: a Program class must be in its own file; pass that file instead of the "
+                "class"
+            )
         check_system(sources.main)
         self.files, self.class_name = sources, cls.__name__
         self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))
         if not all(name in sources.folders for name in settings.folders):
-            raise ScenarioError(f"{sources.main}: this copy lacks its program; name the original")
+            raise ScenarioError(
+                f"{sources.main}: this copy does not include the program's files; use the "
+                "original file"
+            )
         super().__init__(reference, _with_clients(cls), sources, scenario)
         del LOADED[reference]  # It is registered again once the trial has succeeded.
         self._check_operations(declared)
@@ -116,7 +122,7 @@ class ProgramCode(NodeCode):
     def _check_operations(self, declared: dict[str, Any]) -> None:
         for kind in self.operations:
             if not isinstance(self.workload, DeclaredWorkload):
-                fix = 'name the workload that it belongs to, as in workload = "lin-kv"'
+                fix = 'specify the workload that this method belongs to, as in workload = "lin-kv"'
                 raise ScenarioError(f"{self.files.main}: the class has a method {kind}; {fix}")
             names = ["self", *self.workload.parameters(kind)]
             try:
@@ -227,50 +233,65 @@ class ProgramCode(NodeCode):
             yield op.kind, [*key, *workload.arguments(op.kind, op.words)]
 
     def _why_unjudged(self, declared: dict[str, Any]) -> str:
-        pace, how = self.pace, "name it in member_list, or return members from a method view"
+        pace, how = (
+            self.pace,
+            (
+                "set member_list to the name of the list's variable, or return members from the "
+                "method view"
+            ),
+        )
         if self.settings.detects_within:
             self.mistake = f"{self.files.main}: detects_within needs a member list; {how}"
         has_other_job = self.operations or self.invariants or self.eventualities
         is_detector = declared.get("keeps_members", pace.member_list or not has_other_job)
         if not is_detector or self.cls.properties is not None:
             return ""
-        other = "If the program is no failure detector, write keeps_members = False."
+        other = "If the program is not a failure detector, write keeps_members = False."
         if not pace.member_list:
-            return f"No member list was found, so none is judged; {how}. {other}"
-        lacks = "never had all peers" if pace.settled is None else "kept a crashed peer"
+            return f"No member list was found, so member lists are not checked; {how}. {other}"
+        lacks = (
+            "never contained all peers" if pace.settled is None else "did not drop a crashed peer"
+        )
         return (
-            f"The variable {pace.member_list} {lacks} in a trial, and is not judged; if that is "
-            f'the member list, write member_list = "{pace.member_list}". {other}'
+            f"The variable {pace.member_list} {lacks} in a trial run, so it is not checked. If "
+            f'this variable is the member list, write member_list = "{pace.member_list}". {other}'
         )
 
     def _trial_notes(self) -> Iterator[str]:
         name, pace = self.name, self.pace
         if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
-            yield f"{name}: its timeouts need a quick network, so a tick is {SHORT_TICK} ms"
+            yield (
+                f"{name}: the program's timeouts need a fast network, so a tick is {SHORT_TICK} ms"
+            )
         if self.settings.member_list and not pace.member_list:
             if pace.refusal:  # More likely, the program hit a limit of Ringscope and hid the error.
                 raise ScenarioError(pace.refusal)
             raise ScenarioError(
-                f"{self.files.main}: no variable {self.settings.member_list} ever names a peer by "
-                "host, address or port; check member_list, or return members from a method view"
+                f"{self.files.main}: no variable called {self.settings.member_list} ever contains "
+                "a peer's host, address or port; check the setting member_list, or return "
+                "members from the method view"
             )
         if self.unjudged:
             yield f"{name}: {self.unjudged[0].lower()}{self.unjudged[1:-1]}"
         elif pace.needs_kill:
             assumed = replace(self.assumptions, power_cuts=False)
             yield (
-                f"{name}: in a trial it noticed a killed peer, but none that lost power; if it is "
-                f"meant only for that, crash peers with KILL, and write assumes = {assumed!r}"
+                f"{name}: in a trial run, the program noticed a killed peer, but not a peer that "
+                "lost power. If it only has to notice killed peers, crash peers with KILL, and "
+                f"write assumes = {assumed!r}"
             )
         elif self.judges_lists and pace.settled and not (pace.detected or self.detects_within):
             yield (
-                f"{name}: its list kept a crashed peer in a trial; state the seconds that it may "
-                "take, as in detects_within = 5, 10"
+                f"{name}: in a trial run, a crashed peer stayed in the member list; specify how "
+                "many seconds its removal may take, as in detects_within = 5, 10"
             )
         if pace.error:
-            yield f"{name}: in a trial, clients got no answers after a thread died at {pace.error}"
+            yield (
+                f"{name}: in a trial run, clients got no answers after a thread died at "
+                f"{pace.error}"
+            )
         if self.operations and pace.settled is None:
-            yield f"{name}: some peer never answers clients, so progress is not judged"
+            yield f"{name}: at least one peer never answers clients, so progress is not checked"
 
     def _default_scenario(self) -> str:
         """Return a scenario's text, with client operations and a crash if the program fits them."""

@@ -56,7 +56,7 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     modules = {path: text for path, text in modules.items() if "import ringscope" not in text}
     if not modules:
         raise ScenarioError(
-            f"{folder}: has no file of Python; only such a program can be the peers"
+            f"{folder}: has no Python file; only a Python program can run as the peers"
         )
     main = max(modules, key=lambda path: _score(path, modules))
     source = "\n".join(modules[file] for file in _reached(main, modules))
@@ -67,7 +67,9 @@ def guess_class(folder: Path, named: str) -> tuple[str, list[Guess]]:
     if re.search(r"(?i)introducer\w*\.r?split\(':'", source):
         known["introducer"] = "{host}:{port}"
     arguments = [*_arguments(modules[main], known)]
-    reason = "the likeliest main file" + (", and its arguments by their names" if arguments else "")
+    reason = "the most likely main file" + (
+        ", with arguments guessed from their names" if arguments else ""
+    )
     guesses = [Guess("command", json.dumps(" ".join([main, *arguments])), reason), *addresses]
     guesses += _commands(source) if re.search(r"input\(|stdin", source) else ()
     name = "".join(map(str.capitalize, re.findall("[A-Za-z][A-Za-z0-9]*", folder.name))) or "Mine"
@@ -110,7 +112,7 @@ def _commands(source: str) -> Iterator[Guess]:
     for name, word in (("types", "join"), ("leaves", "leave")):
         for typed in (word, *re.findall(rf"(?i)(\d)[.):] ?{word}", source)):
             if re.search(rf"(?:[=!]=|case|in [(\[]|startswith\() ?['\"]{typed}['\"]", source):
-                yield Guess(name, f'"{typed}"', "it reads such a command")
+                yield Guess(name, f'"{typed}"', "the program reads this command")
                 break
 
 
@@ -153,19 +155,21 @@ def _hosts(text: str) -> str:
 
 def _guess_addresses(text: str) -> Iterator[Guess]:
     if hosts := _hosts(text):
-        yield Guess("hosts", hosts, "it names such hosts")
+        yield Guess("hosts", hosts, "the program mentions host names like these")
     if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:
         net, _, last = ips[-1].rpartition(".")
         more = [f"{net}.{(int(last) + n) % 254 + 1}" for n in range(20)] if len(ips) < 3 else []
         reason = (
-            "it names these addresses" if not more else f"it names {ips[0]}; others are made up"
+            "the program mentions these addresses"
+            if not more
+            else f"the program mentions {ips[0]}; other addresses are invented"
         )
         yield Guess("ips", json.dumps([*dict.fromkeys([*ips, *more])][:10]), reason)
     if not (hosts or ips) and re.search(r"localhost|127\.0\.0\.1", text):
         ports = [*dict.fromkeys(map(int, _LOCAL_PORT.findall(text)))][:10]
         first = ports[0] if ports else 5001
         value = str(ports) if len(ports) > 2 else f"range({first}, {first + 5})"
-        yield Guess("ports", value, "it names localhost, and no other host")
+        yield Guess("ports", value, "the program mentions localhost, and no other host")
 
 
 def _arguments(text: str, known: Mapping[str, str]) -> Iterator[str]:

@@ -28,8 +28,8 @@ Step: TypeAlias = tuple[str, int, list[str], list[tuple[Any, ...]]]
 KILL: tuple[int, str, list[Any]] = 0, "kill", []
 
 REPEAT_ADVICE = (
-    "let it not depend on id(), on paths or times of files, on the order of a set of a library's "
-    "objects, or on a library in C with a clock or chance of its own"
+    "make sure that the program does not depend on id(), on file paths or file times, on the "
+    "order of library objects in a set, or on a C library with its own clock or randomness"
 )
 #: If peers start one by one: the seconds until the second peer starts, and between later peers.
 _HEAD_START, _STAGGER = 1.0, 0.2
@@ -100,8 +100,8 @@ class Incarnation:
         settings, files = version.settings, version.files
         if birth.size > len(settings.hosts):
             raise ScenarioError(
-                f"{files.main}: it has addresses for {len(settings.hosts)} peers, and the run has "
-                f"{birth.size}; lower MAX_NNB, or name more"
+                f"{files.main}: the class has addresses for {len(settings.hosts)} peers, but the "
+                f"run has {birth.size}; lower MAX_NNB, or add more addresses"
             )
         top = f"{files.folders[settings.folders[0]]}/".removeprefix("./")
         self._setup = {
@@ -205,9 +205,9 @@ class Incarnation:
                 (f"sends at {rec[3]}" for rec in pair if rec[0] == "sent" and rec[3]), "does"
             )
             raise ScenarioError(
-                f"{self._version.files.main}: the program does not play the same run twice: what "
-                f"peer {self._peer} {verb} after {request[0] * self._setup['tick_ms'] / 1000:g} s "
-                f"differs; {REPEAT_ADVICE}"
+                f"{self._version.files.main}: the program behaves differently when the same run "
+                f"is repeated: after {request[0] * self._setup['tick_ms'] / 1000:g} s, there is a "
+                f"difference in what peer {self._peer} {verb}; {REPEAT_ADVICE}"
             )
 
 

@@ -124,7 +124,7 @@ class Machine:
                     )  # fmt: skip
             except OSError as error:
                 ours.close()
-                reason = f"{python} cannot be started ({error.strerror}); check python"
+                reason = f"{python} cannot be started ({error.strerror}); check the setting python"
                 raise ScenarioError(f"{self._file}: {reason}") from None
         return self._templates[seed]
 
@@ -136,10 +136,13 @@ class Machine:
         with suppress(subprocess.TimeoutExpired):
             if template.wait(1) == 3:
                 python = self._settings.python
-                return f"{self._file}: {python} must be Python 3.11 or later, and have greenlet"
+                return (
+                    f"{self._file}: {python} must be Python 3.11 or later, with the package "
+                    "greenlet installed"
+                )
         return (
-            f"{self._file}: the process of a peer has died or hangs; does the program use a "
-            "library in C that waits or has threads of its own?"
+            f"{self._file}: a peer's process has died or is stuck; does the program use a C "
+            "library that blocks or starts its own threads?"
         )
 
 

@@ -77,11 +77,16 @@ def _settings(members: Mapping[str, Any]) -> Settings:
     _expect(_is_path(python := members.get("python", sys.executable)), "python", '"python3.12"')
     ports = _ports(members.get("ports", ()))
     hosts, ips = _by_peer(members, "hosts", "vm{n}"), _by_peer(members, "ips", "10.0.0.{n}")
-    _expect(all(map(_ADDRESS.fullmatch, ips)), "ips", '"10.0.0.{n}"; for localhost, write ports')
+    _expect(
+        all(map(_ADDRESS.fullmatch, ips)),
+        "ips",
+        '"10.0.0.{n}"; for localhost, use the setting ports instead',
+    )
     if ports:
         if "hosts" in members or "ips" in members:
             raise ValueError(
-                "peers with ports share localhost; remove either ports or hosts and ips"
+                "with the setting ports, all peers run on localhost; remove ports, or remove "
+                "hosts and ips"
             )
         hosts, ips = ["localhost"] * len(ports), ["127.0.0.1"] * len(ports)
     size, command = min(len(hosts), len(ips), MAX_PEERS), members["command"]
@@ -117,7 +122,10 @@ def _check_names(members: Mapping[str, Any]) -> None:
         raise ValueError('the class has no command; write for example command = "server.py {ip}"')
     for name in ("start", "tick", "__init__"):
         if name in members:
-            raise ValueError(f"a Program has no handler {name}; to act before it, write prepare")
+            raise ValueError(
+                f"a Program cannot have the handler {name}; to run code before the program "
+                "starts, define the method prepare"
+            )
 
 
 def _bounds(members: Mapping[str, Any]) -> tuple[float, float] | None:
@@ -125,7 +133,10 @@ def _bounds(members: Mapping[str, Any]) -> tuple[float, float] | None:
         return None
     pair = given if isinstance(given, list | tuple) else (given, given)
     are_numbers = len(pair) == 2 and all(type(bound) in (int, float) for bound in pair)
-    example = "5, 10 for the seconds until the first list, and until all (at most 600)"
+    example = (
+        "5, 10 (the seconds until the first member list drops a crashed peer, and until all lists "
+        "do; at most 600)"
+    )
     _expect(are_numbers and 0 < pair[0] <= pair[1] <= 600, "detects_within", example)
     if members.get("keeps_members") is False:
         raise ValueError("detects_within needs a member list; remove keeps_members = False")
@@ -138,7 +149,7 @@ def _is_path(value: object) -> bool:
 
 def _expect(is_right: object, name: str, example: str) -> None:
     if not is_right:
-        raise ValueError(f"{name} has no valid value; write for example {name} = {example}")
+        raise ValueError(f"{name} has an invalid value; write for example {name} = {example}")
 
 
 def _filled(name: str, text: Any, example: str, **values: object) -> str:
@@ -147,7 +158,9 @@ def _filled(name: str, text: Any, example: str, **values: object) -> str:
         return str(text.format(**values))
     except (LookupError, ValueError, AttributeError):
         known = ", ".join(f"{{{key}}}" for key in values)
-        raise ValueError(f"{name} may have only {known}; write other braces twice") from None
+        raise ValueError(
+            f"the only placeholders allowed in {name} are {known}; write any other brace twice"
+        ) from None
 
 
 def _by_peer(members: Mapping[str, Any], name: str, default: str) -> list[str]:
@@ -158,7 +171,8 @@ def _by_peer(members: Mapping[str, Any], name: str, default: str) -> list[str]:
     short = {item if name == "ips" else item.partition(".")[0] for item in given}
     if len(short) < len(given):
         raise ValueError(
-            f'{name} must differ from peer to peer, as in "{default}"; else write ports'
+            f'{name} must be different for each peer, as in "{default}"; if the peers share one '
+            "host, use the setting ports instead"
         )
     return [*given]
 

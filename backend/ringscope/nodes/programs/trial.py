@@ -316,18 +316,23 @@ class _Trial:
         """
         for kind, mistake in self._mistakes.items():
             if kind in self._unanswered() and not self._error:
-                raise ScenarioError(f"{mistake}; no {kind} has succeeded even without faults")
+                raise ScenarioError(
+                    f"{mistake}; no {kind} operation has succeeded, even without faults"
+                )
 
     def _check_start(self) -> None:
         file, ended = self._version.files.main, [*({*self._peers} - {*self._wakes})]
         if 2 * len(ended) > len(self._peers) and not self._kinds:
             words = " ".join(self._last_output[min(ended)].split())[-300:]
             raise ScenarioError(
-                f"{file}: the program ends before it has sent anything; check command and types. "
+                f"{file}: the program ends before it has sent anything; check the settings "
+                "command and types. "
                 + (f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing.")
             )
         if self._view_error:
-            raise ScenarioError(f"{self._view_error}; the method view has never worked")
+            raise ScenarioError(
+                f"{self._view_error}; the method view failed every time it was called"
+            )
 
     # --- ticks ----------------------------------------------------------------------------------
 

@@ -122,7 +122,11 @@ class Peer:
         except Exception as error:
             give_up_if_unsupported(error)
             where = place_of(error) or setup["file"]
-            give_up(f"{describe(error)}; that is in the class, not in the program", where)
+            give_up(
+                f"{describe(error)}; this error is in your Program class, not in the program "
+                "itself",
+                where,
+            )
         for words in helpers:
             _spawn(partial(self._run, words, ModuleType("__main__")), "main")
             wait(None, _STARTUP_SECONDS)
@@ -168,8 +172,11 @@ class Peer:
             module.__spec__, module.__package__ = spec, spec.parent if spec else None
             words[:2] = [spec.origin if spec and spec.origin else words[1]]
         if not (words and os.path.isfile(words[0]) and COMPILER.name_of(words[0])):
-            sentence = f"the command {command!r} names no file of the program's folder"
-            give_up(f"{sentence}; write what follows `python` there", self._setup["file"])
+            sentence = f"the command {command!r} does not start a file in the program's folder"
+            give_up(
+                f"{sentence}; set command to the text that you type after `python`",
+                self._setup["file"],
+            )
         sys.argv = words
         vars(module).update(__file__=os.path.abspath(words[0]), _is_own_=True)
         exec(COMPILER.code_of(words[0]), vars(module))
@@ -185,7 +192,9 @@ class Peer:
         give_up_if_unsupported(error)
         where, text = place_of(error), describe(error)
         if where.rpartition(":")[0] == self._setup["file"]:
-            give_up(f"{text}; that is in the class, not in the program", where)
+            give_up(
+                f"{text}; this error is in your Program class, not in the program itself", where
+            )
         # The call of a thread's function or of a callback may fail before any of its lines runs.
         where = where or place() or getattr(getcurrent(), "started_at", "")
         print(f"Exception in thread {thread}, at {where}: {text}", file=sys.stderr)

@@ -87,12 +87,15 @@ def _serve(new_peer: Any, alarm: Any, patience: int) -> NoReturn:
             alarm(0)
             PIPE.send(reply)
     except BaseException as error:
-        give_up(f"the virtual system has failed with {error!r}; that is a bug of Ringscope", "")
+        give_up(f"the virtual system failed with {error!r}; this is a bug in Ringscope", "")
 
 
 def _on_hang(patience: int, frame: Any) -> None:
-    sentence = f"one tick has taken {patience} real seconds here. Time passes only while a program"
-    sentence += " waits in a way that Ringscope knows, or runs a loop with `while`"
+    sentence = (
+        f"one tick took {patience} real seconds at this point. Simulated time passes only while a "
+        "program"
+    )
+    sentence += " waits in a way that Ringscope supports, or runs a `while` loop"
     give_up(sentence, place(frame))
 
 
