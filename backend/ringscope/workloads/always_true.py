@@ -162,23 +162,26 @@ class _Function:
         """Return why `test` is always true and how to fix it, or "" if we cannot show that."""
         match test if depth else None:
             case ast.Tuple(elts=items) if _has_item(items):
-                return "it is a tuple; remove the parentheses, or the comma and what follows it"
+                return (
+                    "it is a tuple; remove the parentheses, or remove the comma and everything "
+                    "after it"
+                )
             case ast.List(elts=items) | ast.Set(elts=items) if _has_item(items):
                 return "it is a collection that is not empty; remove the brackets, or use all(...)"
             case ast.Dict(keys=keys) if any(keys):
                 return f"it is a dict that is not empty; {_COMPARE}"
             case ast.Constant(value=value) if value:
-                noun = "a text" if isinstance(value, str) else "a constant"
+                noun = "a string" if isinstance(value, str) else "a constant"
                 return f"{ast.unparse(ast.Constant(value))} is {noun}; {_COMPARE}"
             case ast.JoinedStr(values=parts) if any(type(part) is ast.Constant for part in parts):
-                return f"it is a text; {_COMPARE}"
+                return f"it is a string; {_COMPARE}"
             case ast.Lambda():
                 return "it is a function that is not called; remove the lambda"
             case ast.GeneratorExp():
-                return "it is a generator; put it into all(...)"
+                return "it is a generator; wrap it in all(...)"
             case ast.ListComp(generators=[loop]) | ast.SetComp(generators=[loop]):
                 if not loop.ifs and self._is_all_nodes(loop.iter):
-                    return "it has an element for each node; put it into all(...)"
+                    return "it is a collection with one element for each node; wrap it in all(...)"
             case ast.BoolOp(op=ast.Or(), values=values) if not self._only_asserts(values[0]):
                 return next(filter(None, (self._why_true(value, depth) for value in values)), "")
             case ast.BoolOp(op=ast.And(), values=values):
@@ -187,7 +190,7 @@ class _Function:
                 return self._why_all_true([body, other], depth)
             case ast.Compare(left=left, ops=[ast.GtE()], comparators=[ast.Constant(value=0)]):
                 if self._builtin(left) == "len":
-                    return f"no length is negative; {_COMPARE}"
+                    return f"a length is never negative; {_COMPARE}"
             case ast.Call() as call:
                 return self._why_result_true(call, depth - 1)
             case ast.Name(id=name) if name in self._variables:
@@ -204,7 +207,7 @@ class _Function:
             case "bool", [value]:
                 return self._why_true(value, depth)
             case name, _ if name in _LAZY:
-                return f"{name} returns an iterator; put it into all(...)"
+                return f"{name} returns an iterator; wrap it in all(...)"
         member = self._resolve(call.func)
         helper = self._source.function(member) if _is_function(member) else None
         if not (helper and helper.function is _plain(member) and helper._ends_with_result):

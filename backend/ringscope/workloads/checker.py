@@ -109,7 +109,8 @@ class Checker:
                     reason, others = sentence, [other]
             if reason is not None and not isinstance(reason, str):
                 raise TypeError(
-                    f"it returned {reason!r}; return a sentence, or None if all is well"
+                    f"it returned {reason!r}; return a sentence that describes the mistake, or "
+                    "None if the answer is correct"
                 )
         if reason:
             return Mistake(reason, others)

@@ -72,7 +72,7 @@ class Converges(Checker):
         self._running.pop(operation, None)
         if operation.outcome == "failure":
             self.has_missed_write |= self._is_read(operation) and bool(self._writes)
-            calm = f"No fault has been in its way since tick {since}."
+            calm = f"No fault has affected this operation since tick {since}."
             return Mistake(calm) if is_calm else None
         if not self._is_read(operation):
             self._add_write(operation)
@@ -127,8 +127,9 @@ class Converges(Checker):
                 f"lost {_names(old - new)}" if type(old) is type(new) is set else f"fell to {new}"
             )
             raise WorkloadError(
-                f"The workload {self._workload.name} is Convergent, so “{read.request}” may only "
-                f"grow, but it {lost}; derive it from Workload, with a method judge"
+                f"The workload {self._workload.name} is Convergent, so the result of "
+                f"“{read.request}” may only grow, but it {lost}; derive the class from Workload "
+                "instead, and give it a method judge"
             )
 
     def _write(self, model: Any, operation: Operation) -> None:
@@ -164,7 +165,7 @@ class Converges(Checker):
             return None
         if isinstance(got, set):
             return Mistake(f"No client had sent {_names(got - most)}.")
-        return Mistake(f"All that clients had sent comes to only {most}.")
+        return Mistake(f"Everything that clients had sent adds up to only {most}.")
 
     def _check_duplicates(self, read: Operation) -> Mistake | None:
         """Return a mistake if a list has an element more often than clients have sent it."""
@@ -176,7 +177,10 @@ class Converges(Checker):
         for element, times in Counter(map(_element, answer)).items():
             if times > max(1, sent[element]):
                 only = "once" if sent[element] < 2 else f"{sent[element]} times"
-                return Mistake(f"It has {_names({element})} {times} times, which was sent {only}.")
+                return Mistake(
+                    f"The answer contains {_names({element})} {times} times, but clients sent it "
+                    f"only {only}."
+                )
         return None
 
     def _check_sum(self, read: Operation, is_calm: bool) -> Mistake | None:
@@ -200,15 +204,15 @@ class Converges(Checker):
         ):
             return None
         if got < first:
-            return Mistake(f"It was {first} before any addition.")
+            return Mistake(f"The value was already {first} before any addition.")
         if got == int(got) and is_sum_of_some(int(got) - least, others):
             return None
         amounts = join_words(sorted(filter(None, others.elements())), 2 * _MAX_LISTED)
         if not due:
-            return Mistake(f"No choice among the additions of {amounts} comes to that.")
+            return Mistake(f"No combination of the additions ({amounts}) gives this value.")
         return Mistake(
-            f"The additions that are due come to {least}, and no choice among the others "
-            f"({amounts}) makes up the rest.",
+            f"The additions that must be visible by now give {least}, and no combination of the "
+            f"other additions ({amounts}) explains the difference.",
             self._due_writes[-_MAX_LISTED:],
         )
 
@@ -238,7 +242,7 @@ class Converges(Checker):
             self._begin_calm(conditions.calm_since)
         self._collect_due(read, horizon, conditions)
         least, got = self._read(self._least, read), _value(read)
-        calm = f"and no fault has been in the way since tick {conditions.calm_since}"
+        calm = f"and no fault has interfered since tick {conditions.calm_since}"
         seen = self._seen.get(read.request, least)
         if isinstance(got, set):
             if not (missing := (least | seen) - got):
@@ -257,11 +261,11 @@ class Converges(Checker):
             though = "".join(
                 f", though {describe_result(other, self._workload)}" for other in others
             )
-            return Mistake(f"It lacks {_names(missing)}{though}, {calm}.", others)
+            return Mistake(f"The answer lacks {_names(missing)}{though}, {calm}.", others)
         if got < least:
             writes = self._due_writes
             others = [write for write in writes if write.peer != read.peer] or writes
-            confirmed = f"What was confirmed by tick {horizon} comes to {least}"
+            confirmed = f"The operations confirmed by tick {horizon} add up to {least}"
             return Mistake(f"{confirmed}, {calm}.", others[-_MAX_LISTED:])
         if got < seen:
             other = next(o for o in self._due if o.request == read.request and _value(o) > got)

@@ -74,7 +74,7 @@ class Argument(NamedTuple):
             return self._as_choice(word)
         if self.least is None:
             return line.take_text(f"its {self.name}")
-        expected = f"a whole number{' from 0 on' * (self.least == 0)} as its {self.name}"
+        expected = f"a whole number{' (0 or more)' * (self.least == 0)} as its {self.name}"
         word = line.take_token(expected).text
         if not self.takes(word):
             raise line.error(expected, word)
@@ -107,7 +107,8 @@ def _warn_of_other_word(name: str, choices: tuple[str, ...], word: str) -> None:
     import logging
 
     logging.getLogger("ringscope").warning(
-        "the workload expects %s as its %s, but gets %s; correct it, or add it to the Literal",
+        "the workload expects %s as its %s, but got %s; correct the value, or add it to the "
+        "parameter's Literal type",
         join_words(choices, last="or"), name, shown(word),
     )  # fmt: skip
 
@@ -198,7 +199,10 @@ class DeclaredWorkload:
 
         If there is one, store its description and a suggested fix in `judge_cure`.
         """
-        idle = "can never find a mistake; return a sentence that says what is wrong"
+        idle = (
+            "can never find a mistake; for a wrong answer, return a sentence that says what is "
+            "wrong"
+        )
         if self.cls.judge is not Workload.judge and (
             flaw := source.describe_always_true(self.cls.judge) or idle * self.has_idle_judge
         ):
@@ -217,11 +221,18 @@ class DeclaredWorkload:
         found, where = signature(method), f"{self.name}.{kind}"
         parameters = [*found.parameters.values()][1:]
         if not re.fullmatch(r"[a-z][a-z0-9_]*", kind):
-            raise ScenarioError(f"{where}: an operation needs a name in small letters; rename it")
+            raise ScenarioError(
+                f"{where}: an operation's name must use only lower-case letters, digits and "
+                "underscores; rename it"
+            )
         if any(parameter.kind > Parameter.POSITIONAL_OR_KEYWORD for parameter in parameters):
-            raise ScenarioError(f"{where}: an operation takes plain arguments; remove the *")
+            raise ScenarioError(
+                f"{where}: an operation can only have ordinary positional parameters; remove the *"
+            )
         if self.has_keys and parameters and parameters[0].name == "key":
-            raise ScenarioError(f"{where}: with has_keys each key has its own model; remove key")
+            raise ScenarioError(
+                f"{where}: with has_keys, each key has its own model; remove the parameter key"
+            )
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")
         meaning = _first_paragraph(getdoc(method) or "")
@@ -398,25 +409,33 @@ def declared_workload(
     if isinstance(cls, str):
         if cls not in WORKLOADS:
             meant = suggest(cls, WORKLOADS, _SYNONYMS)
-            known = f"name {', '.join(WORKLOADS)} or, without quotes, a class of your own"
+            known = f"use one of {', '.join(WORKLOADS)}, or your own class (without quotes)"
             advice = f"did you mean {meant!r}?" if meant else known
             if re.fullmatch(r"pn[-_ ]?counter", cls, re.IGNORECASE):
-                advice = "g-counter only grows, so write a class of your own with a method judge"
+                advice = (
+                    "the built-in g-counter can only grow, so write your own workload class with "
+                    "a method judge"
+                )
             raise ScenarioError(f"{node}: there is no workload {shown(cls)}; {advice}")
         cls = WORKLOADS[cls]
     if not isinstance(cls, type) or cls is WORKLOADS["store"]:
         return None
     if not issubclass(cls, Workload):
-        raise ScenarioError(f"{node}: write class {cls.__name__}(rs.Workload), as it is a workload")
+        raise ScenarioError(
+            f"{node}: a workload must be derived from rs.Workload; write class "
+            f"{cls.__name__}(rs.Workload)"
+        )
     workload = DeclaredWorkload(cls, handlers)
     if taken := [kind for kind in workload.operations if kind in reserved or kind[:3] == "on_"]:
         raise ScenarioError(
-            f"{workload.name}.{taken[0]}: nodes use this name already; rename the operation"
+            f"{workload.name}.{taken[0]}: this name already has a meaning in node classes; rename "
+            "the operation"
         )
     if not workload.handled:
         wanted = join_words(workload.operations) or "none"
         raise ScenarioError(
-            f"{node} handles no operation of its workload {workload.name}, which has {wanted}"
+            f"{node} has no handler for any operation of its workload {workload.name} "
+            f"(operations: {wanted})"
         )
     for kind in workload.handled:
         names = ["self", "client", *workload.parameters(kind)]

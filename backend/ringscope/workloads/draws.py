@@ -43,7 +43,7 @@ class Draws:
             if kind in workload.handled:
                 return workload.request(tick, kind, key, words, via)
         raise WorkloadError(
-            f"{workload.name}.draw returns {kind}, but the node has no such handler"
+            f"{workload.name}.draw returns the operation {kind}, but the node has no handler for it"
         )
 
     def _words(self, drawn: object) -> list[str]:
@@ -69,7 +69,7 @@ class Draws:
             if type(value) not in (int, str) or not argument.takes(str(value)):
                 raise WorkloadError(
                     f"{workload.name}.draw returned {value!r}, which {kind} cannot take as its "
-                    f"{argument.name}; arguments are whole numbers or texts"
+                    f"{argument.name}; arguments must be whole numbers or strings"
                 )
         pairs = zip(known.arguments, values, strict=False)
         return [kind, *(argument._as_choice(str(value)) for argument, value in pairs)]

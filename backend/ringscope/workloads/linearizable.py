@@ -346,7 +346,7 @@ class Linearizable(Checker):
         expected = self._describe_expected(operation, states[end])
         changes = [index for index in range(end) if states[index] != states[index + 1]]
         if not changes:
-            return Mistake(f"Nothing had changed before, so the model {expected}.")
+            return Mistake(f"No earlier operation had changed the state, so the model {expected}.")
         # We name the last write before which the answer would have been right, if there is one.
         effect = self._effect_with_answer(operation)
         spoilers = (index for index in reversed(changes) if effect[states[index]] != IMPOSSIBLE)
@@ -354,8 +354,8 @@ class Linearizable(Checker):
         other, later = self._order[spoiler].operation, len(changes) - changes.index(spoiler) - 1
         if other in self._unanswered:
             cause = (
-                f"Other answers show that “{other.request}”, which peer {other.peer} got at tick "
-                f"{other.started}, had taken effect"
+                f"Other answers show that “{other.request}”, which peer {other.peer} received at "
+                f"tick {other.started}, had taken effect"
             )
         else:
             cause = capitalize(describe_result(other, self._workload))
@@ -367,8 +367,8 @@ class Linearizable(Checker):
     def _describe_expected(self, operation: Operation, state: int) -> str:
         answer, _ = self._states.apply(state, operation)
         if answer is None:
-            return "demands a refusal"
+            return "expects the operation to be refused"
         has_answer = self._workload.operations[operation.kind].has_answer
         if answer == "null" and (operation.outcome == "failure" or not has_answer):
-            return "demands success"
-        return f"demands the answer {shown_answer(answer)}"
+            return "expects the operation to succeed"
+        return f"expects the answer {shown_answer(answer)}"
