@@ -22,7 +22,7 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
     texts = [*given] if isinstance(given, Iterable) and not isinstance(given, str) else [given]
     if non_strings := [text for text in texts if not isinstance(text, str)]:
         raise ScenarioError(
-            f"{parameter} takes a name or a list of names, found {non_strings[0]!r}"
+            f"{parameter} must be a name or a list of names, found {non_strings[0]!r}"
         )
     names = (name.strip().lower() for text in texts for name in text.split(","))
     return tuple(filter(None, names))
@@ -38,7 +38,7 @@ def check_whole(parameter: str, given: object, low: int, high: int | None = None
         or int(given) < low
         or (high is not None and int(given) > high)
     ):
-        bounds = f"from {low} up" if high is None else f"from {low} to {high}"
+        bounds = f"of at least {low}" if high is None else f"from {low} to {high}"
         raise ScenarioError(f"{parameter} must be a whole number {bounds}, found {given!r}")
 
 

@@ -22,12 +22,13 @@ from ringscope.scenario import Scenario
 
 #: The reason that is recorded when a history was too complex for the consistency checker.
 TOO_HARD = "too-hard"
-_TOO_HARD_CLAUSE = "too many operations were concurrent or without an answer"
+_TOO_HARD_CLAUSE = "too many operations were concurrent or got no answer"
 _LOST_STATE_CLAUSE = "checking stopped when too many peers had lost their state"
-_TOO_HARD_ADVICE = "With fewer operations in a schedule, more are checked."
+_TOO_HARD_ADVICE = "Use fewer operations per schedule, so that more schedules can be checked."
 _PAUSE_WARNING = (
-    "Warning: in {count}, it was false only because of a paused peer, which does not count. To "
-    "check paused peers too, give the method a second parameter named paused."
+    "Warning: in {count} of the schedules, an invariant was false only because of a paused peer. "
+    "This does not count as a violation. To check paused peers too, give the method a second "
+    "parameter named paused."
 )
 
 
@@ -179,7 +180,10 @@ def _describe_counts(name: str, counts: _Counts, schedules: int) -> str:
     if counts.violated:
         text += f", and violated in {counts.violated:,}"
     clauses = {**REASONS, TOO_HARD: _TOO_HARD_CLAUSE, LOST_STATE: _LOST_STATE_CLAUSE}
-    skipped = (f"in {count:,}, {clauses[reason]}" for reason, count in counts.skipped.most_common())
+    skipped = (
+        f"in {count:,} {verb(count, 'schedule', 'schedules')}, {clauses[reason]}"
+        for reason, count in counts.skipped.most_common()
+    )
     return f"{'; '.join([text, *skipped])}."
 
 
@@ -188,8 +192,8 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
     profile = profile_of(scenario)
     if counts.relapsed:
         yield (
-            f"Warning: in {counts.relapsed:,}, a condition became false again without a fault. "
-            f"{FORMS_ADVICE}"
+            f"Warning: in {counts.relapsed:,} of the schedules, a condition became false again "
+            f"without a fault. {FORMS_ADVICE}"
         )
     if counts.violated:
         return
@@ -201,7 +205,10 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
             yield counts.lack
         if counts.has_deadline:
             ticks = recovery_ticks(scenario)
-            yield f"It is due only after {ticks} ticks without a fault; a larger TICKS may help."
+            yield (
+                f"This property is due only after {ticks} ticks without a fault; a larger TICKS "
+                "may help."
+            )
         if advice := profile.advise_on_unchecked(name):
             yield advice
     if counts.with_peer_down == 0 and (advice := profile.advise_on_tolerance()):

@@ -262,21 +262,26 @@ class Coverage(msgspec.Struct, frozen=True):
     def _caveats(self) -> Iterator[str]:
         schedules = pluralize(self.schedules, "schedule")
         if self.excused:
-            why = "; ".join(f"in {n:,} {REASONS[name]}" for name, n in self.excuses.items())
-            yield f"{self.excused:,} of {schedules} violated a property, but with an excuse: {why}."
+            why = "; ".join(
+                f"in {n:,} of them, {REASONS[name]}" for name, n in self.excuses.items()
+            )
+            yield (
+                f"{self.excused:,} of {schedules} violated a property, but these violations are "
+                f"exempt: {why}."
+            )
         if self.unchecked:
             were = verb(len(self.unchecked), "was", "were")
             yield (
                 f"{capitalize(join_words(self.unchecked))} {were} not checked in any schedule; "
-                "a run of the scenario with --properties says what is lacking."
+                "run the scenario with --properties to see why."
             )
         if self.unchanged:
             yield describe_unchanged(self.unchanged, " in any schedule")
         if self.unjudged:
             yield (
-                f"In {self.unjudged:,} of {schedules}, consistency is open: too many operations "
-                "were concurrent or without an answer to check them. With fewer operations in a "
-                "schedule, more are checked."
+                f"In {self.unjudged:,} of {schedules}, consistency could not be checked, because "
+                "too many operations were concurrent or got no answer. Use fewer operations per "
+                "schedule, so that more schedules can be checked."
             )
 
     def __str__(self) -> str:
@@ -325,8 +330,9 @@ def coverage_of(
     lines = [*_lines(coverage, len(recent)), *_describe_assumptions(scenario)]
     if sizes := sorted(reached.failing_sizes):
         lines += [
-            f"Among {join_words(sizes)} peers a property was violated even without faults, so the "
-            f"swarm left that out. If it should work there, search with MAX_NNB: {sizes[0]}."
+            f"With {join_words(sizes)} peers, a property was violated even without faults, so the "
+            "random search (swarm) skipped such groups. If your code should work with that many "
+            f"peers, search with MAX_NNB: {sizes[0]}."
         ]
     checks = summarize_checks(scenario, reached.checks, len(numbers), coverage.unchanged)
     lacking = find_lacking(checks, [*profile.listed_properties(), *promise])
@@ -346,18 +352,20 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
         "Messages": coverage.messages,
     }
     for title, names in sections.items():
-        never = f" Never: {join_words(names.never, _MAX_LISTED_NAMES)}." if names.never else ""
+        never = (
+            f" Never reached: {join_words(names.never, _MAX_LISTED_NAMES)}." if names.never else ""
+        )
         if names.reached or never:
             reached = join_words(names.reached, _MAX_LISTED_NAMES) or "none"
             yield f"{title} reached: {reached}.{never}"
     states, last = pluralize(coverage.states, "abstract state"), pluralize(recent, "schedule")
     if coverage.recent_states:
         yield (
-            f"{states}, {coverage.recent_states:,} of them new in the last {last}: a longer "
-            "search would reach more."
+            f"{states} reached, {coverage.recent_states:,} of them new in the last {last}: a "
+            "longer search would reach more."
         )
     else:
-        yield f"{states}, none of them new in the last {last}."
+        yield f"{states} reached, none of them new in the last {last}."
 
 
 @lru_cache(maxsize=8)

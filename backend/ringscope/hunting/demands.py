@@ -24,7 +24,7 @@ from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker
 
 _LOSSES = (Drop, Cut, DropMessage, DropMessages)
 _DUPLICATES = (Duplicate, DuplicateMessage, DuplicateMessages)
-_BROKEN = "This breaks a demand of the assignment"
+_BROKEN = "This breaks a requirement of the assignment"
 _DEMANDS = {
     "code": "a crash ends the course's whole program",
     "replicas": "after a crash, stabilizationProtocol has to restore three replicas of each key",
@@ -35,8 +35,9 @@ _DEMANDS = {
     "accuracy": "while no message is lost, no live peer may be removed",
 }
 _ALLOWED = (
-    "The assignment allows this, and its tests do not notice it: its design has no versions, so "
-    "{}. To rule it out, store a version with each value, keep the newer one, and remember deletes."
+    "The assignment allows this, and its tests do not notice it. The assignment's design has no "
+    "versions, so {}. To prevent this, store a version with each value, keep the newer value, and "
+    "remember deletes."
 )
 
 
@@ -66,20 +67,35 @@ def judge_finding(
         fault.verb() for fault in faults if not isinstance(fault, (Fail, Crash, *_LOSSES))
     ]:
         verbs = join_words(dict.fromkeys(extra_verbs))
-        yield f"The assignment does not ask for this: its tests do without {verbs}."
+        yield (
+            "The assignment does not require your code to handle this: its tests do not use "
+            f"{verbs}."
+        )
         if any(isinstance(fault, _DUPLICATES) for fault in faults):
-            yield "If a message carries a pointer, its duplicate may use memory that is freed."
+            yield (
+                "If a message contains a pointer, a duplicate of the message may use memory that "
+                "was already freed."
+            )
     elif name != "consistency" or is_mixed_up:
-        demand = "a read has to give a value of its own key" if is_mixed_up else _DEMANDS[name]
+        demand = (
+            "a read has to return a value that belongs to the requested key"
+            if is_mixed_up
+            else _DEMANDS[name]
+        )
         yield excuse or f"{_BROKEN}: {demand}."
         if name in ("replicas", "completeness", "agreement"):
-            yield "If your code only needs more time, search in a scenario with a larger T_CLEANUP."
+            yield (
+                "If your code only needs more time, run the search on a scenario with a larger "
+                "T_CLEANUP."
+            )
     elif any(isinstance(fault, _LOSSES) for fault in faults):
-        yield _ALLOWED.format("a replica that has missed a message cannot be told from the others")
+        yield _ALLOWED.format("there is no way to recognise a replica that has missed a message")
     elif limits.racing():
-        yield _ALLOWED.format("re-replication can undo or miss an operation of the same moment")
+        yield _ALLOWED.format(
+            "re-replication can undo or miss an operation that runs at the same time"
+        )
     elif is_contended(scenario):
-        yield _ALLOWED.format("replicas may order two operations of the same moment differently")
+        yield _ALLOWED.format("replicas may apply two concurrent operations in different orders")
     else:
         yield f"{_BROKEN}: {_DEMANDS[name]}."
 
@@ -107,9 +123,10 @@ def _describe_stale_copy(calls: Sequence[HandlerCall]) -> str:
         if copy.cause == "stabilisation" and copy.version < newest[copy.key] and call.cause:
             sent = call.cause
             return (
-                f"At tick {sent.sender.tick} peer {sent.sender.peer} sent peer {call.peer} "
-                f"{sent.content.text()}. At tick {call.tick}, in {call.name}, that peer stored "
-                f"'{copy.value}', which the write of tick {newest[copy.key][0]} was to replace."
+                f"At tick {sent.sender.tick}, peer {sent.sender.peer} sent {sent.content.text()} "
+                f"to peer {call.peer}. At tick {call.tick}, in {call.name}, peer {call.peer} "
+                f"stored the old value '{copy.value}', which the write at tick "
+                f"{newest[copy.key][0]} should have replaced."
             )
     return ""
 
@@ -120,6 +137,6 @@ def _describe_answer(calls: Sequence[HandlerCall], tick: int) -> str:
         if call.tick == tick and any(isinstance(event, OperationEnded) for event in call.events):
             text = f"Peer {call.peer} logged its result in {call.name}"
             if call.handled is None:
-                return f"{text}, not on any one message."
-            return f"{text}, on {call.handled[2].text()} from peer {call.handled[0]}."
+                return f"{text}, but not while handling a particular message."
+            return f"{text}, while handling {call.handled[2].text()} from peer {call.handled[0]}."
     return ""

@@ -18,7 +18,9 @@ from ringscope.why.remarks import Remarks
 
 #: The width at which the comments at the top of a finding are wrapped.
 _WIDTH = 98
-CUT_SHORT = "The shrinking was stopped, so some of these lines may not be needed."
+CUT_SHORT = (
+    "Ringscope stopped shrinking this scenario early, so some of these lines may not be needed."
+)
 
 
 class Finding(msgspec.Struct, frozen=True):

@@ -78,7 +78,7 @@ def read_promise(promise: Names, scenario: Scenario) -> tuple[str, ...]:
     if unknown := [name for name in names if name not in known]:
         of = f" of {scenario.capabilities.name}" if scenario.node else ""
         raise ScenarioError(
-            f"there is no property {unknown[0]!r}{of}; there are {', '.join(known)}"
+            f"there is no property {unknown[0]!r}{of}; the properties are {', '.join(known)}"
         )
     return names
 
@@ -309,8 +309,8 @@ class _DirtyReads:
             if kind.stores and write in self._writes:
                 self._writes[write] -= 1
         elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
-            text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at "
-            text += f"{event.tick}, although its write had been reported as failed."
+            text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at tick "
+            text += f"{event.tick}, although the write of this value had been reported as failed."
             self.first = self.first or Violation(
                 "consistency", event.tick, text, kind="wrong-answer", key=event.key,
                 peers=(event.coordinator,), transaction=event.transaction,

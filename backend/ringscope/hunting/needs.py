@@ -66,14 +66,19 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
             int(late) - 1,
             f"a message or peer that is up to {pluralize(int(late), 'tick')} late",
         ),
-        "crashes": (down - 1, "a crash" if down == 1 else f"{down} peers that are down together"),
+        "crashes": (
+            down - 1,
+            "a crash" if down == 1 else f"{down} peers that are down at the same time",
+        ),
         "power_cuts": (False, POWER_CUT),
         "restarts": (False, "a restart"),
-        "partial_steps": (False, "a crash within a step"),
+        "partial_steps": (False, "a crash in the middle of a step"),
         "skew": (skew - 1, f"a clock that is wrong by {pluralize(skew, 'tick')}"),
         "peers": (
             size,
-            "a group that changes its size" if "peers" in names else f"a group of {size}",
+            "a group that changes its size"
+            if "peers" in names
+            else f"a group of {pluralize(size, 'peer')}",
         ),
     }
     if "reordering" in names or all(effect_of(fault).copies for fault in faults if lateness(fault)):
@@ -81,7 +86,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # A crash within a step already implies one crash.
     names = (names - {*declared.declared}) | {*breached.breaches}
-    known["reliable"] = declared.reliable, "the crash or departure of a reliable peer"
+    known["reliable"] = declared.reliable, "a reliable peer that crashes or leaves"
     return [
         Need(name, *known[name], name in breached.breaches)
         for name in ASSUMPTION_NAMES
@@ -90,7 +95,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
 
 
 def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
-    """Yield a paragraph such as "This run needs a lost message ...", or nothing without `needs`.
+    """Yield a paragraph such as "This violation needs a crash ...", or nothing without `needs`.
 
     It also says if the bug occurred without one of these faults. It never advises the author to
     assume that a fault does not happen, because that could hide a real bug.
@@ -98,22 +103,28 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     if not needs:
         return
     name, declared = scenario.capabilities.name, scenario.capabilities.assumptions
-    text = f"This run needs {join_words([need.noun for need in needs])}"
+    text = f"This violation needs {join_words([need.noun for need in needs])}"
     if needs[0].is_dropped:
         assumed = join_words([declared.describe(need.name) for need in needs])
-        text += f". The search has dropped what {name} assumes: that {assumed}."
+        text += f". {name} assumes that {assumed}, but the search ignored this."
         if needs[0].is_refuted:
-            text += " But another run violates the same within its assumptions, so it has a bug."
+            text += (
+                " However, another run violates the same property within the node's assumptions, "
+                "so the node has a bug."
+            )
         elif tried := min(need.tried for need in needs):
-            text += f" Within its assumptions, {pluralize(tried, 'schedule')} violated nothing."
+            text += (
+                f" Within the node's assumptions, the search tried {pluralize(tried, 'schedule')} "
+                "and found no violation."
+            )
         yield text
         return
     text += f", which the assumptions of {name} allow."
     if refuted := [f"{need.name}={need.value!r}" for need in needs if need.is_refuted]:
-        pronoun = "it" if len(refuted) == 1 else "each"
+        which = "this" if len(refuted) == 1 else "each"
         text += (
-            f" It would not help to assume {' or '.join(refuted)}: under {pronoun}, another run "
-            "violates the same property."
+            f" It would not help to assume {' or '.join(refuted)}: with {which} assumption, "
+            "another run violates the same property."
         )
     yield text
 

@@ -139,8 +139,8 @@ def examples(faults: str) -> Sequence[Fault]:
         lines = [*VERBS[faults.upper()].usage()]
     else:
         raise ScenarioError(
-            f"there is no class of faults {faults!r}; choose among {', '.join(_NAMED_CLASSES)}, "
-            "or name a verb such as FLAP"
+            f"there is no fault class {faults!r}; choose from {', '.join(_NAMED_CLASSES)}, or use "
+            "the keyword of a fault, such as FLAP"
         )
     return [example(line) for line in lines]
 
@@ -155,7 +155,7 @@ def example(line: str) -> Fault:
     verb = VERBS.get(line.upper())
     action = parse_action(verb.usage()[0] if verb else line, 0)
     if not isinstance(action, Fault):
-        raise ScenarioError(f"{action.verb()} is no fault; write for example FAIL 3")
+        raise ScenarioError(f"{action.verb()} is not a fault; write for example FAIL 3")
     return action
 
 
@@ -545,9 +545,13 @@ def allowing(scenario: Scenario, allow: Names | None) -> Scenario:
     capabilities = scenario.capabilities
     declared = capabilities.assumptions.declared
     if unknown := [name for name in names if name not in (*declared, "all")]:
-        choice = f"choose among {', '.join(declared)}" if declared else "it gets all faults anyway"
+        choice = (
+            f"choose from {', '.join(declared)}"
+            if declared
+            else "it declares no assumptions, so all faults are already allowed"
+        )
         raise ScenarioError(
-            f"{capabilities.name} has no assumption {unknown[0]!r} to drop; {choice}"
+            f"{capabilities.name} has no assumption {unknown[0]!r} to switch off; {choice}"
         )
     return scenario.with_(allow=",".join(names) or None)
 
@@ -564,7 +568,9 @@ def check_assumptions(plan: SchedulePlan) -> None:
 
     def refuse(name: str, but: str) -> ScenarioError:
         text = f"{scenario.capabilities.name} assumes that {assumed.describe(name)}, but {but}"
-        return ScenarioError(f"{text}; drop that assumption with --allow {name} or ALLOW: {name}")
+        return ScenarioError(
+            f"{text}; switch off that assumption with --allow {name} or ALLOW: {name}"
+        )
 
     if assumed.nearest_size(scenario.peers) != scenario.peers:
         raise refuse("peers", f"MAX_NNB is {scenario.peers}")
@@ -573,11 +579,11 @@ def check_assumptions(plan: SchedulePlan) -> None:
     _check_step_crashes(plan)
     if isinstance(plan, ExhaustiveSchedules):
         if name := ruled_out_by(example(plan.fault), assumed):
-            raise refuse(name, f"the search is to try {plan.fault}")
+            raise refuse(name, f"you asked the search to try {plan.fault}")
     elif plan.faults != DEFAULT_CLASSES:
         for faults in plan.faults:
             if name := _ruled_out_by(faults, assumed):
-                raise refuse(name, f"the search is to try the class {faults}")
+                raise refuse(name, f"you asked the search to try the fault class {faults}")
 
 
 def _check_step_crashes(plan: RandomSchedules | ExhaustiveSchedules) -> None:

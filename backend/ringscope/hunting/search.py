@@ -313,7 +313,8 @@ def _searching(
                 return
     if not progress.schedules:
         raise ScenarioError(
-            "no schedule was tried, so nothing has passed; give the plan at least one"
+            "no schedule was tried, so nothing has passed; the search plan needs at least one "
+            "schedule"
         )
     if not progress.broken:
         profile_of(job.sample).check_judged()
@@ -520,13 +521,16 @@ def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None 
     result = "nothing"
     if again:
         result = f"the property {again.property} in another way, at tick {again.tick}"
-    fix = "Please report this as a bug of Ringscope."
+    fix = "Please report this as a bug in Ringscope."
     if advice := profile_of(run.scenario).repeat_advice():
-        fix = f"The code may depend on chance; {advice}. If not, {fix[0].lower()}{fix[1:]}"
+        fix = (
+            f"The code may be nondeterministic; {advice}. If the code is deterministic, "
+            f"{fix[0].lower()}{fix[1:]}"
+        )
     raise _NotRepeatedError(
         instead or run,
-        f"This did not repeat: when schedule {run.number} was played {how}, it violated {result}. "
-        f"So these lines may not show it. {fix}",
+        f"This violation could not be reproduced: when schedule {run.number} was run {how}, it "
+        f"violated {result}. So these lines may not show the violation. {fix}",
     )
 
 

@@ -177,17 +177,19 @@ EXCUSES = {excuse.name: excuse for excuse in (
         partial(_risk, key_risks.GivenUp), is_of_key=True,
     ),
     Excuse(
-        "second-quorum", STORE_PROPERTIES, "a cut-off survivor had gone on with a newcomer",
-        "A survivor had gone on with a newcomer since tick {since}, cut off from holders of {key}.",
+        "second-quorum", STORE_PROPERTIES,
+        "a surviving peer that was cut off had continued with a new peer",
+        "Since tick {since}, a surviving peer had continued with a new peer, while cut off from "
+        "the peers that held {key}.",
         _second_quorum, is_of_key=True,
     ),
     Excuse(
         "all-leaving", STORE_PROPERTIES, "the last members had left",
-        "At tick {since}, the leaving peers listed no member that stayed.",
+        "At tick {since}, the leaving peers did not know any member that stayed in the group.",
         partial(_risk, key_risks.Deserted), is_of_key=True,
     ),
     Excuse(
-        "quorum-gap", ["consistency"], "quorums that do not overlap had met different copies",
+        "quorum-gap", ["consistency"], "the quorums did not overlap and had seen different copies",
         "The quorums do not overlap, and the replicas of {key} could differ from tick {since} on.",
         _quorum_gap, is_of_key=True,
     ),
@@ -202,8 +204,8 @@ EXCUSES = {excuse.name: excuse for excuse in (
         partial(_risk, key_risks.HoldersCrashed), is_of_key=True,
     ),
     Excuse(
-        "active-fault", RECOVERING_PROPERTIES, "a fault was in the way to the end",
-        "A fault was in the way from tick {since} to the end.",
+        "active-fault", RECOVERING_PROPERTIES, "a fault interfered until the end of the run",
+        "A fault interfered from tick {since} until the end of the run.",
         _active_fault, is_of_key=True,
     ),
     Excuse(
@@ -213,17 +215,17 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         "silence", ["accuracy"], "a fault had silenced a live peer",
-        "No peer can tell a silent one from one that has crashed.",
+        "No peer can distinguish a silent peer from a crashed peer.",
         partial(_removal, Silences.by_fault),
     ),
     Excuse(
-        "not-promised", ["accuracy"], "heartbeats may have been late by chance",
-        "Heartbeats may have been late by chance from tick {since} on.",
+        "not-promised", ["accuracy"], "heartbeats may have been late because of randomness",
+        "From tick {since} on, heartbeats may have been late because of randomness.",
         partial(_removal, Silences.by_chance),
     ),
     Excuse(
         "missed-write", ["replicas"], "a replica had missed a write",
-        "The assignment does not ask to repair a write that a replica has missed.",
+        "The assignment does not require you to repair a write that a replica has missed.",
         lambda run, broken: _limits(run, broken).missed_write(broken.key), is_of_key=True,
     ),
     Excuse(
@@ -233,13 +235,13 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         "removed-for-good", [*RECOVERING_PROPERTIES, "progress"],
-        "a fault had made peers remove a live one",
-        "The assignment does not ask to take back a live peer that was removed.",
+        "a fault had made peers remove a live peer",
+        "The assignment does not require you to add a live peer again after it was removed.",
         _removed_for_good,
     ),
     Excuse(
         "left-or-returned", [*RECOVERING_PROPERTIES, "progress"], "a peer had left or come back",
-        "The assignment does not ask to cope with a peer that leaves or comes back.",
+        "The assignment does not require you to handle a peer that leaves or comes back.",
         _left_or_returned, is_of_key=True,
     ),
 )}  # fmt: skip
@@ -284,4 +286,4 @@ def unexcused_removals(
 OUTSIDE = "outside"
 #: Maps the name of each exemption to its clause in the summary of a search.
 REASONS = {name: excuse.reason for name, excuse in EXCUSES.items()}
-REASONS[OUTSIDE] = "the scenario's own lines had left the assumptions of the node"
+REASONS[OUTSIDE] = "the scenario's own lines broke the node's assumptions"

@@ -68,4 +68,4 @@ class CppProfile(SearchProfile):
 
     def repeat_advice(self) -> str:
         """Return advice on how to make C++ code deterministic."""
-        return "initialise every variable, and read no clock and no memory that was freed"
+        return "initialise every variable, and do not read the clock or freed memory"

@@ -159,7 +159,7 @@ class SearchProfile:
         """
         if fixes := self.offered.flawed_claims:
             name, fix = self.offered.name, " ".join(fixes.values())
-            raise ScenarioError(f"nothing was found, but {name} has not passed. {fix}")
+            raise ScenarioError(f"no violation was found, but {name} has not passed. {fix}")
 
     def kept_settings(self, broken: Violation) -> Collection[str]:
         """Return the settings that shrinking must keep, since the peers may rely on them."""

@@ -115,11 +115,15 @@ class PythonProfile(SearchProfile):
         """
         scenario, assumed = self.scenario, self.scenario.assumptions
         if reason == OUTSIDE:
-            return "Remove these lines, or drop the assumption with ALLOW."
+            return "Remove these lines, or switch off the assumption with ALLOW."
         if reason == LOST_STATE:
             most = max_lost_peers(scenario, scenario.peers)
             setting = "tolerates" if assumed.crashes is None else "crashes"
-            more = f"; a larger {setting} raises it" if most < scenario.peers - 1 else ""
+            more = (
+                f"; to raise the limit, increase the value of {setting}"
+                if most < scenario.peers - 1
+                else ""
+            )
             return f"The limit is {most} of {scenario.peers} peers{more}."
         missing = [name for name in ("loss", "delay", "skew") if name not in assumed.declared]
         if reason == "silence" and missing and scenario.membership == "NODE":
@@ -134,7 +138,9 @@ class PythonProfile(SearchProfile):
         """
         if name not in (self.offered.properties or ()):
             return ""
-        advice = "If the node does not promise it, declare properties = [...] without it."
+        advice = (
+            "If the node does not guarantee this property, declare properties = [...] without it."
+        )
         if name in ("replicas", "durability", "convergence"):
             return f"Ringscope sees only the copies in self.store. {advice}"
         return advice
@@ -148,7 +154,7 @@ class PythonProfile(SearchProfile):
         may_crash = scenario.assumptions.most_crashed(scenario.peers) and scenario.peers > 1
         if self.offered.recovery.tolerates or not may_crash:
             return ""
-        return "If it has to hold while a peer is down, declare tolerates = 1."
+        return "If this property has to hold while a peer is down, declare tolerates = 1."
 
     def may_shrink_to(self, variant: Scenario) -> bool:
         """Return False if `variant` removes a peer that the node assumes to be `reliable`.
@@ -208,8 +214,8 @@ class PythonProfile(SearchProfile):
         )
         if kept != timeline and passes_property(self.scenario.with_(timeline=kept), seed, broken):
             yield (
-                "A peer restarts without its disk here, which the node may not be written for. "
-                "With KEEP, this run goes well."
+                "In this run, a peer restarts without its disk, and the node may not be designed "
+                "for that. If the peer restarts with KEEP, the violation does not occur."
             )
 
     def _advise_on_timeout(self, seed: int, broken: Violation) -> Iterator[str]:
@@ -228,12 +234,15 @@ class PythonProfile(SearchProfile):
             took = ends[0].tick - related[0].tick
             yield (
                 f"The answer would have come after {took} ticks, but a client waits only "
-                f"{timeout}. If the protocol needs that long, say so in its scenario:"
+                f"{timeout}. If the protocol needs that much time, add this line to its scenario:"
             )
             yield f"OPERATION_TIMEOUT: {2 * took}"
         elif any(isinstance(action, Fault) for action in scenario.timeline):
             others = [name for name in self.offered.properties or () if name != "progress"]
-            yield f"If it need not recover from this, write properties = {others} in its class."
+            yield (
+                f"If the node does not have to recover from this, write properties = {others} in "
+                "its class."
+            )
 
     def _needs_size(self, seed: int, broken: Violation) -> Iterator[Need]:
         """Yield "a group of fewer than n" as the cause, if `broken` goes away with n peers.
@@ -250,7 +259,7 @@ class PythonProfile(SearchProfile):
                 (*range(current + 1, min(usual, 6)), usual) if current < min(usual, 3) else ()
             ):
                 if passes_property(scenario.with_(peers=size), seed, broken):
-                    noun = f"a group of fewer than {size}"
+                    noun = f"a group of fewer than {size} peers"
                     yield Need("peers", (size, None), noun, is_dropped=False)
                     return
 
