@@ -40,8 +40,8 @@ _PLAIN, _SCRAMBLED = Launch(), Launch(is_scrambled=True)
 _ERRORS = {
     "Conditional jump": "uses a value that was never set",
     "Use of uninitialised": "uses a value that was never set",
-    "Invalid read": "reads memory that is freed or not its own",
-    "Invalid write": "writes memory that is freed or not its own",
+    "Invalid read": "reads memory that was freed or does not belong to it",
+    "Invalid write": "writes to memory that was freed or does not belong to it",
 }
 _FRAME = re.compile(r"(\w+)(?:\[abi:\w+\])?\(.*\(([^():]+):(\d+)\)$", re.MULTILINE)
 _UNSET_REPLICA = re.compile(r"to_string\(.*replica")
@@ -108,9 +108,12 @@ def _compare(scenario: Scenario) -> str:
         return ""
     # Where addresses cannot be made constant, as in a container, even unscrambled runs differ.
     if always := _difference(code, plain, _collect_records(scenario, _PLAIN)):
-        problem = "does not play the same run twice here, so a rewound run may differ"
+        problem = (
+            "behaves differently when the same run is repeated on this machine, so a rewound run "
+            "may differ"
+        )
         return _explain(scenario, problem, *always)
-    return _explain(scenario, "may give other results under the course's driver", *difference)
+    return _explain(scenario, "may give different results with the course's driver", *difference)
 
 
 def _code(scenario: Scenario) -> CppCode:
@@ -164,7 +167,7 @@ def _effect(code: CppCode, record: _PeerRecord) -> _Effect:
             text = "::".join(fields.values())
         does = f"sends peer {values[0]} " + (f"“{text}”" if text else f"{len(values[2])} bytes")
     elif kind == wire.MEMBER:
-        does = f"logs that {values[1][0]} {'joined' if values[2] else 'is removed'}"
+        does = f"logs that peer {values[1][0]} {'joined' if values[2] else 'was removed'}"
     elif kind == wire.RESULT:
         key, value = map(wire.text_of, values[5:7])
         fields = {"transID": str(values[4]), "key": key, "value": value}
@@ -218,9 +221,11 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
     The ticks before `until` are run under valgrind. The sentence names the first line with a memory
     error in one of `functions`. Without such a line, or without valgrind, it is a general hint.
     """
-    unknown = "It probably reads memory that was never set or is freed, or depends on an address"
+    unknown = (
+        "The code probably reads uninitialised or freed memory, or depends on a memory address"
+    )
     if (valgrind := shutil.which("valgrind")) is None:
-        return f"{unknown}; with valgrind installed, the line may be named here."
+        return f"{unknown}. If you install valgrind, Ringscope may be able to show the line."
     lines, printed = _code(scenario).lines, ""
     with suppress(OSError), TemporaryDirectory(prefix="ringscope-") as folder:
         log = Path(folder, "log")
@@ -256,5 +261,5 @@ def _diagnose_with_valgrind(scenario: Scenario, until: int, functions: Container
         is_direct = any(lines.own(file, int(line)) for _, file, line in innermost)
         is_certain = not is_harmless and (is_direct or not has_unset_replica)
         if error and location and is_related and is_certain:
-            return f"{location}: {lines.quote(location)} {error}, says valgrind."
+            return f"{location}: {lines.quote(location)} {error}, according to valgrind."
     return f"{unknown}."

@@ -39,7 +39,8 @@ if TYPE_CHECKING:
     from ringscope.simulation.hosts.node_host import NodeHost
 
 ADVICE = (
-    "use only self.random and self.now, keep no state in global variables, and sort sets of texts"
+    "use only self.random and self.now for randomness and time, keep no state in global "
+    "variables, and sort sets of strings before you loop over them"
 )
 
 #: The maximum number of changed objects that are tested individually to find the one to blame.
@@ -114,14 +115,17 @@ class Examination:
         if self._claims.culprit is None:
             return
         code, (claim, peer) = self._code, self._claims.culprit
-        sentence = f"{claim.function.__name__} changes the node of peer {peer}, but may only look"
+        sentence = (
+            f"{claim.function.__name__} changes the node of peer {peer}, but it must only read "
+            "the nodes"
+        )
         compiled, no_checks = unwrap(claim.function).__code__, ClaimChecker(code)
         no_checks.forget()
         if self._difference(
             [*_outward_behaviour(self._first)],
             _outward_behaviour(self._from_start(claims=no_checks)),
         ):
-            code.blame(compiled, f"{sentence}; the peers act differently because of it")
+            code.blame(compiled, f"{sentence}; this change makes the peers behave differently")
         else:
             yield f"{code.file_name(compiled.co_filename)}:{compiled.co_firstlineno}: {sentence}"
 
@@ -224,9 +228,9 @@ class Examination:
         for step, other in zip_longest(first, second, fillvalue=(0, "nothing")):
             if _content(step) != _content(other) and _text(step[1]) != _text(other[1]):
                 return (
-                    f"{self._code.name} does not play the same run twice: at tick {step[0]} "
-                    f"one run has {shorten(_text(step[1]))}, "
-                    f"the other {shorten(_text(other[1]))}; {ADVICE}"
+                    f"{self._code.name} behaves differently when the same run is repeated: at "
+                    f"tick {step[0]}, one run has {shorten(_text(step[1]))}, but the other has "
+                    f"{shorten(_text(other[1]))}; {ADVICE}"
                 )
         return None
 

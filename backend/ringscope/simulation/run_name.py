@@ -63,7 +63,9 @@ class RunName:
         Never pass input from a remote client, because it could name any file.
         """
         if source == "":  # As a path it would be the current folder, which may hold a solution.
-            raise ScenarioError("the name of the scenario is empty; give a name, a path or a text")
+            raise ScenarioError(
+                "the name of the scenario is empty; pass a name, a path or the text of a scenario"
+            )
         return cls(
             look_up(source) if isinstance(source, str | PathLike) else source,
             look_up(node) if isinstance(node, str | PathLike) else node,

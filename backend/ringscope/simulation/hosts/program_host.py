@@ -31,7 +31,9 @@ class _ViewClaims(ClaimChecker):
             try:
                 claim.function([*nodes], **claim.extras(paused, self.crashed))
             except (AttributeError, NameError):
-                raise ScenarioError(f"{error}; that is in the class, not in the program") from None
+                raise ScenarioError(
+                    f"{error}; this error is in your Program class, not in the program itself"
+                ) from None
             except (Exception, SystemExit):
                 return error
         return error
