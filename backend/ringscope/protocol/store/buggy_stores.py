@@ -31,7 +31,7 @@ from ringscope.protocol.store.stabilisation import Stabiliser
 
 
 class WritesBlindly(Coordinator):
-    """Writes are sent without a query: a second create replaces the first."""
+    """A write does not ask the replicas first, so a second create replaces the first."""
 
     __slots__ = ()
 
@@ -44,7 +44,7 @@ class WritesBlindly(Coordinator):
 
 
 class NeedsOneAnswer(KeyValueNode):
-    """One answer is enough, and that replica may have missed the last write."""
+    """An operation waits for only one replica, which may have missed the last write."""
 
     __slots__ = ()
 
@@ -55,7 +55,7 @@ class NeedsOneAnswer(KeyValueNode):
 
 
 class ConfirmsEarly(Coordinator):
-    """A write is confirmed as soon as it is sent, and may never arrive."""
+    """A write is confirmed as soon as it is sent, although it may never arrive."""
 
     __slots__ = ()
 
@@ -77,7 +77,7 @@ class TimeoutIsFailure(Coordinator):
 
 
 class NeverWritesBack(Coordinator):
-    """A read returns a write that is on its way, and the next read may not find it again."""
+    """A read returns the value of an unfinished write, and the next read may not find it."""
 
     __slots__ = ()
 
@@ -93,7 +93,7 @@ class NeverWritesBack(Coordinator):
 
 
 class LastComeWins(Replica):
-    """A replica keeps what comes last, so a late message brings an old value back."""
+    """A replica keeps the copy that arrives last, so a late message brings an old value back."""
 
     __slots__ = ()
 
@@ -105,7 +105,7 @@ class LastComeWins(Replica):
 
 
 class ForgetsDeletions(KeyValueNode):
-    """Replicas forget after 20 ticks that a key was deleted, and who was away brings it back."""
+    """Replicas forget a delete after 20 ticks, so a peer that was away brings the key back."""
 
     __slots__ = ()
 
@@ -119,7 +119,7 @@ class ForgetsDeletions(KeyValueNode):
 
 
 class CopiesStay(Stabiliser):
-    """Copies stay where they are: a peer that becomes a replica gets none."""
+    """Copies never move, so a peer that becomes a replica does not get a copy."""
 
     __slots__ = ()
 
@@ -146,7 +146,7 @@ class AnswersEarly(KeyValueNode):
 
 
 class DiskIsNews(KeyValueNode):
-    """What a restarted peer finds on its disk counts as new, and replaces what came meanwhile."""
+    """The old copies on a restarted peer's disk count as new, and replace newer values."""
 
     __slots__ = ()
 
@@ -196,73 +196,77 @@ class BuggyStore(NamedTuple):
 BUGGY_STORES: dict[str, BuggyStore] = {
     "CASE-1": BuggyStore(
         "ask first",
-        "A write first asks the replicas whether the key is there.",
+        "A write first asks the replicas whether the key exists.",
         WritesBlindly,
-        "Two people register the same name, and both are welcomed. In Cassandra a plain INSERT "
-        "replaces what is there; who minds that writes IF NOT EXISTS, and waits for more rounds.",
+        "Two people register the same name, and both succeed. In Cassandra, a plain INSERT "
+        "replaces the existing value. To prevent that, you write IF NOT EXISTS, which takes more "
+        "rounds of messages.",
     ),
     "CASE-2": BuggyStore(
         "unknown is not failed",
         "A write that timed out is never reported as failed: it may have been stored.",
         TimeoutIsFailure,
-        "A payment that has failed is made once more, and then both are booked. So interfaces for "
-        "payments let clients name each payment: the same name twice is one payment.",
+        "A payment is reported as failed, so the customer pays again and is charged twice. This "
+        "is why payment APIs let clients give each payment an id: two requests with the same id "
+        "count as one payment.",
     ),
     "CASE-3": BuggyStore(
         "quorum",
         "An operation needs the answers of a quorum: two of three replicas.",
         NeedsOneAnswer,
-        "Any two quorums have a replica in common, and that one knows the last write. Many stores "
-        "let you choose one answer for speed; then reads may be old.",
+        "Any two quorums have a replica in common, and that replica knows the last write. Many "
+        "stores let you wait for only one answer, which is faster. Then a read may return an old "
+        "value.",
     ),
     "CASE-4": BuggyStore(
         "tombstones",
         "A replica remembers that a key was deleted.",
         ForgetsDeletions,
-        "Cassandra keeps such tombstones for ten days. A server that was away for longer has to be "
-        "emptied before it comes back, or deleted data are there again.",
+        "Cassandra keeps these records (tombstones) for ten days. A server that was away for "
+        "longer has to be emptied before it comes back, or deleted data reappears.",
     ),
     "CASE-5": BuggyStore(
         "copies move",
-        "When the replicas of a key change, the new ones get its copy.",
+        "When the replicas of a key change, the new replicas get a copy of the key.",
         CopiesStay,
-        "Nobody notices at first: two copies answer as well as three. HDFS makes new copies of all "
-        "that a server held when nothing was heard of it for about ten minutes.",
+        "Nobody notices at first, because two copies can answer as well as three. When a server "
+        "has been silent for about ten minutes, HDFS makes new copies of all the data that it "
+        "held.",
     ),
     "CASE-6": BuggyStore(
         "confirm last",
-        "A client hears of success only when a quorum holds the write.",
+        "A write is reported as successful only when a quorum has stored it.",
         ConfirmsEarly,
-        "Until version 5.0 MongoDB confirmed a write, by default, when one server "
-        "had it. If that server crashed at once, the others went on without the write.",
+        "Before version 5.0, MongoDB by default confirmed a write as soon as one server had it. "
+        "If that server crashed right afterwards, the others continued without the write.",
     ),
     "CASE-7": BuggyStore(
         "newest wins",
-        "A replica keeps the newest copy, whatever comes last.",
+        "A replica keeps the newest copy, no matter which copy arrives last.",
         LastComeWins,
-        "Messages overtake each other on every network. So each write has a version, as in Dynamo "
-        "and all its descendants, and the order of arrival says nothing.",
+        "On every network, messages can arrive out of order. So each write has a version, as in "
+        "Dynamo and all stores based on it, and the order of arrival does not matter.",
     ),
     "CASE-8": BuggyStore(
         "old stays old",
-        "What a restarted peer finds on its disk keeps its version.",
+        "The copies that a restarted peer finds on its disk keep their old versions.",
         DiskIsNews,
-        "In Elasticsearch one can make an old copy the leading one by hand. The command is called "
-        "allocate_stale_primary, and wants to be told that data may be lost.",
+        "In Elasticsearch, you can manually make an old copy the primary copy. The command is "
+        "called allocate_stale_primary, and you must confirm that data may be lost.",
     ),
     "CASE-9": BuggyStore(
         "new ones are silent",
-        "A new replica says nothing about a key until the old ones have handed it over.",
+        "A new replica does not answer for a key until the old replicas have handed the key over.",
         AnswersEarly,
-        "A server that is new in etcd is a learner: it has no vote until it has caught up with the "
+        "In etcd, a new server is a learner: it cannot vote until it has caught up with the "
         "others.",
     ),
     "CASE-10": BuggyStore(
         "write back",
-        "A read writes back what it returns, unless a quorum holds it already.",
+        "A read writes its result back to the replicas, unless a quorum already has that value.",
         NeverWritesBack,
-        "Attiya, Bar-Noy and Dolev found this rule in 1990: who reads has to write, too. Cassandra "
-        "does so under the name of blocking read repair.",
+        "Attiya, Bar-Noy and Dolev found this rule in 1990: a reader has to write, too. Cassandra "
+        "does this, and calls it blocking read repair.",
     ),
 }
 _SOUND: dict[int, type[KeyValueNode]] = {
