@@ -32,36 +32,61 @@ from ringscope.system import missing_posix
     "--reference",
     metavar="PATH",
     type=click.Path(path_type=Path),
-    help="The course's C++ program that you have built; runs alternate with it.",
+    help="Compare with your build of the course's C++ program. The two programs run alternately.",
 )
 @click.option(
     "--reference-9000",
     metavar="PATH",
     type=click.Path(path_type=Path),
-    help="The same with NUMBER_OF_INSERTS 9000; not needed if its sources are beside it.",
+    help=(
+        "Also compare with a build of that program that has NUMBER_OF_INSERTS set to 9000. You do "
+        "not need this option if the source files are in the same folder as --reference."
+    ),
 )
 @click.option(
     "--against",
     metavar="COMMAND",
-    help="The ringscope of another installation, to be measured side by side.",
+    help="Compare with another installation of Ringscope. COMMAND is its ringscope executable.",
 )
-@click.option("--only", metavar="NAME", multiple=True, help="Run only this benchmark; repeatable.")
-@click.option("--quick", is_flag=True, help="Small sizes, about a minute; unreliable.")
-@click.option("--repeat", type=click.IntRange(1, 1000), help="Samples per figure.")
-@click.option("--turns", type=click.IntRange(1, 1000), help="Turns against another program.")
-@click.option("--seed", type=int, help="Draw the mutants from this seed, not from a new one.")
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object.")
+@click.option(
+    "--only",
+    metavar="NAME",
+    multiple=True,
+    help="Run only this benchmark. You can repeat this option.",
+)
+@click.option(
+    "--quick",
+    is_flag=True,
+    help="Use small sizes, so that the benchmarks take about a minute. The results are unreliable.",
+)
+@click.option(
+    "--repeat", type=click.IntRange(1, 1000), help="Take this many samples of each measurement."
+)
+@click.option(
+    "--turns",
+    type=click.IntRange(1, 1000),
+    help="Run each program this many times when comparing Ringscope with another program.",
+)
+@click.option(
+    "--seed",
+    type=int,
+    help=(
+        "Use this seed for the mutants benchmark, which adds random bugs to nodes (default: a new "
+        "seed)."
+    ),
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the results as one JSON object.")
 @click.option(
     "--plots",
     metavar="FOLDER",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Draw the results into this folder.",
+    help="Save plots of the results in this folder.",
 )
 @click.option(
     "--document",
     metavar="FILE",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="Measure the figures of this page of the manual, and write them into it.",
+    help="Rerun the benchmarks quoted in FILE, a page of the manual, and update its numbers.",
 )
 def bench(
     reference: Path | None,
@@ -79,8 +104,10 @@ def bench(
     """Measure how fast Ringscope is, on its own and against the course's program.
 
     Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
-    bugs, mutants, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.  By
-    default all but bugs, mutants and alarms run; with --against, only waits, rewind and page.
+    bugs, mutants, alarms, frames, viewers, lecture, abuse, rewind, page, cold, waits, stages.
+
+    By default, all benchmarks run except bugs, mutants and alarms. With --against, the default is
+    to run only waits, rewind and page.
     """
     if refusal := missing_posix("bench"):
         raise BadInput(refusal)
@@ -88,11 +115,11 @@ def bench(
 
     if unknown := [name for name in only if name not in BENCHMARKS]:
         known = ", ".join(BENCHMARKS)
-        raise click.UsageError(f"there is no benchmark {unknown[0]}; there are {known}")
+        raise click.UsageError(f"there is no benchmark {unknown[0]}; choose from {known}")
     other = against and shutil.which(against)
     if against is not None and not other:
         raise BadInput(
-            f"{against} is no command; name the other installation's .venv/bin/ringscope"
+            f"cannot run {against}; pass the path of the other installation's .venv/bin/ringscope"
         )
     usual = tuple(name for name in BENCHMARKS if name not in ON_REQUEST)
     names, scale = ("waits", "rewind", "page") if other else usual, QUICK if quick else FULL
@@ -100,7 +127,9 @@ def bench(
         from ringscope.benchmarks.document import NEEDED, has_marks, renew
 
         if not has_marks(document.read_text("utf-8", "replace")):
-            raise BadInput(f"{document} has no <!-- figures -->; name docs/performance.md")
+            raise BadInput(
+                f"{document} has no <!-- figures --> marker; pass docs/performance.md instead"
+            )
         names, scale = NEEDED, QUICK if quick else DOCUMENTED
     try:
         programs = references(reference, reference_9000)
@@ -156,7 +185,7 @@ def references(
         if (done := large.created(folder / "9000")) <= INSERTS:
             raise ReferenceFailedError(
                 f"{with_9000} has logged only {done} creates, so it was not built with "
-                f"{FULL.inserts}"
+                f"NUMBER_OF_INSERTS set to {FULL.inserts}"
             )
         return known, replace(large, inserts=FULL.inserts)
 

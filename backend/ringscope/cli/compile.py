@@ -7,10 +7,10 @@ from ringscope.cli.group import main
 
 @main.command("compile")
 def compile_() -> None:
-    """Compile now, so that no later command waits for it.
+    """Compile the simulation now, so that later commands do not have to.
 
-    `make setup` does this, and so does pip if there is a C++ compiler.  With one, commands also
-    start sooner.
+    `make setup` does this for you. Installing with pip also does it, if you have a C++ compiler.
+    With a C++ compiler, commands also start faster.
     """
     from ringscope.kernel import ahead, uncompiled_notice
     from ringscope.precompile import usual_calls

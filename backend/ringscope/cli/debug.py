@@ -23,21 +23,36 @@ _MARKER_FILE = "RINGSCOPE_SEED"
 
 @main.command()
 @takes_runs()
-@click.option("--tick", type=click.IntRange(0), help="Stop in this tick, in the turn of --peer.")
-@click.option("--peer", type=click.IntRange(1), help="The peer to stop in.")
-@click.option("--at", metavar="PLACE", help="With --tick: stop at this function, or at FILE:LINE.")
-@click.option("--message", metavar="ID", help="Stop where this message, such as 100m5, is handled.")
+@click.option(
+    "--tick",
+    type=click.IntRange(0),
+    help="Stop at this tick, during the turn of the peer given by --peer.",
+)
+@click.option(
+    "--peer", type=click.IntRange(1), help="Stop in this peer's code. Use it with --tick."
+)
+@click.option(
+    "--at", metavar="PLACE", help="Stop at this function, or at FILE:LINE. Use it with --tick."
+)
+@click.option(
+    "--message",
+    metavar="ID",
+    help="Stop where your code handles the message with this id, such as 100m5.",
+)
 @click.option(
     "--debugger",
     type=click.Choice(["gdb", "lldb", "none"]),
-    help="Default: the one that is installed. none: only write the replay, as for VS Code.",
+    help=(
+        'Start this debugger (default: whichever is installed). Use "none" to only write the '
+        "replay, for example for VS Code."
+    ),
 )
 @click.option(
     "--out",
     type=click.Path(file_okay=False, path_type=Path),
     default="runs/debug",
     show_default=True,
-    help="Folder for the program and its replay.",
+    help="Write the compiled program and its replay to this folder.",
 )
 def debug(
     name: "RunName",
@@ -48,7 +63,9 @@ def debug(
     debugger: str | None,
     out: Path,
 ) -> None:
-    """Stop a folder of C++ in gdb or lldb: in a peer's turn, at a message, or at the first crash.
+    """Debug your C++ code in gdb or lldb.
+
+    The debugger stops in a peer's turn, at a message, or at the first crash.
 
     \b
     ringscope debug my-mp2/ --tick 122 --peer 3
@@ -67,16 +84,23 @@ def debug(
     from ringscope.simulation.rerun import QueryError
 
     if (tick is None) != (peer is None) or (at and tick is None) or (message and peer):
-        raise click.UsageError("give --tick with --peer and perhaps --at, or --message, or nothing")
+        raise click.UsageError(
+            "use --tick together with --peer (and optionally --at), or use only --message, or use "
+            "none of these options"
+        )
     if at and not (at.isprintable() and {*at}.isdisjoint("'\"")):
-        raise click.UsageError("--at takes a function or a line, as in MP1Node.cpp:120")
+        raise click.UsageError(
+            "--at must be a function name or a source line, such as MP1Node.cpp:120"
+        )
     if refusal := missing_posix("debugging C++"):
         raise BadInput(refusal)
     debugger = debugger or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
         raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")
     if out.exists() and any(out.iterdir()) and not (out / _MARKER_FILE).exists():
-        raise BadInput(f"{out} has files that Ringscope did not write; name another with --out")
+        raise BadInput(
+            f"{out} contains files that Ringscope did not write; choose another folder with --out"
+        )
     [scenario] = load([name], examined=False)
     try:
         recording = Recording(name.inputs, tick, message)
@@ -94,9 +118,12 @@ def debug(
     write_replay(recording.replay(stop), build(code.name, sources, home).program, out)
     click.echo(_describe(stop))
     if at:
-        click.echo(f"If that turn does not reach {at}, the run goes on to its end.")
+        click.echo(f"If the peer does not reach {at} in that turn, the run continues to the end.")
     if earlier := [crash for crash in recording.crashes if crash.tick < stop.tick]:
-        click.echo(f"It stops first at the crash of tick {earlier[0].tick}; `continue` goes on.")
+        click.echo(
+            f"The debugger first stops at the crash at tick {earlier[0].tick}. Type `continue` to "
+            "go on."
+        )
     if debugger == "none":
         click.echo(f"For VS Code, copy {shlex.quote(str(out / LAUNCH))} into the folder .vscode.")
         return
@@ -108,8 +135,9 @@ def debug(
 def _describe(stop: "Stop") -> str:
     where = f"at {stop.location}" if stop.location else "at the crash"
     return (
-        f"The debugger stops {where}, in the turn of peer {stop.peer} at tick {stop.tick}. "
-        "Further breakpoints can test ringscope_tick and ringscope_peer."
+        f"The debugger stops {where}, in the turn of peer {stop.peer} at tick {stop.tick}. You "
+        "can use the variables ringscope_tick and ringscope_peer in the conditions of your own "
+        "breakpoints."
     )
 
 

@@ -75,7 +75,7 @@ def print_fixes(console: Console, causes: Sequence[ToMend], scope: str = "") -> 
     `scope` is appended to the heading, as in " for the strict rubric".
     """
     if causes:
-        console.print(f"[bold]What to mend{scope}[/]")
+        console.print(f"[bold]What to fix{scope}[/]")
     for number, fix in enumerate(causes, start=1):
         title = f"{number}. [bold]{_safe(fix.cause.title)}[/]: {_safe(fix.cost)}"
         console.print(title, soft_wrap=True, emoji=False)

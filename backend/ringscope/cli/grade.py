@@ -43,7 +43,9 @@ WORTH_PROCESSES = 40
 
 @main.command()
 @takes_runs(several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS))
-@click.option("--seeds", metavar="A-B", help="Grade each of these seeds, and summarize.")
+@click.option(
+    "--seeds", metavar="A-B", help="Grade with each seed from A to B, and print a summary."
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per seed.")
 @click.option("--table", "shows_table", is_flag=True, help="Also print a table of all checks.")
 @jobs_option
@@ -60,10 +62,13 @@ def grade(
 ) -> None:
     """Grade scenarios by the course's official rules.
 
-    Without CONF the seven scenarios of the course, 90 points for each assignment. A node gets
-    those of the assignments that it implements. Scenarios with faults of your own, or without a
-    test of the course, must also keep their properties. A folder of C++ is also built with make,
-    and run with its own Application and 8 seeds; those runs decide.
+    Without CONF, this grades the course's seven scenarios. Each assignment is worth 90 points. A
+    node is graded only on the assignments that it implements.
+
+    If a scenario has faults that you added, or has no course test, its properties must also hold.
+
+    A C++ folder is also built with make, and its own Application is run with 8 seeds. These
+    official runs decide the grade.
     """
     from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
@@ -216,8 +221,8 @@ def common_seed(scenarios: "Sequence[Scenario]") -> int:
     if len(seeds) > 1:
         (first_seed, first), (second_seed, second) = list(seeds.items())[:2]
         raise BadInput(
-            f"{first}.conf has seed {first_seed} and {second}.conf has seed {second_seed}; "
-            "say which one to grade with --seed"
+            f"{first}.conf has seed {first_seed} and {second}.conf has seed {second_seed}; choose "
+            "one seed with --seed"
         )
     return next(iter(seeds))
 
@@ -232,7 +237,9 @@ def number_range(text: str, option: str = "--seeds") -> range:
     except UnreadableError as error:
         raise BadInput(f"{option} {error}") from None
     if last - first >= MAX_SEEDS:
-        raise BadInput(f"{option} may name at most {MAX_SEEDS} numbers, found {last - first + 1}")
+        raise BadInput(
+            f"the range for {option} can have at most {MAX_SEEDS} numbers, found {last - first + 1}"
+        )
     return range(first, last + 1)
 
 
@@ -329,7 +336,7 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
         if is_shown and isinstance(error, BuildError) and error.errors:
             location = f"{error.errors[0].file}:{error.errors[0].line}"
             click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
-            click.echo(escape_unprintable(f"Mend next: The first error below ({location})") + "\n")
+            click.echo(escape_unprintable(f"Fix next: The first error below ({location})") + "\n")
         raise
 
 
@@ -347,10 +354,10 @@ def _print_lines(standing: "Standing", err: bool) -> None:
     "files", metavar="FILE...", nargs=-1, required=True, type=click.Path(path_type=Path)
 )
 def lesson(files: tuple[Path, ...]) -> None:
-    """Check lessons by playing them.
+    """Check lesson files by running them.
 
-    Prints the tick of each step and the choice that is right in the simulation; for a step that
-    searches for a failure, how soon one is found.
+    Prints the tick of each step, and the correct answer to each question according to the
+    simulation. If a step searches for a failure, it also prints how soon a failure is found.
     """
     from ringscope.teaching.lessons._earlier_verdicts import NOTE_PREFIX
     from ringscope.teaching.lessons.conditions import LessonError

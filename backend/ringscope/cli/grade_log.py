@@ -45,7 +45,7 @@ WORTH_PROCESSES_BYTES = 50_000_000
     type=click.Choice(["official", "strict", "both"]),
     default="official",
     show_default=True,
-    help="Official checks, strict ones, or both.",
+    help="Grade with the official checks, the strict checks, or both.",
 )
 @click.option(
     "--format",
@@ -66,17 +66,25 @@ WORTH_PROCESSES_BYTES = 50_000_000
     ),
     default="text",
     show_default=True,
-    help="Output format.",
+    help="Choose the output format.",
 )
-@click.option("--out", type=click.Path(path_type=Path), help="Output file, or folder.")
 @click.option(
-    "--conf", metavar="NAME|FILE", type=NOT_EMPTY, help="Scenario of logs that do not tell it."
+    "--out", type=click.Path(path_type=Path), help="Write the output to this file or folder."
+)
+@click.option(
+    "--conf",
+    metavar="NAME|FILE",
+    type=NOT_EMPTY,
+    help="Use this scenario for logs whose scenario cannot be detected.",
 )
 @click.option(
     "--kind",
     type=click.Choice(["mp1", "mp2", "both", "auto"]),
     default="auto",
-    help="Assignment for a platform's table; auto: what most students have handed in.",
+    help=(
+        'Choose the assignment for the grade table of a learning platform. "auto" chooses each '
+        "assignment that most students submitted."
+    ),
 )
 @staff_options
 @edition_option(EDITION_OF_LOGS)
@@ -96,10 +104,11 @@ def grade_log(
     edition: EditionName,
     jobs: int | None,
 ) -> None:
-    """Grade logs that any program wrote, of one submission or of a class.
+    """Grade the logs of one submission or of a whole class.
 
-    PATH is a log, or a folder or archive with logs, such as the download of a class.  The name or
-    the content of a log tells its scenario.
+    PATH is a log, or a folder or archive with logs, such as the downloaded submissions of a class.
+    The logs can come from any program. Ringscope detects each log's scenario from its name or its
+    content.
     """
     from ringscope import grader
 
@@ -171,7 +180,7 @@ def _report(
     if form == "gradescope" and sheet.choices.assignments:
         sets = [shown for shown in sets if shown.kind in (None, *sheet.choices.assignments)]
     if all(shown.problem for shown in sets):
-        return problems or ["nobody has handed in the assignment that --kind names"]
+        return problems or ["nobody has submitted the assignment that you chose with --kind"]
     if form == "junit":
         save(sets, partial(write_junit, problems=problems))
     else:
@@ -200,8 +209,8 @@ def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
             return lambda grades, _: write_gradescope_folders(grades, out)
         if may_be_many:
             raise BadInput(
-                f"--format gradescope writes a {GRADESCOPE_FILE} for each submission; name a "
-                "folder for them with --out"
+                f"--format gradescope writes a {GRADESCOPE_FILE} for each submission; choose a "
+                "folder for these files with --out"
             )
         if out is not None and out.suffix != ".json":
             out.mkdir(parents=True, exist_ok=True)
@@ -210,7 +219,7 @@ def _destination(form: str, out: Path | None, may_be_many: bool) -> "Save":
         return lambda grades, write: write(grades, sys.stdout)
     file = out
     if file.is_dir():
-        raise BadInput(f"--out {file} is a folder; name a file in it")
+        raise BadInput(f"--out {file} is a folder; pass the path of a file instead")
     if not file.parent.is_dir():
         raise FileNotFoundError(errno.ENOENT, os.strerror(errno.ENOENT), str(file))
     check_output(file, form)

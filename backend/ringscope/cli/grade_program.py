@@ -34,7 +34,7 @@ from ringscope.cli.staff_options import (
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import check_output
 from ringscope.parallel.start import usable_cores
-from ringscope.phrasing import join_words
+from ringscope.phrasing import join_words, pluralize
 from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
@@ -55,55 +55,81 @@ _GRADING_OPTIONS = (
         "--kind",
         type=click.Choice(["mp1", "mp2", "both", "auto"]),
         default="auto",
-        help="Assignment; auto: the skeleton's, or else each submission's.",
+        help=(
+            'Choose the assignment to grade. "auto" uses the assignment of --skeleton, or detects '
+            "it for each submission if there is no skeleton."
+        ),
     ),
     click.option(
         "--language",
         type=click.Choice(["cpp", "python", "any", "auto"]),
         default="auto",
-        help="What the course takes; auto: cpp with a skeleton, unless a test is for nodes.",
+        help=(
+            'Choose the language that the course accepts. "auto" means cpp if there is a '
+            "skeleton, unless one of your --tests is for Python nodes."
+        ),
     ),
     click.option(
         "--skeleton",
         type=click.Path(exists=True, path_type=Path),
-        help="The assignment's own files; only MP1Node and MP2Node (.cpp, .h) are the student's.",
+        help=(
+            "Build with the assignment's starter code at this path. Only MP1Node and MP2Node "
+            "(.cpp and .h) are then taken from the student."
+        ),
     ),
     click.option(
         "--staff-mp1",
         type=click.Path(exists=True, path_type=Path),
-        help="Your finished MP1. A store that loses points runs on it, too; the better counts.",
+        help=(
+            "Use your own finished MP1 as a fallback. If a student's store loses points, it is "
+            "also run with this MP1, and the better result counts."
+        ),
     ),
     click.option(
         "--tests",
         type=click.Path(exists=True, dir_okay=False, path_type=Path),
-        help="TOML file with the course's own scenarios and their points.",
+        help="Read your course's own scenarios and their points from this TOML file.",
     ),
     edition_option(NEWEST_EDITION),
     click.option(
         "--runs",
         type=click.IntRange(1, 1000),
         default=5,
-        help="Runs per scenario; unless given, a class's book makes only those that decide.",
+        help=(
+            "Run each scenario this many times. Without this option, a class's grade book skips "
+            "the runs that cannot change the points."
+        ),
     ),
     click.option(
         "--count",
         type=click.Choice(["median", "worst", "best"]),
         default="median",
-        help="The run that counts.",
+        help="Choose which run of each scenario counts for the grade.",
     ),
     click.option(
         "--time",
         "seconds",
         type=click.FloatRange(0.1),
         default=30,
-        help="Processor seconds per process.",
+        help="Limit each process to this many seconds of CPU time.",
     ),
     click.option(
-        "--memory", type=click.IntRange(0), default=1024, help="MB per process; 0: no limit."
+        "--memory",
+        type=click.IntRange(0),
+        default=1024,
+        help="Limit each process to this many MB of memory. Use 0 for no limit.",
     ),
-    click.option("--output", type=click.IntRange(1), default=64, help="MB per file of a run."),
     click.option(
-        "--processes", type=click.IntRange(1), default=32, help="Concurrent processes per run."
+        "--output",
+        type=click.IntRange(1),
+        default=64,
+        help="Limit each file that a run writes to this many MB.",
+    ),
+    click.option(
+        "--processes",
+        type=click.IntRange(1),
+        default=32,
+        help="Limit each run to this many processes at the same time.",
     ),
 )
 
@@ -127,7 +153,10 @@ def _batch_options(
     from ringscope.grader import BatchOptions, OwnTests, read_own_tests, read_staff_mp1
 
     if read_staff_mp1(staff_mp1) and _assignments(kind, rest["skeleton"]) == ["mp1"]:
-        raise BadInput("--staff-mp1 is for the stores of MP2, and only MP1 is graded; leave it out")
+        raise BadInput(
+            "--staff-mp1 is only used to grade MP2, but only MP1 is being graded; leave out this "
+            "option"
+        )
     options = BatchOptions.of(None if kind in ("auto", "both") else kind, keep=keep, **rest)
     course_tests = read_own_tests(tests) if tests else OwnTests()
     secrets = [tests, *(tests.parent / test.conf for test in course_tests.test)] if tests else []
@@ -179,26 +208,36 @@ def _errors_as_bad_input() -> Iterator[None]:
     type=click.Choice(["official"]),
     default="official",
     expose_value=False,
-    help="Rubric.",
+    help="Choose the rubric. This command supports only the official rubric.",
 )
 @click.option(
     "--student",
     metavar="NAME",
     type=NOT_EMPTY,
-    help="Take all of DIR for the work of this student.",
+    help="Treat everything in DIR as the work of this student.",
 )
 @click.option(
     "--logs/--no-logs",
     default=None,
-    help="Grade students without a program by their logs; default: in a class without a skeleton.",
+    help=(
+        "Grade students who submitted no program by their logs. This is on by default when you "
+        "grade a class without --skeleton."
+    ),
 )
 @staff_options
 @click.option(
     "--book",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Folder for the grade book; for a class without --format and --out: DIR-grades.",
+    help=(
+        "Write the grade book to this folder. For a class, the default is DIR-grades, unless you "
+        "use --format or --out."
+    ),
 )
-@click.option("--regrade", is_flag=True, help="Run unchanged submissions of the book again.")
+@click.option(
+    "--regrade",
+    is_flag=True,
+    help="Run all submissions in the grade book again, even if they have not changed.",
+)
 @click.option(
     "--format",
     "form",
@@ -216,13 +255,18 @@ def _errors_as_bad_input() -> Iterator[None]:
             *_SINGLE_STUDENT_FORMATS,
         ]
     ),
-    help="Output format; default: text.",
+    help="Choose the output format (default: text).",
 )
-@click.option("--out", type=click.Path(dir_okay=False, path_type=Path), help="Output file.")
+@click.option(
+    "--out", type=click.Path(dir_okay=False, path_type=Path), help="Write the output to this file."
+)
 @click.option(
     "--keep",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Folder for the log of each scenario's worst run; replaces logs in it.",
+    help=(
+        "Save the log of each scenario's worst run in this folder. This overwrites logs that are "
+        "already there."
+    ),
 )
 @click.pass_context
 def grade_program(
@@ -244,14 +288,18 @@ def grade_program(
 ) -> None:
     """Build submissions, run each scenario several times, and explain every lost point.
 
-    DIR is a submission or a class: a folder, an archive, or the download of a learning platform.
-    Programs run in copies, with limits and isolated as far as this machine can; that is no
-    protection from an attacker.
+    DIR contains one submission, or the submissions of a whole class. It can be a folder, an
+    archive, or a download from a learning platform.
+
+    Each program runs in a copy of its folder, with resource limits. It is isolated as well as this
+    machine allows. This does not protect against an attacker.
     """
     if refusal := missing_posix("the sandbox of grade-program"):
         raise BadInput(refusal)
     if shutil.which("make") is None:
-        raise click.UsageError("there is no make on this machine; install make and a C++ compiler")
+        raise click.UsageError(
+            "make is not installed on this machine; install make and a C++ compiler"
+        )
     from ringscope.grader import IMPORTERS, BookFolder, check_importable, find_class
 
     with _errors_as_bad_input():
@@ -264,8 +312,8 @@ def grade_program(
             check_importable(people, form, found.roster)
         if form in _SINGLE_STUDENT_FORMATS and students > 1:
             raise BadInput(
-                f"--format {form} is for one student, and these are {students}; use --book FOLDER "
-                "for a class, or --student NAME if all is the work of one"
+                f"--format {form} is for one student, but there are {students} students; use "
+                "--book FOLDER for a class, or --student NAME if all files belong to one student"
             )
         if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
             # Prefer an existing grade book, because it holds the corrections. The folders may have
@@ -329,8 +377,8 @@ def _grade(
     batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
     if not batch.is_isolated and (exposed := _exposed_secrets(options)):
         click.echo(
-            f"Without bubblewrap, programs can read {join_words(exposed, 5)}; install it, or grade "
-            "as root with these in a folder of mode 700.",
+            f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
+            "Install bubblewrap, or put these files in a folder with mode 700 and grade as root.",
             err=True,
         )
     # A grade can be streamed as JSON only if no correction or second submission can change it.
@@ -358,7 +406,11 @@ def _grade(
         print_notes_and_errors(book.account, [])
     if folder:
         folder.write(book)
-        kept = f"; {len(batch.unchanged)} unchanged kept their runs" if batch.unchanged else ""
+        kept = (
+            f"; reused the runs of {pluralize(len(batch.unchanged), 'unchanged submission')}"
+            if batch.unchanged
+            else ""
+        )
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
@@ -398,13 +450,13 @@ def _open_output(out: Path | None, form: str) -> Iterator[TextIO]:
     "--out",
     type=click.Path(dir_okay=False, path_type=Path),
     default="autograder.zip",
-    help="Output file.",
+    help="Write the output to this file.",
 )
 @click.pass_context
 def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any) -> None:
-    """Write the zip with which a platform grades submissions; without a name, for Gradescope.
+    """Create an autograder zip file for a grading platform (default: Gradescope).
 
-    It runs grade-program with these options.
+    The autograder runs grade-program on each submission, with the options that you give here.
     """
     from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton, read_staff_mp1
 
@@ -423,11 +475,16 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
         out.write_bytes(autograder_zip(target, arguments, skeleton, options.tests, staff_mp1))
     click.echo(f"Wrote {out}. {target.next_step}")
     if not kinds:
-        click.echo("A student may solve either assignment; --kind names the one that counts.")
+        click.echo(
+            "Students may solve either assignment. Use --kind to choose the assignment that counts."
+        )
     if options.skeleton is None:
-        click.echo("Students hand in their whole folder; --skeleton fixes the framework's files.")
+        click.echo(
+            "Students submit their whole folder. Use --skeleton so that they cannot change the "
+            "framework's files."
+        )
     elif target.is_public:
-        click.echo("Students can read the skeleton, so it must hold no solution.")
+        click.echo("Students can read the skeleton, so it must not contain a solution.")
     if staff_mp1 and target.is_public:
         click.secho(
             "Warning: students can read the staff's MP1 in this package. Unless you mean to "

@@ -151,7 +151,7 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
         points = f" ({check.points}/{check.max})" if check.max else ""
         yield f"{check.id}{points}: {check.reason}"
     if others:
-        yield f"Also lost: {join_words(others)}."
+        yield f"Points were also lost in {join_words(others)}."
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
@@ -242,7 +242,7 @@ def print_summary(reports: Sequence[Report]) -> None:
     table.add_column("Check", no_wrap=True)
     table.add_column("Max", justify="right")
     table.add_column("Passed (95 % interval)")
-    table.add_column("First loss")
+    table.add_column("First failure")
     for name, results in by_check(reports).items():
         lost = [(seed, check) for seed, check in results if not check.passed]
         rate = Rate(len(results) - len(lost), len(results))

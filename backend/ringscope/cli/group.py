@@ -27,21 +27,21 @@ if TYPE_CHECKING:
 #: The module and the short help of each command. A module is imported only when one of its commands
 #: is called, which keeps `--help` fast.
 COMMANDS = {
-    "autograder": ("grade_program", "Write the package with which a platform grades."),
+    "autograder": ("grade_program", "Create an autograder package for a platform like Gradescope."),
     "bench": ("bench", "Measure how fast Ringscope is."),
-    "compile": ("compile", "Compile now, so that no later command waits for it."),
-    "debug": ("debug", "Stop a folder of C++ in gdb or lldb, at any moment of a run."),
+    "compile": ("compile", "Compile the simulation now, to save time later."),
+    "debug": ("debug", "Debug your C++ in gdb or lldb, at any moment of a run."),
     "export": ("why_export", "Export a run in the format of another tool."),
     "grade": ("grade", "Grade scenarios by the course's official rules."),
-    "grade-log": ("grade_log", "Grade logs that any program wrote."),
+    "grade-log": ("grade_log", "Grade log files from any program."),
     "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
-    "hunt": ("hunt", "Search for a run that violates a guarantee, and shrink it."),
-    "lesson": ("grade", "Check lessons by playing them."),
-    "new": ("new", "Write the skeleton of a node of your own."),
+    "hunt": ("hunt", "Search for a run that violates a guarantee, and simplify it."),
+    "lesson": ("grade", "Check lesson files by running them."),
+    "new": ("new", "Create starter code for your own node."),
     "run": ("run", "Run scenarios and write their logs."),
-    "serve": ("serve", "Serve the dashboard, its REST interface and live updates."),
-    "sweep": ("sweep", "Measure many runs, over parameters and seeds."),
-    "verify": ("run", "Check that a scenario runs exactly the same twice."),
+    "serve": ("serve", "Start the server for the dashboard and its REST API."),
+    "sweep": ("sweep", "Measure many runs with different parameters and seeds."),
+    "verify": ("run", "Check that two runs of a scenario are identical."),
     "why": ("why_export", "Explain why something happened in a run."),
 }
 #: The commands that `ringscope --help` describes, grouped by task. Other commands are only named.
@@ -88,18 +88,21 @@ membership_option = click.option(
     "--membership",
     type=NOT_EMPTY,
     metavar="NAME",
-    help="Keep the member lists with this built-in protocol, such as gossip, in place of your MP1.",
+    help="Use this built-in membership protocol, such as gossip, instead of your MP1.",
 )
 jobs_option = click.option(
     "--jobs",
     type=click.IntRange(1, MAX_JOBS),
     show_default="one per core",
-    help="Number of parallel processes.",
+    help="Run this many processes in parallel.",
 )
 roster_option = click.option(
     "--roster",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="CSV of all students, such as a platform's grades; names the missing and the unknown.",
+    help=(
+        "Read the list of students from this CSV file, such as a grade export from your learning "
+        "platform. Missing and unknown students are then reported."
+    ),
 )
 
 
@@ -142,7 +145,10 @@ def edition_option(default: str) -> Callable[[Callable[..., None]], Callable[...
     """Return a decorator that adds `--edition`, the version of the course's grading scripts."""
     from ringscope.course.editions import EDITIONS
 
-    editions, words = click.Choice([*EDITIONS]), "Edition of the course's grading scripts."
+    editions, words = (
+        click.Choice([*EDITIONS]),
+        "Grade by this edition of the course's grading scripts.",
+    )
     return click.option("--edition", type=editions, default=default, help=words)
 
 
@@ -206,7 +212,7 @@ class LazyGroup(click.Group):
         others = (
             name for name in COMMANDS if all(name not in commands for commands in EVERYDAY.values())
         )
-        with formatter.section("More commands, each with its --help"):
+        with formatter.section("More commands (see COMMAND --help)"):
             formatter.write_text(", ".join(others))
 
     def invoke(self, ctx: click.Context) -> Any:
@@ -221,7 +227,9 @@ class LazyGroup(click.Group):
         except (click.ClickException, click.exceptions.Exit, click.Abort):
             raise
         except KeyboardInterrupt:
-            raise Interrupted("stopped by Ctrl-C; what is written so far is incomplete") from None
+            raise Interrupted(
+                "stopped by Ctrl-C; the output written so far is incomplete"
+            ) from None
         except OSError as error:
             if is_closed_pipe(error):
                 _discard_results()
@@ -271,7 +279,7 @@ def _describe(error: OSError) -> str:
     reason = f"{error.filename}: " if error.filename else ""
     reason += describe_os_error(error)
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
-        return f"{reason}; make room on the disk that is written to, and try again"
+        return f"{reason}; free some disk space, and try again"
     return reason
 
 
@@ -285,8 +293,9 @@ def _discard_results() -> None:
 def main() -> None:
     """A fault-tolerant key-value store that you can watch, break, rewind and grade.
 
-    CONF is a .conf file, the .py file of a node, a folder or zip of C++, or the name of one that
-    comes with Ringscope, such as read or raft.
+    Many commands take an argument CONF. It can be a .conf file, a node's .py file, or a folder or
+    zip file with C++ code. It can also be the name of a built-in scenario or example, such as read
+    or raft.
 
     To begin, read docs/tutorials/first-ten-minutes.md.
     """

@@ -41,7 +41,10 @@ if TYPE_CHECKING:
 
 #: The default URL of a local server, which is used for links to findings.
 SERVER = "http://127.0.0.1:5000"
-NO_PROOF = "None of these schedules violates a guarantee. That is no proof: others may."
+NO_PROOF = (
+    "None of these schedules violates a guarantee. This is not a proof: other schedules may "
+    "violate one."
+)
 _DEFAULT_OPERATIONS = 50
 
 
@@ -57,43 +60,73 @@ def _quiet_scenario() -> "list[Scenario]":
     "--faults",
     type=NOT_EMPTY,
     metavar="A,B,...",
-    help="Use only these classes of faults, or verbs.",
+    help="Use only these fault classes (such as loss) or scenario verbs (such as FAIL).",
 )
-@click.option("--every", metavar="FAULT", help="Try one fault at each tick instead, such as FAIL.")
-@click.option("--ticks", type=NOT_EMPTY, metavar="A-B", help="With --every: from tick A to tick B.")
+@click.option(
+    "--every",
+    metavar="FAULT",
+    help="Try this one fault, such as FAIL, at each tick, instead of random faults.",
+)
+@click.option(
+    "--ticks",
+    type=NOT_EMPTY,
+    metavar="A-B",
+    help="Try the fault of --every only from tick A to tick B.",
+)
 @click.option(
     "--operations", type=click.IntRange(0, 10_000), default=_DEFAULT_OPERATIONS, show_default=True,
-    help="Operations added to each schedule.",
+    help="Add this many client operations to each schedule.",
 )  # fmt: skip
 @click.option(
     "--promise",
     metavar="A,B,...",
-    help="Also count exempted violations of these properties.",
+    help="Report violations of these properties even if they are normally exempt.",
 )
 @click.option(
-    "--allow", metavar="A,B,...", help="Drop these assumptions of the node, such as loss, or all."
+    "--allow",
+    metavar="A,B,...",
+    help=(
+        'Also try faults that the node assumes never happen, such as loss. Use "all" to ignore '
+        "all its assumptions."
+    ),
 )
 @click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
-              help="Seed of the schedules.")  # fmt: skip
+              help="Generate the random schedules from this seed.")  # fmt: skip
 @click.option(
-    "--rules", type=click.IntRange(0), help="Play by these rules instead of the scenario's."
+    "--rules",
+    type=click.IntRange(0),
+    help="Use this version of the simulation rules instead of the scenario's version.",
 )
-@click.option("--first", type=click.IntRange(0), default=0, help="Number of the first schedule.")
+@click.option(
+    "--first", type=click.IntRange(0), default=0, help="Start at the schedule with this number."
+)
 @click.option("--schedules", type=click.IntRange(1), default=2000, show_default=True,
-              help="Stop after this many.")  # fmt: skip
-@click.option("--seconds", type=click.FloatRange(0), help="Stop after this time.")
+              help="Stop after this many schedules.")  # fmt: skip
+@click.option("--seconds", type=click.FloatRange(0), help="Stop after this many seconds.")
 @click.option("--findings", type=click.IntRange(1), default=1, show_default=True,
-              help="Stop after this many.")  # fmt: skip
-@click.option("--count", is_flag=True, help="Only count schedules that violate a guarantee.")
+              help="Stop after this many findings.")  # fmt: skip
+@click.option(
+    "--count",
+    is_flag=True,
+    help="Only count the schedules that violate a guarantee, without saving findings.",
+)
 @click.option("--out", type=click.Path(file_okay=False, path_type=Path), default="findings",
-              show_default=True, help="Folder for the findings.")  # fmt: skip
+              show_default=True, help="Save the findings in this folder.")  # fmt: skip
 @click.option(
     "--coverage",
     is_flag=True,
-    help="List the schedules by class of faults, every line of a node that was never reached, and "
-    'every condition that never changed; with --json in a last object, {"coverage": ...}.',
+    help=(
+        "Show what the search covered: the schedules per fault class, the lines of a node that "
+        "were never reached, and the conditions that never changed. With --json, this is printed "
+        'as a final object, {"coverage": ...}.'
+    ),
 )
-@click.option("--json", "as_json", is_flag=True, help="Print each finding as JSON, with a link.")
+@click.option(
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print each finding as JSON, with a link to the dashboard.",
+)
 @jobs_option
 @click.pass_context
 def hunt(
@@ -116,17 +149,19 @@ def hunt(
     as_json: bool,
     jobs: int | None,
 ) -> None:
-    """Search for a run that violates a guarantee, and shrink it.
+    """Search for a run that violates a guarantee, and simplify it.
 
-    Random faults and contending clients are added to CONF, or to a quiet cluster of up to 10 peers.
-    Each finding is saved as the smallest .conf that shows it.
+    The search adds random faults and competing clients to CONF. Without CONF, it starts from an
+    idle cluster of up to 10 peers. Each generated scenario is called a schedule. When a schedule
+    violates a guarantee, it is shrunk to the smallest .conf file that still shows the violation,
+    and saved as a finding.
 
     \b
     ringscope hunt --faults loss,crash         # only these classes of faults
-    ringscope hunt read --every FAIL           # one crash, of each peer at each tick
+    ringscope hunt read --every FAIL           # try crashing each peer at each tick
     ringscope hunt raft.py                     # your own node
-    ringscope hunt bully.py --allow delay      # without one of its assumptions
-    ringscope hunt --schedules 20000 --count   # how many violate a guarantee
+    ringscope hunt bully.py --allow delay      # ignore one of the node's assumptions
+    ringscope hunt --schedules 20000 --count   # count the schedules with a violation
     """
     from ringscope.hunting import SearchProgress, search
     from ringscope.hunting.search import preparing
@@ -176,11 +211,11 @@ def _plan(
     announce([scenario])
     if every is None:
         if ticks is not None:
-            raise BadInput("--ticks says at which ticks to try a fault; add --every FAIL")
+            raise BadInput("--ticks only works with --every; add for example --every FAIL")
         return RandomSchedules(scenario, seed, faults or (), operations)
     if faults is not None:
         raise BadInput("give either --faults or --every, not both")
-    reason = "--every adds one fault, and draws nothing"
+    reason = "--every adds a single fault and makes no random choices"
     if operations not in (0, _DEFAULT_OPERATIONS):
         refuse_options(reason, "operations")
     _warn_of_ignored_options(reason, "seed", "operations")
@@ -208,7 +243,9 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
     # The saved file includes the membership and the rules, so the command only needs the node.
     found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
     click.echo(f"Written to {path}; see it with {found.command('run', '--properties')}")
-    click.echo(f"Ask why with {found.command('why', '--violated', finding.broken.property)}\n")
+    click.echo(
+        f"For an explanation, run {found.command('why', '--violated', finding.broken.property)}\n"
+    )
 
 
 def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> None:
@@ -254,9 +291,13 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
             if status is not None:
                 count, broken = tried.schedules.total(), sum(map(len, tried.broken.values()))
                 rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
-                shrunk = f"; shrinking one: {tried.lines} lines after {tried.variants:,} variants"
+                shrunk = (
+                    f"; shrinking a finding: {tried.lines} lines after {tried.variants:,} variants"
+                )
                 doing = shrunk if tried.shrinking else ""
-                status.update(f"{count:,} schedules tried{rate}, {broken:,} broke a promise{doing}")
+                status.update(
+                    f"{count:,} schedules tried{rate}, {broken:,} violated a guarantee{doing}"
+                )
 
         yield show
 
@@ -272,7 +313,7 @@ def _violations_by_fault_class(tried: "SearchProgress") -> Table:
             for (_, prop), schedule_numbers in tried.broken.items()
             if prop == name
         )
-        table.add_column(f"Broke {name}", footer=f"{total:,}", justify="right")
+        table.add_column(f"Violated {name}", footer=f"{total:,}", justify="right")
     if properties:
         table.add_column("First")
     for faults, count in tried.schedules.items():

@@ -17,12 +17,13 @@ from ringscope.testcases import NODES_DIR, TESTCASES_DIR, is_node_name, shipped_
 @click.argument("file", required=False, type=click.Path(path_type=Path))
 @click.option("--example", is_flag=True, help="Copy a finished example instead of a skeleton.")
 def new(name: str, file: Path | None, example: bool) -> None:
-    """Write the skeleton of a node of your own.
+    """Create starter code (a skeleton) for your own node.
 
-    NAME is detector, store or raft. FILE is NAME.py unless you name another.
+    NAME is detector, store or raft. The code is written to FILE (default: NAME.py).
 
-    With `new program FOLDER` it writes the few lines that make the ordinary Python program in
-    FOLDER the peers, as far as it can guess them.
+    Use `new program FOLDER` if you have an ordinary Python program in FOLDER. This writes a short
+    file that lets each peer run your program. Ringscope guesses the settings in that file as well
+    as it can.
     """
     if name == "program":
         if limit := missing_posix("a program with sockets"):
@@ -38,8 +39,10 @@ def new(name: str, file: Path | None, example: bool) -> None:
         )
     file = file or Path(source.name)
     if not is_node_name(file.name):
-        raise BadInput(f"the file of a node must end with .py; name it {file.stem}.py")
-    return _write(file, source.read_bytes(), f"name another file after {name}")
+        raise BadInput(f"a node's file name must end with .py; use {file.stem}.py")
+    return _write(
+        file, source.read_bytes(), f"choose another file name, as in: ringscope new {name} FILE"
+    )
 
 
 def _write(file: Path, content: bytes, suggested_fix: str) -> None:
@@ -47,13 +50,18 @@ def _write(file: Path, content: bytes, suggested_fix: str) -> None:
         with file.open("xb") as written:
             written.write(content)
     except FileExistsError:
-        raise BadInput(f"{file} exists already; {suggested_fix}") from None
-    click.echo(f"Wrote {file}. See it anew at each save: ringscope serve {command_line([file])}")
+        raise BadInput(f"{file} already exists; {suggested_fix}") from None
+    click.echo(
+        f"Wrote {file}. To run it each time you save it: ringscope serve {command_line([file])}"
+    )
 
 
 def _copy_program(folder: Path) -> None:
     if folder.exists():
-        raise BadInput(f"{folder} exists already; name another folder after program")
+        raise BadInput(
+            f"{folder} already exists; choose another folder, as in: ringscope new program FOLDER "
+            "--example"
+        )
     example = TESTCASES_DIR / "programs" / "heartbeat"
     # The user edits these files, so they must not keep the permissions of a read-only installation.
     caches = shutil.ignore_patterns("__pycache__")
@@ -65,13 +73,13 @@ def _describe_program(folder: Path | None) -> None:
     from ringscope.nodes.programs.guess import guess_class
 
     if folder is None or not folder.is_dir():
-        raise BadInput("name the folder of your program, as in: ringscope new program mp2")
+        raise BadInput("pass the folder of your program, as in: ringscope new program mp2")
     resolved = folder.resolve()
     # Inside the folder, a file with the folder's name may belong to the program, so we add
     # "-peers".
     file = Path(f"{resolved.name}{'-peers' * Path.cwd().is_relative_to(resolved)}.py")
     text, guesses = guess_class(resolved, Path(os.path.relpath(resolved)).as_posix())
     _write(file, text.encode(), "edit it, or remove it first")
-    click.echo("Check what was guessed:")
+    click.echo("Ringscope guessed these settings. Please check them:")
     for guess in guesses:
         click.echo(f"  {guess.name} = {guess.value}  # {guess.reason}")

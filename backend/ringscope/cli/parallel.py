@@ -21,7 +21,10 @@ _BAR_DELAY_SECONDS = 0.4
 dask_option = click.option(
     "--dask",
     metavar="ADDRESS",
-    help="Use this Dask cluster instead, such as tcp://scheduler:8786.",
+    help=(
+        "Run on the Dask cluster at this address, such as tcp://scheduler:8786, instead of in "
+        "local processes."
+    ),
 )
 
 

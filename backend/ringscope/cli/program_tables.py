@@ -50,7 +50,9 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     words = "; ".join(
         f"{protection}: {method}" for protection, method in book.grades[0].protections.items()
     )
-    console.print(f"Kept apart. {escape(words)}. No protection from an attacker.")
+    console.print(
+        f"Isolation of the programs. {escape(words)}. This does not protect against an attacker."
+    )
 
 
 def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
@@ -79,7 +81,7 @@ def print_grade(grade: "ProgramGrade", file: TextIO, in_detail: bool) -> None:
     for scenario in grade.scenarios:
         if scenario.said:
             console.print(
-                f"  last words in the worst run of {scenario.name}: {escape(scenario.said[-1])}"
+                f"  last output in the worst run of {scenario.name}: {escape(scenario.said[-1])}"
             )
     for line in grade.notes:
         console.print(f"  {escape(escape_unprintable(line))}", soft_wrap=True)
@@ -94,7 +96,7 @@ def _verdict(grade: "ProgramGrade") -> str:
     colour = COLOURS[grade.verdict]
     points = f"{_points(grade)} of {grade.max} points"
     runs = pluralize(len(grade.totals), "run") if grade.scenarios else "the logs"
-    on = ", on the staff's MP1" if grade.staff_mp1 else ", without an MP1" * grade.lacks_mp1
+    on = ", with the staff's MP1" if grade.staff_mp1 else ", without an MP1" * grade.lacks_mp1
     return f"[{colour}]{grade.verdict}[/{colour}], {points} in {runs}{on}"
 
 
@@ -109,7 +111,7 @@ def _scenario_table(scenarios: "Sequence[ScenarioRates]") -> Table:
 
 
 def _check_table(checks: "Sequence[CheckRate]") -> Table:
-    table = Table("Check", "Max", "Passed (95 % interval)", "", "First loss")
+    table = Table("Check", "Max", "Passed (95 % interval)", "", "First failure")
     for check in checks:
         colour = COLOURS[check.verdict]
         loss = f"run {check.lost_in}: {check.reason}" if check.lost_in else ""
@@ -120,7 +122,7 @@ def _check_table(checks: "Sequence[CheckRate]") -> Table:
 
 
 def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
-    table = Table("Submission", "Verdict", "Points", "Lucky or failed checks", title="All")
+    table = Table("Submission", "Verdict", "Points", "Checks that did not always pass", title="All")
     for grade in grades:
         checks = [c for scenario in grade.scenarios for c in scenario.checks if c.verdict != "pass"]
         shown = ", ".join(f"{c.id} ({c.passed}/{c.runs})" for c in checks)

@@ -71,24 +71,30 @@ class JudgedRun(msgspec.Struct, frozen=True):
     type=click.Path(file_okay=False, path_type=Path),
     default="runs",
     show_default=True,
-    help="Folder for the results, with a subfolder per scenario.",
+    help="Write the results to this folder, with a subfolder for each scenario.",
 )
 @click.option(
     "--recording/--no-recording",
     "recorded",
     default=True,
-    help="Write events.jsonl; large clusters run much faster without.",
+    help="Write events.jsonl (the default), or skip it. Large clusters run much faster without it.",
 )
 @click.option(
     "--properties",
     is_flag=True,
-    help="Judge the properties; exit with 1 if one is violated or open, or too little is checked.",
+    help=(
+        "Check the properties. Exit with code 1 if a property is violated or still undecided at "
+        "the end, or if too little could be checked."
+    ),
 )
-@click.option("--json", "in_json", is_flag=True, help="With --properties: print JSON.")
+@click.option("--json", "in_json", is_flag=True, help="Print the results of --properties as JSON.")
 @click.option(
     "--seeds",
     metavar="A-B",
-    help="With --properties: judge each of these seeds, and write no logs.",
+    help=(
+        "Check the properties with each seed from A to B, and write no logs. Use it with "
+        "--properties."
+    ),
 )
 @jobs_option
 @click.pass_context
@@ -104,8 +110,8 @@ def run(
 ) -> None:
     """Run scenarios and write their logs.
 
-    Writes dbg.log, stats.log and msgcount.log, as the course's program does, and events.jsonl, the
-    complete recording, to OUT/SCENARIO.
+    Writes dbg.log, stats.log and msgcount.log to the folder OUT/SCENARIO, in the same format as the
+    course's program. Also writes events.jsonl, which is a complete recording of the run.
     """
     from ringscope.exports.run_folder import write_run
     from ringscope.history.node_errors import NodeErrors
@@ -114,10 +120,10 @@ def run(
     from ringscope.simulation.determinism import check_played
 
     if in_json and not properties:
-        raise BadInput("--json prints properties; add --properties")
+        raise BadInput("--json only works with --properties; add --properties")
     if seeds is not None:
         if not properties:
-            raise BadInput("--seeds judges many runs by their properties; add --properties")
+            raise BadInput("--seeds only works with --properties; add --properties")
         if names[0].seed is not None:
             raise BadInput("give either --seed or --seeds, not both")
         context.exit(exit_code_of(judge_seeds(names, number_range(seeds), jobs, in_json)))
@@ -126,8 +132,9 @@ def run(
     for folder, times in Counter(out / scenario.name for scenario in scenarios).items():
         if times > 1:  # On Windows, paths that differ only in case are equal too.
             raise BadInput(
-                f"{times} of the files are called {folder.name}.conf and would be written to one "
-                "folder; rename one or run them with different --out"
+                f"{times} of the files are called {folder.name}.conf, so their logs would be "
+                "written to the same folder; rename one, or run them separately with different "
+                "--out folders"
             )
     announce(scenarios)
     print_standings(names, err=in_json)
@@ -230,8 +237,8 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     of_properties = _worst_property_outcome(runs)
     if overall != of_properties:
         click.echo(
-            f"By the course's test the verdict is {overall}. The exit code of --properties is that "
-            f"of the properties alone: {of_properties}."
+            f"With the course's test, the verdict is {overall}. But the exit code of --properties "
+            f"depends only on the properties, and their verdict is {of_properties}."
         )
 
 
@@ -314,11 +321,14 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
         rate = Rate(len(checked) - len(lost), len(checked))
         colour, detail = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
         if not lost and (undecided := sum(prop.standing == "open" for prop in checked)):
-            colour, detail = "yellow", f"none, but it is open at the end of {undecided} of them"
+            colour, detail = (
+                "yellow",
+                f"none, but it is still open at the end of {undecided} of the runs",
+            )
         if others := len(column) - len(checked):
             detail = f"{detail or 'none'} (not checked in {others} more)"
         if unchanged := [c for c in checked[0].unchanged if all(c in o.unchanged for o in checked)]:
-            detail = f"{detail or 'none'} (never at stake: {quoted(unchanged)})"
+            detail = f"{detail or 'none'} (never exercised: {quoted(unchanged)})"
         table.add_row(title, f"[{colour}]{rate}[/]", escape(detail))
     console.print(table)
 
@@ -361,7 +371,7 @@ def _properties_table(judged: JudgedRun) -> "Table":
     table.add_column("Property", no_wrap=True)
     table.add_column("At the end", no_wrap=True)
     table.add_column("First violated", justify="right", no_wrap=True)
-    table.add_column("What is so")
+    table.add_column("Details")
     colours = {"holds": "green", "open": "yellow", "violated": "red"}
     for prop in judged.properties:
         tick = "never" if prop.violated_at is None else f"tick {prop.violated_at}"
@@ -379,10 +389,10 @@ FILES = ("events.jsonl", "dbg.log", "msgcount.log")
 @takes_runs()
 @click.pass_context
 def verify(context: click.Context, name: "RunName") -> None:
-    """Check that a scenario runs exactly the same twice.
+    """Check that two runs of a scenario are identical.
 
-    Runs it in two processes with different hash seeds, compares the recordings and logs byte by
-    byte, and names the first event that differs.
+    Runs the scenario in two processes with different Python hash seeds. Then compares the
+    recordings and logs byte by byte, and reports the first event that differs.
     """
     from ringscope.simulation.determinism import THOROUGH_TURNS, find_nondeterminism
     from ringscope.simulation.examination import ADVICE

@@ -34,10 +34,10 @@ _node_option = click.option(
     "--node",
     type=NOT_EMPTY,
     metavar="FILE",
-    help="Let all peers run this .py file or folder of C++.",
+    help="Run this .py file or C++ folder on all peers.",
 )
 _seed_option = click.option(
-    "--seed", type=click.IntRange(0, MAX_SEED), help="Seed, instead of the scenario's own."
+    "--seed", type=click.IntRange(0, MAX_SEED), help="Use this seed instead of the scenario's seed."
 )
 
 
@@ -108,7 +108,7 @@ def print_chosen_files(files: Iterable[Named]) -> None:
         if named.remark:
             click.echo(named.remark, err=True)
         if len(both := assignments_in(named.path)) > 1:
-            click.echo(f"This is {both[1]}; for MP1, name {both[0]}.", err=True)
+            click.echo(f"Using {both[1]}. To use MP1 instead, pass {both[0]}.", err=True)
 
 
 def load(

@@ -20,42 +20,59 @@ from ringscope.testcases import shipped
     envvar="RINGSCOPE_NODES",
     multiple=True,
     type=click.Path(exists=True, file_okay=False, path_type=Path),
-    help="Offer the nodes in this folder; their code runs with the rights of the server.",
+    help=(
+        "Make the nodes in this folder available in the dashboard. Their code runs with the "
+        "server's permissions."
+    ),
 )
 @membership_option
-@click.option("--host", default="127.0.0.1", show_default=True, help="Address to listen on.")
+@click.option("--host", default="127.0.0.1", show_default=True, help="Listen on this address.")
 @click.option(
     "--port",
     type=click.IntRange(0, 65535),
-    help="0: any free port.  Default: 5000; without token and public URL, the next that is free.",
+    help=(
+        "Listen on this port. Use 0 for any free port. Default: 5000. If 5000 is in use, and "
+        "there is no token or public URL, the next free port is used."
+    ),
 )
 @click.option(
     "--token-file",
     type=click.File("rb"),
-    help="File with the token that changes require, unless RINGSCOPE_TOKEN holds it; needed if "
-    "HOST is not this machine.",
+    help=(
+        "Read the access token from this file instead of from RINGSCOPE_TOKEN. Users need the "
+        "token to make changes. A token is required if --host is not a loopback address, such as "
+        "127.0.0.1."
+    ),
 )
 @click.option(
     "--grade-programs",
     is_flag=True,
-    help="Build and run the programs that are uploaded with the token.",
+    help="Build and run programs uploaded by users who have the token.",
 )
 @click.option(
     "--guest-programs",
     is_flag=True,
-    help="Also those of guests, who can then run any code in the sandbox.",
+    help=(
+        "Also build and run programs uploaded by guests. Guests can then run any code in the "
+        "sandbox."
+    ),
 )
 @click.option(
     "--guests/--no-guests",
     envvar="RINGSCOPE_GUESTS",
     default=True,
-    help="Let visitors without the token take lessons, play runs and have logs graded (default), "
-    "or only watch.",
+    help=(
+        "Let visitors without the token take lessons, run scenarios and have logs graded "
+        "(default). With --no-guests, they can only watch."
+    ),
 )
 @click.option(
     "--public-url",
     metavar="URL",
-    help="Address behind a proxy, such as https://host/ringscope.",
+    help=(
+        "Set the URL that users open when the server is behind a reverse proxy, such as "
+        "https://host/ringscope."
+    ),
 )
 @click.option(
     "--trusted-proxy",
@@ -63,25 +80,31 @@ from ringscope.testcases import shipped
     metavar="ADDRESS",
     envvar="RINGSCOPE_TRUSTED_PROXY",
     multiple=True,
-    help="Address or network of a proxy on another machine, which names its clients.",
+    help=(
+        "Trust the X-Forwarded-For header of a reverse proxy on another machine. ADDRESS is the "
+        "proxy's address or network."
+    ),
 )
 @click.option(
     "--embed-from",
     metavar="ORIGIN",
     multiple=True,
-    help="Site that may show the dashboard in a frame, such as https://course.example; '*': any.",
+    help=(
+        "Allow this site, such as https://course.example, to show the dashboard in a frame. Use "
+        "'*' to allow any site."
+    ),
 )
 @click.option(
     "--instance",
     type=click.Path(file_okay=False, path_type=Path),
-    help="Folder of the database.",
+    help="Store the database in this folder.",
 )
 @click.option(
     "--demo",
     metavar="[NAME]",
     is_flag=False,
     flag_value="read",
-    help="Play a shipped scenario; default: read.",
+    help="Run a built-in scenario (default: read).",
 )
 @click.option(
     "--log-format",
@@ -89,7 +112,7 @@ from ringscope.testcases import shipped
     type=click.Choice(["text", "json"]),
     default="text",
     show_default=True,
-    help="Lines of text, or of JSON.",
+    help="Write the server's log as plain text or as JSON lines.",
 )
 @click.option(
     "--log-level",
@@ -97,7 +120,7 @@ from ringscope.testcases import shipped
     type=click.Choice(["warning", "info"]),
     default="warning",
     show_default=True,
-    help="info: also log requests.",
+    help='Choose how much the server logs. "info" also logs requests.',
 )
 def serve(
     files: tuple[str, ...],
@@ -117,17 +140,20 @@ def serve(
     log_format: Literal["text", "json"],
     log_level: Literal["warning", "info"],
 ) -> None:
-    """Serve the dashboard, its REST interface and live updates.
+    """Start the server for the dashboard, its REST API and its live updates.
 
-    FILES are nodes (.py, or a folder of C++) and scenarios (.conf), which are played anew whenever
-    they are saved.  A scenario that names no node is played with the first one.
+    FILES are nodes (.py files or C++ folders) and scenarios (.conf files). Ringscope runs a file
+    again each time you save it. If a scenario does not specify a node, it uses the first node in
+    FILES.
     """
     if demo is not None and files:
-        raise BadInput("--demo plays a shipped scenario; leave it out to play your files")
+        raise BadInput("--demo runs a built-in scenario; leave it out to run your own files")
     if demo is not None and demo not in shipped():
-        raise BadInput(f"there is no scenario {demo}; there are {', '.join(shipped())}")
+        raise BadInput(f"there is no scenario {demo}; choose from {', '.join(shipped())}")
     if membership and not files:
-        raise BadInput("--membership applies to your files; name a folder of C++ or a scenario")
+        raise BadInput(
+            "--membership only applies to your own files; also pass a C++ folder or a scenario"
+        )
     if guest_programs and not guests:
         raise BadInput("--guest-programs and --no-guests contradict each other; give only one")
     print_chosen_files(named := each_assignment(files, membership))
@@ -160,6 +186,6 @@ def _token_in(file: BinaryIO) -> str:
     try:
         if token := decode(file.read()).text.strip():
             return token
-        raise IntakeError("it is empty; write the token into it")
+        raise IntakeError("the file is empty; write the token into it")
     except IntakeError as error:
         raise BadInput(f"--token-file {file.name}: {error}") from None

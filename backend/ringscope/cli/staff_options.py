@@ -21,12 +21,18 @@ _COLUMN = click.option(
     metavar="[KIND=]TITLE",
     type=NOT_EMPTY,
     multiple=True,
-    help="Canvas's column for the points: its title or id in the roster, or `new`.",
+    help=(
+        "Put the points in this Canvas column. Pass the column's title or id from the roster, or "
+        "`new` for a new column."
+    ),
 )
 _CORRECTIONS = click.option(
     "--corrections",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="CSV of student, assignment, points of 90 (or excused, or dropped) and reason.",
+    help=(
+        "Read manual grade corrections from this CSV file. Its columns are student, assignment, "
+        'points and reason. The points are a number (usually out of 90), "excused" or "dropped".'
+    ),
 )
 
 

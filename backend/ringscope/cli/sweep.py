@@ -38,27 +38,34 @@ MEASURES = (
     type=click.Choice(MEASURES),
     multiple=True,
     required=True,
-    help="What to measure; repeatable.",
+    help="Choose what to measure. You can repeat this option.",
 )
 @click.option(
     "--vary",
     "varied",
     metavar="KEY=A,B",
     multiple=True,
-    help="Values of a setting or a node's constant, as in FANOUT=1,2,3; repeatable.",
+    help=(
+        "Try each of these values for a setting or a node's constant, as in FANOUT=1,2,3. You can "
+        "repeat this option."
+    ),
 )
-@click.option("--seeds", metavar="A-B", help="Seeds of each combination; default: 1-100.")
+@click.option(
+    "--seeds",
+    metavar="A-B",
+    help="Run each combination of values with the seeds from A to B (default: 1-100).",
+)
 @click.option(
     "--out",
     type=click.File("wb", lazy=True),
     default="-",
-    help="Output file; default: standard output.",
+    help="Write to this file (default: standard output).",
 )
 @click.option(
     "--resume",
     metavar="FILE",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="Save finished runs in FILE, and continue from it.",
+    help="Save finished runs in FILE, and skip the runs that are already saved there.",
 )
 @jobs_option
 @dask_option
@@ -74,7 +81,7 @@ def sweep(
 ) -> None:
     """Run a scenario with many parameters and seeds, and measure each run.
 
-    Writes comma-separated values, a row for each run.
+    Writes the results as CSV, with one row for each run.
 
     \b
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10

@@ -31,31 +31,34 @@ def _load_run(name: "RunName") -> "RunInputs":
     "--suspect",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Explain why this peer was suspected by --by.",
+    help="Explain why the peer given by --by suspected this peer.",
 )
 @click.option(
     "--removed",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Explain why this peer was removed by --by.",
+    help="Explain why the peer given by --by removed this peer.",
 )
 @click.option(
     "--listed",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Explain why this peer is listed by --by at the end, or why not.",
+    help=(
+        "Explain why the peer given by --by has (or does not have) this peer in its member list "
+        "at the end."
+    ),
 )
 @click.option(
     "--by",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Peer that suspected, removed or lists the other one.",
+    help="Choose the peer whose member list --suspect, --removed or --listed asks about.",
 )
 @click.option(
     "--before",
     metavar="TICK",
     type=click.IntRange(0),
-    help="With --by or --key: look only at the ticks before this one.",
+    help="Look only at the ticks before this tick. Use it with --by or --key.",
 )
 @click.option(
     "--operation",
@@ -63,22 +66,30 @@ def _load_run(name: "RunName") -> "RunInputs":
     type=click.IntRange(1),
     help="Explain the outcome of this operation.",
 )
-@click.option("--message", metavar="ID", help="Explain this message, such as 100m5.")
+@click.option("--message", metavar="ID", help="Explain the message with this id, such as 100m5.")
 @click.option(
     "--violated",
     metavar="NAME",
     help="Explain the first violation of this property, such as invariant.",
 )
-@click.option("--key", metavar="KEY", help="Explain where this key is, and why it is not repaired.")
-@click.option("--check", metavar="ID", help="Explain this check of the course, such as read.2.")
+@click.option(
+    "--key", metavar="KEY", help="Explain which peers store this key, and why it is not repaired."
+)
+@click.option(
+    "--check", metavar="ID", help="Explain the result of this grading check, such as read.2."
+)
 @click.option(
     "--incident",
     metavar="TICK",
     type=click.IntRange(0),
-    help="Explain the crashes, starts and faults of this tick, and what came of them.",
+    help="Explain the crashes, starts and faults at this tick, and their effects.",
 )
-@click.option("--failed", is_flag=True, help="Explain every operation without success.")
-@click.option("--full", is_flag=True, help="Print the proof, every step, and its messages.")
+@click.option("--failed", is_flag=True, help="Explain every operation that did not succeed.")
+@click.option(
+    "--full",
+    is_flag=True,
+    help="Print the full explanation: the proof, every step, and the messages of each step.",
+)
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON object per explanation.")
 def why(
     name: "RunName",
@@ -99,9 +110,14 @@ def why(
 ) -> None:
     """Run a scenario and explain why something happened, step by step.
 
-    Steps are marked with * (root cause: without it, this does not happen), x (it should have
-    happened), ? (your code did something unusual) and > (the event in question).  With --full, in
-    brackets are messages that --message explains.
+    With --full, message ids are shown in brackets. Pass an id to --message to learn more about that
+    message. Steps can have these marks:
+
+    \b
+    *  a root cause: without it, the event would not happen
+    x  something that should have happened, but did not
+    ?  your code did something unusual
+    >  the event that you asked about
 
     \b
     ringscope why read --failed
@@ -116,7 +132,9 @@ def why(
 
     queries: list[Query] = []
     if (suspect or removed or listed) and not by:
-        raise click.UsageError("say by whom, for example --by 7")
+        raise click.UsageError(
+            "--suspect, --removed and --listed also need the observing peer; add for example --by 7"
+        )
     # Import only the modules that are needed, because importing all takes as long as a short run.
     if (suspect or removed) and by:
         from ringscope.why.detection import WhyDetection
@@ -147,11 +165,12 @@ def why(
         queries.append(WhyProperty(violated.lower()))
     if not (queries or failed or check):
         raise click.UsageError(
-            "ask something: --suspect, --removed or --listed PEER --by PEER, --operation NUMBER, "
-            "--message ID, --violated NAME, --key KEY, --check ID, --incident TICK or --failed"
+            "choose what to explain: --suspect, --removed or --listed PEER --by PEER, --operation "
+            "NUMBER, --message ID, --violated NAME, --key KEY, --check ID, --incident TICK or "
+            "--failed"
         )
     if not (suspect or removed or listed):
-        reason = "only --suspect, --removed and --listed ask about a peer's list"
+        reason = "it only applies to --suspect, --removed and --listed"
         _warn_of_ignored_options(reason, "by")
     inputs = _load_run(name)
     rerun = inputs.rerun()
@@ -163,7 +182,7 @@ def why(
     ]
     ignores_before = not (suspect or removed or listed) and key is None
     if not (queries or check or unsuccessful):
-        click.echo("Every operation that ended succeeded.", err=as_json)
+        click.echo("All finished operations succeeded.", err=as_json)
 
     def explain_lost(check: str) -> Explanation:
         # This import is slow, and only `--check` needs it.
@@ -200,7 +219,7 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
     """
     from ringscope.why.explanation import Explanation
 
-    reason = "only questions with --by or --key can end early"
+    reason = "only questions with --by or --key can be limited to earlier ticks"
     for answer in answers:
         assert isinstance(answer, Explanation)
         last_tick = max([answer.tick or 0, *(step.tick for step in answer.steps)])
@@ -219,24 +238,36 @@ EXPORT_FORMATS = (
 @main.command()
 @takes_runs()
 @click.option(
-    "--format", "form", type=click.Choice(EXPORT_FORMATS), required=True, help="Output format."
+    "--format",
+    "form",
+    type=click.Choice(EXPORT_FORMATS),
+    required=True,
+    help="Choose the output format.",
 )
 @click.option(
-    "--from", "first", metavar="TICK", type=click.IntRange(0), default=0, help="First tick."
+    "--from", "first", metavar="TICK", type=click.IntRange(0), default=0, help="Start at this tick."
 )
-@click.option("--to", metavar="TICK", type=click.IntRange(0), help="Tick after the last one.")
+@click.option("--to", metavar="TICK", type=click.IntRange(0), help="Stop before this tick.")
 @click.option(
     "--out",
     metavar="FILE",
     type=click.Path(dir_okay=False, path_type=Path),
-    help="Output file; default: standard output.",
+    help="Write to this file (default: standard output).",
 )
 def export(name: "RunName", form: str, first: int, to: int | None, out: Path | None) -> None:
-    """Run a scenario and write it in the form of another tool.
+    """Run a scenario and export the run in the format of another tool.
 
-    jsonl has every event, one per line; messages-csv, operations-csv and series-csv are tables;
-    shiviz is a log with vector clocks, trace a file for ui.perfetto.dev, conf the scenario with its
-    seed, and html the run as one page.  The last two always contain the whole run.
+    \b
+    jsonl           every event, one per line
+    messages-csv    a table of the messages
+    operations-csv  a table of the operations
+    series-csv      a table of counts per tick
+    shiviz          a log with vector clocks, for ShiViz
+    trace           a file for ui.perfetto.dev
+    conf            the scenario with its seed
+    html            the run as a single web page
+
+    The formats conf and html always contain the whole run.
     """
     from ringscope.exports.traces import ExportTooLargeError
     from ringscope.output import check_output
@@ -285,7 +316,7 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
     last = until if to is None else min(to, until)
     if first > last:
         raise BadInput(
-            f"{inputs.name} has {until} ticks, and none from {first} to {to or last}; "
-            "choose --from and --to accordingly"
+            f"{inputs.name} has {until} ticks, and there are no ticks from {first} to "
+            f"{to or last}; change --from or --to"
         )
     yield from FORMATS[form].write(inputs.rerun(checkpoints=False), range(first, last))
