@@ -60,8 +60,8 @@ def trace_json(rerun: Rerun, span: range) -> Iterator[bytes]:
     if expected > MAX_MESSAGES:
         ticks = MAX_MESSAGES // per_tick
         raise ExportTooLargeError(
-            f"a trace of these {len(span)} ticks would have about {expected} messages, and viewers "
-            f"open at most {MAX_MESSAGES}; choose at most {ticks} ticks"
+            f"a trace of these {len(span)} ticks would have about {expected} messages, but trace "
+            f"viewers can open at most {MAX_MESSAGES}; choose at most {ticks} ticks"
         )
     with rerun.cluster_at(0) as cluster:
         run = RunInputs.of(scenario, cluster.seed, rerun.injected)

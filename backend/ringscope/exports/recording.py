@@ -48,7 +48,8 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
             location = f"{path}, line {number}"
             if line.startswith(BOM_UTF16_LE):
                 raise RecordingError(
-                    f"{path} is UTF-16, as PowerShell's > writes it; export it again with --out"
+                    f"{path} is encoded as UTF-16, which is what > writes in PowerShell; export "
+                    "it again with --out"
                 )
             if not line.endswith(b"\n"):
                 raise RecordingError(f"{location}: the recording is cut off here; record it again")
@@ -58,12 +59,14 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
                 raise RecordingError(f"{location}: not an event ({error})") from None
             if (number == 1) is not isinstance(event, RunStarted):
                 raise RecordingError(
-                    f"{location}: a recording has RunStarted as its first event and only there, "
-                    f"found {type(event).__name__}"
+                    f"{location}: RunStarted must be the first event of a recording and must not "
+                    f"appear again, found {type(event).__name__}"
                 )
             yield event
     if number == 0:
-        raise RecordingError(f"{path}: is empty; a recording begins with RunStarted")
+        raise RecordingError(
+            f"{path}: the file is empty; a recording must begin with a RunStarted event"
+        )
 
 
 def _decode_action(_: type, line: str) -> Action:

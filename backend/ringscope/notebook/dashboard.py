@@ -67,19 +67,22 @@ def serve(
     global _server
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
     if public_url and (hub or not port):
-        raise ValueError("public_url is the address of one port: give port, too, and no hub")
+        raise ValueError(
+            "public_url points to one specific port, so pass port as well, and do not pass hub"
+        )
     if _server is not None and _server.is_running() and not (hub or port):
         port, public_url = _server.port, _server.public_url
     if "google.colab" in sys.modules and not public_url:
         raise ValueError(
-            "in Colab your browser reaches the dashboard only through a proxy: pass port=5000, "
-            'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); '
-            "rs.run shows a run without any server"
+            "in Colab, your browser can only reach the dashboard through a proxy: pass port=5000, "
+            'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); or '
+            "use rs.run, which shows a run without a server"
         )
     if prefix and not (hub or public_url):
         raise ValueError(
-            "your browser reaches the dashboard only through JupyterHub: install "
-            "jupyter-server-proxy there, and say where it is, as in hub='https://hub.example'"
+            "your browser can only reach the dashboard through JupyterHub: install "
+            "jupyter-server-proxy there, and pass the hub's address, as in "
+            "hub='https://hub.example'"
         )
     conf = None
     if scenario is not None:

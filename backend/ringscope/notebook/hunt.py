@@ -86,11 +86,20 @@ def hunt(
             scenario = allowing(load(default_source if plan is None else plan, **given), allow)
         plan, seconds = RandomSchedules(scenario, seed, faults, operations), seconds_left()
     elif node is not None:
-        raise ValueError("a plan has the node of its scenario; set it there, or give a scenario")
+        raise ValueError(
+            "node cannot be used with a plan; set the node in the plan's scenario, or pass a "
+            "scenario instead of a plan"
+        )
     elif allow is not None:
-        raise ValueError("a plan has the ALLOW of its scenario; set it there, or give a scenario")
+        raise ValueError(
+            "allow cannot be used with a plan; set ALLOW in the plan's scenario, or pass a "
+            "scenario instead of a plan"
+        )
     elif rules is not None:
-        raise ValueError("a plan has the rules of its scenario; set them there, or give a scenario")
+        raise ValueError(
+            "rules cannot be used with a plan; set the rules in the plan's scenario, or pass a "
+            "scenario instead of a plan"
+        )
     else:
         _check_ignored_arguments(plan, faults, operations, seed)
     return hunting.hunt(
@@ -118,8 +127,12 @@ def _check_ignored_arguments(
         # An exhaustive plan uses no random numbers and adds no operations.
         has_no_effect = name == "seed" or (name == "operations" and operations == 0)
         if isinstance(plan, RandomSchedules) or not has_no_effect:
-            raise ValueError("a plan has its own faults, operations and seed; set them there")
-        logging.getLogger("ringscope").warning("%s is ignored: the plan makes the schedules", name)
+            raise ValueError(
+                "a plan has its own faults, operations and seed; set them in the plan instead"
+            )
+        logging.getLogger("ringscope").warning(
+            "%s is ignored, because the plan generates the schedules", name
+        )
 
 
 def _is_same(value: object, other: object) -> bool:

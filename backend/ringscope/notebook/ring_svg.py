@@ -31,7 +31,7 @@ class SvgPicture:
 
     def __repr__(self) -> str:
         """Return a description for consoles that cannot display the picture."""
-        return f"Picture of {self.title}; its svg is text for a file"
+        return f"Picture of {self.title}; to see it, save its svg attribute to a file"
 
     def _repr_svg_(self) -> str:
         return self.svg

@@ -209,7 +209,7 @@ class Run:
         ends = [f"leaves {undecided} open"] if undecided else []
         ends += [f"does not check {unchecked}"] if unchecked else []
         ends += [
-            f"never puts {quoted(prop.unchanged)} at stake" for prop in summaries if prop.unchanged
+            f"never exercises {quoted(prop.unchanged)}" for prop in summaries if prop.unchanged
         ]
         kept = ", ".join(ends) or "keeps all properties"
         broken = ", ".join(prop.name for prop in violated)
@@ -217,8 +217,8 @@ class Run:
             broken += f". {violated[0].text}".removesuffix("." if missed else "")
         return (
             f"Run {self.id} of {scenario.name}, seed {scenario.seed}, {self.verdict.outcome}: "
-            f"{scenario.peers} peers, {scenario.ticks} ticks, "
-            f"{len(history.operations)} operations, {unsuccessful} of them without success, "
+            f"{scenario.peers} peers, {scenario.ticks} ticks, {len(history.operations)} "
+            f"operations, {unsuccessful} of them unsuccessful, "
             + (f"violates {broken}" if broken else kept)
             + missed
         )
@@ -399,7 +399,7 @@ class Run:
             ValueError: If `tick` is outside that range.
         """
         if not 0 <= tick <= self.scenario.ticks:
-            raise ValueError(f"the run has {self.scenario.ticks} ticks, so none is {tick}")
+            raise ValueError(f"the tick must be from 0 to {self.scenario.ticks}, found {tick}")
         with deferred_gc(), self._rerun.cluster_at(index(tick)) as cluster:
             return RunSnapshot(self, cluster.snapshot())
 
@@ -459,7 +459,9 @@ class Run:
         ]
         needs_observer = (suspect, removed, listed) != (None, None, None)
         if len(asked) != 1 or needs_observer == (by is None):
-            raise TypeError("ask one thing, such as why(103), why('100m5') or why(suspect=3, by=5)")
+            raise TypeError(
+                "ask exactly one question, such as why(103), why('100m5') or why(suspect=3, by=5)"
+            )
         if violated is not None:
             return self._answer(WhyProperty(violated))
         if key is not None:
@@ -543,7 +545,7 @@ class Run:
         from plotly.graph_objects import Figure  # This import takes as long as all others together.
 
         if name not in PLOTS:
-            raise ValueError(f"there is no plot {name}; there are {', '.join(PLOTS)}")
+            raise ValueError(f"there is no plot {name}; choose from {', '.join(PLOTS)}")
         return Figure(PLOTS[name](self.history))
 
     def save(self, path: PathLike[str] | str) -> None:
@@ -574,7 +576,10 @@ class Run:
             case "":
                 write_run(self.scenario, self.scenario.seed, path)
             case _:
-                raise ValueError(f"{path.name} ends with none of .html, .conf and .jsonl")
+                raise ValueError(
+                    f"cannot save as {path.name}: the file name must end with .html, .conf or "
+                    ".jsonl"
+                )
 
     def _page(self) -> str:
         from ringscope.runs.saved import whole_page

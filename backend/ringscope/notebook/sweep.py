@@ -83,7 +83,7 @@ def sweep(
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     if not measures:
-        raise TypeError("name what to measure, such as rs.measures.detection")
+        raise TypeError("pass at least one measure, such as rs.measures.detection")
     chosen = [*map(_read_measure, measures)]
     try:
         return table(
@@ -98,7 +98,7 @@ def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> K
 
     No subclass is used, because Python exits with the status of Ctrl-C only for this exact class.
     """
-    stop = KeyboardInterrupt(f"sys.last_value.table has the {len(rows)} finished rows")
+    stop = KeyboardInterrupt(f"the {len(rows)} finished rows are in sys.last_value.table")
     vars(stop)["table"] = table(columns, rows)
     return stop
 
@@ -143,7 +143,9 @@ def read_seeds(seeds: Iterable[int] | str) -> list[int]:
             return numbers
     except UnreadableError as error:
         raise ScenarioError(f"a seed {error}") from None
-    raise ScenarioError(f"seeds must be some numbers, such as range(1, 21), found {seeds!r}")
+    raise ScenarioError(
+        f"seeds must be a collection of numbers, such as range(1, 21), found {seeds!r}"
+    )
 
 
 def _read_seed(seed: object) -> int:
@@ -155,7 +157,11 @@ def _warn_of_unusual_seeds(seeds: Sequence[int]) -> None:
     if not seeds:
         warn("there are no seeds, so nothing is run and the table is empty")
     elif outside := [seed for seed in seeds if not 0 <= seed <= MAX_SEED]:
-        warn("seed %d is not from 0 to %d, so rs.run cannot repeat its run", outside[0], MAX_SEED)
+        warn(
+            "seed %d is outside the range 0 to %d, so rs.run cannot repeat its run",
+            outside[0],
+            MAX_SEED,
+        )
 
 
 def sweep_rows(

@@ -28,7 +28,7 @@ class Table(dict[str, list[object]]):
         """Show the number of rows, the column names and the first ten rows."""
         rows = [*zip(*self.values(), strict=True)]
         lines = [", ".join(map(str, row)) for row in [self.keys(), *rows[:10]]]
-        return "\n".join([f"{len(rows)} rows; install pandas to see them as a frame", *lines])
+        return "\n".join([f"{len(rows)} rows; install pandas to see them as a DataFrame", *lines])
 
 
 def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> Any:

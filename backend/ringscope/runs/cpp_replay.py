@@ -46,7 +46,9 @@ class Recording:
             raise QueryError(str(error)) from None
         with closing(inputs.cluster(sent is not None)) as cluster:
             if not isinstance(host := cluster.hosting, CppHost):
-                raise QueryError("this run has no C++ to debug; name your folder, or add --node")
+                raise QueryError(
+                    "this run has no C++ code to debug; pass your C++ folder, or add --node"
+                )
             self._host, host.launch = host, Launch(tapes=self._tapes)
             host.watched, host.watcher = range(inputs.ticks), self._calls.append
             while not cluster.finished:
@@ -85,8 +87,8 @@ class Recording:
         """Return the breakpoint at the first crash. Raises `QueryError` if there is no crash."""
         if not self.crashes:
             raise QueryError(
-                "the code does not crash in this run; say where to stop, with --tick and --peer, "
-                "or with --message"
+                "the code does not crash in this run; choose where to stop with --tick and "
+                "--peer, or with --message"
             )
         return _at_crash(self.crashes[0])
 
@@ -98,9 +100,13 @@ class Recording:
         client request. Raises `QueryError` if the peer is not running in that tick.
         """
         if tick >= self._inputs.ticks:
-            raise QueryError(f"the run has the ticks 0 to {self._inputs.ticks - 1}, and no {tick}")
+            raise QueryError(
+                f"the run has no tick {tick}; choose a tick from 0 to {self._inputs.ticks - 1}"
+            )
         if peer > len(self._up) or not self._up[peer - 1]:
-            raise QueryError(f"peer {peer} does not run at tick {tick}; choose another")
+            raise QueryError(
+                f"peer {peer} is not running at tick {tick}; choose another peer or tick"
+            )
         crashes = [crash for crash in self.crashes if (crash.tick, crash.peer) == (tick, peer)]
         if location or crashes:
             return Stop(tick, peer, location) if location else _at_crash(crashes[0])
@@ -115,7 +121,10 @@ class Recording:
         the student's code sent no such message.
         """
         if not isinstance(content := self._content, CppMessage):
-            raise QueryError("your code sends no such message in this run; the page shows the ids")
+            raise QueryError(
+                "your code sends no message with this id in this run; you can find the message "
+                "ids in the dashboard"
+            )
         for call in self._calls:
             if call.handled and call.handled[2] is content:
                 if line := self._line_after_taking(call.name):

@@ -207,13 +207,16 @@ class RunEngine:
         if scenario.single_failure is None or crashes <= expected:
             return ""
         misfit = (
-            f"The course's test reckons with {count(expected, 'crash', 'crashes')}, so it no "
-            f"longer fits this run with {crashes}."
+            f"The course's test expects {count(expected, 'crash', 'crashes')}, but this run has "
+            f"{crashes}, so the test no longer applies."
         )
         changes = self.history().properties
         latest = {change.name: change.standing for change in changes if change.tick <= tick}
         if latest.get("completeness") == latest.get("accuracy") == "holds":
-            return f"The protocol did right: it removed all crashed peers, and no others. {misfit}"
+            return (
+                "The protocol worked correctly: it removed all crashed peers, and no others. "
+                f"{misfit}"
+            )
         return misfit
 
     def _results_at(self, tick: int) -> list[OfficialResult]:
@@ -244,4 +247,4 @@ def _with_note_if_failed(check: Check, misfit: str) -> Check:
     return replace(check, reason=f"{misfit} {check.reason}") if check.passed is False else check
 
 
-_INJECTED = "The course's rules do not cover the injected actions of this run."
+_INJECTED = "The course's grading rules do not cover the actions that were injected into this run."

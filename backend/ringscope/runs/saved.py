@@ -172,7 +172,10 @@ def _other_run(
         pictures = [_fields(before)]
         for tick in range(min(max(ticks) + 1, inputs.ticks)):
             if error := engine.advance(tick + 1):
-                raise SaveError(f"The run cannot be saved: without a root cause, {error}.")
+                raise SaveError(
+                    "The run cannot be saved: when it was repeated without one of its root "
+                    f"causes, {error}."
+                )
             if tick in ticks:
                 pictures.append(difference(before, before := cluster.snapshot()))
             yield_now()
@@ -226,14 +229,14 @@ def check_size(peers: int, ticks: int) -> None:
     """Raise `ExportTooLargeError` if a run of `ticks` ticks with `peers` peers cannot be saved."""
     if peers > GRADED_PEERS:
         raise ExportTooLargeError(
-            f"A run of {peers} peers does not fit in one HTML file, which takes at most "
-            f"{GRADED_PEERS}; keep its .conf or its events.jsonl instead."
+            f"A run of {peers} peers does not fit in one HTML file. The limit is {GRADED_PEERS} "
+            "peers. Save the run as .conf or events.jsonl instead."
         )
     max_ticks = MAX_CELLS // max(1, peers) ** 2
     if ticks > max_ticks:
         raise ExportTooLargeError(
-            f"{ticks} ticks of {peers} peers do not fit in one HTML file, which takes {max_ticks} "
-            "of them; keep its .conf or its events.jsonl instead."
+            f"{ticks} ticks of {peers} peers do not fit in one HTML file. The limit for this many "
+            f"peers is {max_ticks} ticks. Save the run as .conf or events.jsonl instead."
         )
 
 
@@ -281,7 +284,7 @@ img-src data: blob:; script-src 'sha256-{digest}'; base-uri 'none'; form-action 
 </head>
 <body>
 <div id="app"></div>
-<noscript>This saved run is drawn with JavaScript; please switch it on.</noscript>
+<noscript>Please enable JavaScript to see this saved run.</noscript>
 <script id="run" type="text/plain">{run}</script>
 <script type="module">{script}</script>
 </body>
@@ -311,7 +314,8 @@ def _read_built(static: Path, name: str) -> str:
         return (static / "offline" / name).read_text(encoding="utf-8")
     except FileNotFoundError:
         raise SaveError(
-            "This copy of Ringscope has no page to put a run in; build it with `make setup`."
+            "The run cannot be saved as HTML, because the dashboard has not been built; build it "
+            "with `make setup`."
         ) from None
 
 

@@ -77,7 +77,7 @@ def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
 
 @cache  # The cache limits the warning to once per name.
 def _warn_of_sharing(name: str) -> None:
-    sentence = f"{name} changes, and all runs share it; set it on self in __init__"
+    sentence = f"{name} is modified, but all runs share it; set it on self in __init__ instead"
     logging.getLogger("ringscope").warning("%s", sentence)
 
 
@@ -90,6 +90,8 @@ def merge_columns(parts: Iterable[Mapping[str, T]]) -> dict[str, T]:
     for part in parts:
         for name, value in part.items():
             if name in row and row[name] != value:
-                raise ValueError(f"two columns are called {name}; rename that of your measure")
+                raise ValueError(
+                    f"two columns are called {name}; rename the column in your measure"
+                )
             row[name] = value
     return row
