@@ -223,12 +223,14 @@ def abuse(bench: Bench) -> None:
                 future.result()
         lost = sum(len(missing(user)) for user in users)
     waited = sorted(1000 * duration for user in users for duration in user.waited)
-    note = f"{user_count} users while the server is misused, {len(waited)} answers"
+    note = f"{user_count} users while the server is flooded with requests, {len(waited)} responses"
     for name, share in ("p50", 0.5), ("p95", 0.95), ("longest", 1.0):
         bench.add(f"abuse.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
     refused = sum(user.refused for user in users)
     saved = sum(len(user.saved) for user in users)
-    note = f"of {saved} clicks that were saved; {refused} were refused while the disk was full"
+    note = (
+        f"out of {saved} saved clicks; {refused} other clicks were refused while the disk was full"
+    )
     bench.add("abuse.lost", "click", [lost], note)
 
 

@@ -65,7 +65,7 @@ def frames(bench: Bench) -> None:
                     seconds += bench.clock() - began
                     size = max(size, len(frame)) if sample else 0
                 rates.append(ticks / seconds)
-        note = f"the largest has {size / 1e3:.1f} KB of JSON"
+        note = f"the largest frame has {size / 1e3:.1f} KB of JSON"
         bench.add(f"frames.{peers}", "frame/s", rates[1:], note)
 
 
@@ -163,7 +163,10 @@ def rewind(bench: Bench) -> None:
                 for address in addresses
             ]
             waited = in_turns([_seek_timer(bench, run) for run in runs], 30)
-            note = f"from asking for the state of any of {ticks} ticks to having it, {peers} peers"
+            note = (
+                f"time to get the state at a random tick of a run with {ticks} ticks and {peers} "
+                "peers"
+            )
             bench.add_sides(f"rewind.{peers}", "ms", waited, note)
             if peers == min(bench.scale.drawn):
                 size = len(ask(f"{runs[0]}/run.html")) / 1000
@@ -194,7 +197,9 @@ class Viewer:
         try:
             from websocket import create_connection
         except ImportError:
-            raise CannotMeasureError("the Socket.IO client of the tests is not installed") from None
+            raise CannotMeasureError(
+                "the Socket.IO client is not installed; it is one of the test dependencies"
+            ) from None
         url = address.replace("http", "ws", 1) + "/socket.io/?EIO=4&transport=websocket"
         # The library's UTF-8 validation is written in Python, and would take most of the time.
         self.socket = create_connection(
@@ -288,7 +293,8 @@ def report(bench: Bench, delays: list[float]) -> None:
     viewer_count = bench.scale.viewers
     waited = sorted(1000 * delay for delay in delays)
     note = (
-        f"from asking for a tick to its frame, {viewer_count} viewers, {TICKS_PER_SECOND} ticks/s"
+        f"time from requesting a tick to receiving its frame, {viewer_count} viewers, "
+        f"{TICKS_PER_SECOND} ticks/s"
     )
     for name, share in ("p50", 0.5), ("p95", 0.95):
         bench.add(f"viewers.{name}", "ms", [waited[int(share * (len(waited) - 1))]], note)
@@ -337,7 +343,9 @@ def find_chromium() -> str | None:
     try:
         from playwright.sync_api import sync_playwright
     except ImportError:
-        raise CannotMeasureError("Playwright is not installed; it comes with the tests") from None
+        raise CannotMeasureError(
+            "Playwright is not installed; it is one of the test dependencies"
+        ) from None
     if chosen := os.environ.get("RINGSCOPE_CHROMIUM"):
         return shutil.which(chosen)
     folders = [os.environ[name] for name in _WINDOWS_FOLDERS if name in os.environ]
@@ -356,7 +364,9 @@ def browsing(*flags: str) -> Iterator[Any]:
     Raises `CannotMeasureError` if Chromium or Playwright is missing.
     """
     if (path := find_chromium()) is None:
-        raise CannotMeasureError("no Chromium was found; set RINGSCOPE_CHROMIUM to one")
+        raise CannotMeasureError(
+            "no Chromium browser was found; set RINGSCOPE_CHROMIUM to its path"
+        )
     from playwright.sync_api import sync_playwright
 
     with sync_playwright() as playwright:
@@ -394,7 +404,7 @@ def frame_rates(window: Any, seconds: float) -> list[float]:
 def check_built() -> None:
     """Raise `CannotMeasureError` if the dashboard's frontend has not been built."""
     if not (STATIC_DIR / "index.html").is_file():
-        raise CannotMeasureError("the page has not been built; make setup builds it")
+        raise CannotMeasureError("the dashboard has not been built; run `make setup` to build it")
 
 
 def page(bench: Bench) -> None:

@@ -37,11 +37,14 @@ def bugs(bench: Bench) -> None:
         for seed, seconds in times.items():
             found[seed] += seconds is not None
         missed = sum(seconds is None for seconds in times.values())
-        gave_up = f"{missed} of {len(seeds)} searches gave up, and count with their limit"
+        gave_up = (
+            f"{missed} of {len(seeds)} searches found nothing; the time limit is counted as their "
+            "time"
+        )
         note = gave_up if missed else ""
         values = [scale.bug_seconds if seconds is None else seconds for seconds in times.values()]
         bench.add(f"bug.{name}", "s", values, note)
-    note = f"of {len(names)} bugs, within {scale.bug_seconds:g} s each"
+    note = f"found out of {len(names)} bugs, within {scale.bug_seconds:g} s each"
     bench.add("bugs.found", "%", [100 * count / len(names) for count in found.values()], note)
 
 
@@ -54,7 +57,10 @@ def mutants(bench: Bench) -> None:
         for name, mutant, scenario in islice(fresh_mutants(seed), scale.mutants)
         if seconds_to_find(scenario, 1, scale.mutant_seconds) is None
     ]
-    note = f"of {scale.mutants} from --seed {seed}, within {scale.mutant_seconds:g} s each"
+    note = (
+        f"found out of {scale.mutants} mutants from --seed {seed}, within "
+        f"{scale.mutant_seconds:g} s each"
+    )
     note += f"; harmless or missed: {', '.join(survivors)}" if survivors else ""
     bench.add("mutants.convicted", "%", [100 - 100 * len(survivors) / scale.mutants], note)
 
@@ -81,9 +87,14 @@ def alarms(bench: Bench) -> None:
         rate = count / (time.process_time() - began)
         numbers = sorted(number for violating in progress.broken.values() for number in violating)
         total += len(numbers)
-        note = f"alarms in the schedules {numbers[:10]}" if numbers else "no alarm"
+        note = f"false alarms in the schedules {numbers[:10]}" if numbers else "no false alarm"
         bench.add(f"sound.{name}", "schedule/s", [rate], note)
-    bench.add("alarms", "schedules", [total], f"of {count:,} for each of {len(SOUND)} sound nodes")
+    bench.add(
+        "alarms",
+        "schedules",
+        [total],
+        f"false alarms in {count:,} schedules for each of {len(SOUND)} correct nodes",
+    )
 
 
 def seconds_to_find(scenario: Scenario, seed: int, limit: float) -> float | None:

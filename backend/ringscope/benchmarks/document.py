@@ -60,7 +60,7 @@ HEADLINES = {
     "9,000 creates": Headline(
         "store.9000.rate", "", "reference.store.9000.rate", "ratio.store.9000"
     ),
-    "1,000 graded runs on all cores, C++ on one": Headline(
+    "1,000 graded runs (Ringscope on all cores, C++ on one)": Headline(
         "", "campaign", "reference.campaign", "ratio.campaign"
     ),
     "`run read`": Headline(command="wait.run"),
@@ -78,7 +78,7 @@ HEADLINES = {
     "tick of 10,000 peers": Headline("membership.10000.default"),
     "memory of 10,000 peers": Headline("membership.10000.memory"),
     "10,000 operations": Headline("store.10000"),
-    "speed of many more operations, relative to that": Headline("store.linear"),
+    "speed with many more operations, relative to 10,000": Headline("store.linear"),
     "the example `store.py`": Headline("node.store"),
     "delay of a frame for 50 viewers, 95th percentile": Headline("viewers.p95"),
     "counting the answers of 200 phones, 95th percentile": Headline("lecture.p95"),
@@ -159,7 +159,7 @@ def _cell(figure: Measurement | None) -> str:
 def _machine(results: BenchmarkResults) -> str:
     machine = results.machine
     kernels = "compiled kernels" if machine.compiled else "kernels that are not compiled"
-    size = "a quick run, little to rely on" if results.quick else "a full run"
+    size = "a quick run, so the results are unreliable" if results.quick else "a full run"
     return (
         f"Measured with Ringscope {results.ringscope} on {machine.cores} cores "
         f"({machine.processor}, {machine.system}), {machine.memory:g} GB of memory, Python "
@@ -187,7 +187,7 @@ def growth(results: BenchmarkResults) -> go.Figure | None:
     square = [default[large[-1]].median * (peers / large[-1]) ** 2 for peers in large]
     single = _by_peers(results, r"membership\.(\d+)\.fanout1")
     return _plot(
-        "A tick of a settled group, by messages sent per peer",
+        "Time per tick in a stable group, by messages sent per peer",
         ("peers", "milliseconds"),
         go.Scatter(name="growing as N²", x=large, y=square, mode="lines", line=_DOTTED),
         _points("3 messages", default, _BLUE, "circle"),
@@ -200,8 +200,8 @@ def memory(results: BenchmarkResults) -> go.Figure | None:
     points = _by_peers(results, r"membership\.(\d+)\.memory")
     if len(points) < 2:
         return None
-    trace = _points("at its peak", points, _BLUE, "circle")
-    return _plot("Memory of a settled group", ("peers", "GB"), trace)
+    trace = _points("peak memory", points, _BLUE, "circle")
+    return _plot("Memory used by a stable group", ("peers", "GB"), trace)
 
 
 def ratios(results: BenchmarkResults) -> go.Figure | None:
@@ -213,7 +213,7 @@ def ratios(results: BenchmarkResults) -> go.Figure | None:
         return None
     medians = [figure.median for figure in found.values()]
     plot = _plot(
-        "Against the C++ reference, turn by turn",
+        "Speed compared with the C++ reference",
         ("times as fast as the reference (1: the same)", ""),
         go.Scatter(
             name="measured", x=medians, y=list(found), error_x=_spread(found), mode="markers+text",
@@ -307,7 +307,7 @@ def main(results_file: str, document: str) -> None:
 
 if __name__ == "__main__":
     if len(sys.argv) != 3:
-        sys.exit("give the file that ringscope bench --json wrote, and the document to renew")
+        sys.exit("pass two files: the output of ringscope bench --json, and the document to update")
     try:
         main(*sys.argv[1:])
     except (OSError, msgspec.DecodeError) as error:

@@ -88,7 +88,7 @@ def press_until(wall: Any, selector: str) -> None:
         if wall.locator(selector).count():
             return
         wall.keyboard.press("PageDown")
-    raise CannotMeasureError(f"the presenting page never showed {selector}")
+    raise CannotMeasureError(f"the presenter's page never showed {selector}")
 
 
 def _run_lecture(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str) -> None:
@@ -123,8 +123,15 @@ def _run_lecture(bench: Bench, pool: ThreadPoolExecutor, wall: Any, address: str
     [result] = json.loads(ask(url.replace("/join/", "/api/lectures/")))["results"]
     note = f"{phone_count} phones answer within {seconds:g} s"
     bench.add(
-        "lecture.lost", "answer", [phone_count - sum(result["votes"])], f"not counted; {note}"
+        "lecture.lost",
+        "answer",
+        [phone_count - sum(result["votes"])],
+        f"answers that were not counted; {note}",
     )
-    bench.add("lecture.p95", "ms", [float(np.percentile(waited, 95))], "until an answer is counted")
-    bench.add("lecture.wall", "frame/s", frames, "drawn by the presenting page while the bars rise")
-    bench.add("lecture.reveal", "ms", [revealed], "until the last phone has the right answer")
+    bench.add(
+        "lecture.p95", "ms", [float(np.percentile(waited, 95))], "time until an answer is counted"
+    )
+    bench.add(
+        "lecture.wall", "frame/s", frames, "drawn by the presenter's page while the votes arrive"
+    )
+    bench.add("lecture.reveal", "ms", [revealed], "time until the last phone has the right answer")

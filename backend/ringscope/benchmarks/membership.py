@@ -77,7 +77,7 @@ def membership(bench: Bench) -> None:
         if needed <= free:
             _measure_size(bench, peers, DEFAULT_FANOUT, 2)
         else:
-            why = f"needs {needed / 1e9:.1f} GB of memory; {free / 1e9:.1f} are free"
+            why = f"needs {needed / 1e9:.1f} GB of memory, but only {free / 1e9:.1f} GB are free"
             bench.miss(f"membership.{peers}.default", why)
     points = [point for point in settled if point is not None]
     # From 100 peers on, moving the table rows dominates the time.
@@ -90,14 +90,14 @@ def _measure_size(bench: Bench, peers: int, fanout: int, samples: int) -> Settle
     name = f"membership.{peers}.{'default' if fanout == DEFAULT_FANOUT else f'fanout{fanout}'}"
     point = in_a_process(peers, fanout, samples)
     if point is None:
-        bench.miss(name, "the process that measured it ended without an answer")
+        bench.miss(name, "the measuring process ended without a result")
         return None
-    note = f"a tick, fan-out {fanout}"
+    note = f"time per tick, fan-out {fanout}"
     if point.suspicions:
-        note += f"; not settled: {point.suspicions} false suspicions"
+        note += f"; the group was not stable: {point.suspicions} false suspicions"
     bench.add(name, "ms", [1000 * seconds for seconds in point.seconds], note)
     if fanout == DEFAULT_FANOUT and peers >= 1000:
-        note = f"at its peak; {point.memory / peers**2:.1f} bytes per N²"
+        note = f"peak memory; {point.memory / peers**2:.1f} bytes per N²"
         bench.add(f"membership.{peers}.memory", "GB", [point.memory / 1e9], note)
     return point
 
@@ -105,28 +105,34 @@ def _measure_size(bench: Bench, peers: int, fanout: int, samples: int) -> Settle
 def _report_growth(bench: Bench, points: list[Settled]) -> None:
     """Fit "time per tick = c * peers**k" to `points`, and record the exponent k in `bench`."""
     if len(points) < 2:
-        bench.miss("membership.growth", "needs at least two sizes of 100 peers and more")
+        bench.miss("membership.growth", "needs at least two group sizes of 100 peers or more")
         return
     sizes = [log(point.peers) for point in points]
     slopes = [
         linear_regression(sizes, [log(seconds) for seconds in sample]).slope
         for sample in zip(*(point.seconds for point in points), strict=True)
     ]
-    note = f"exponent of N, from {points[0].peers} to {points[-1].peers} peers; N² is 2"
+    note = (
+        f"exponent of N, from {points[0].peers} to {points[-1].peers} peers; 2 means quadratic "
+        "growth"
+    )
     bench.add("membership.growth", "exponent", slopes, note)
 
 
 def _report_bound(bench: Bench, point: Settled) -> None:
     """Report the time per tick as a multiple of the minimum that memory bandwidth allows."""
     if not COMPILED:
-        bench.miss("memory.bandwidth", "without a compiler it would be Python's speed")
+        bench.miss(
+            "memory.bandwidth",
+            "the kernels are not compiled, so this would only measure Python's speed",
+        )
         return
     speeds = bandwidth(bench, bench.scale.triad)
-    note = "triad on all cores; the best one is the bound's"
+    note = "triad test on all cores; the best sample is used for the lower bound on a tick's time"
     bench.add("memory.bandwidth", "GB/s", [speed / 1e9 for speed in speeds], note)
     moved = bytes_per_tick(point.peers, point.fanout)
     bound = moved / max(speeds)
-    note = f"must move {moved / 1e9:.3g} GB a tick, which takes {1000 * bound:.3g} ms at best"
+    note = f"each tick must move {moved / 1e9:.3g} GB, which takes at least {1000 * bound:.3g} ms"
     values = [seconds / bound for seconds in point.seconds]
     bench.add(f"membership.{point.peers}.bound", "x bound", values, note)
 

@@ -221,7 +221,7 @@ def planted_source(name: str) -> str:
     source = read_source(SOUND[name.partition("-")[0]])
     for right, wrong in BUGS[name].edits.items() if name not in SOUND else ():
         if source.count(right) != 1:
-            raise ValueError(f"{name}: {right!r} must be in the sound node exactly once")
+            raise ValueError(f"{name}: {right!r} must occur exactly once in the correct node")
         source = source.replace(right, wrong)
     return source
 

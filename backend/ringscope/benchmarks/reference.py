@@ -59,13 +59,17 @@ class Reference:
         if code < 0:
             known = -code in set(signal.Signals)
             name = signal.Signals(-code).name if known else f"signal {-code}"
-            raise ReferenceFailedError(f"the reference was killed by {name} at {peers} peers")
+            raise ReferenceFailedError(
+                f"the reference was killed by {name} when run with {peers} peers"
+            )
         if code > 0:
             raise ReferenceFailedError(
-                f"the reference ended with exit code {code} at {peers} peers"
+                f"the reference ended with exit code {code} when run with {peers} peers"
             )
         if not (folder / "dbg.log").is_file():
-            raise ReferenceFailedError(f"the reference left no dbg.log at {peers} peers")
+            raise ReferenceFailedError(
+                f"the reference did not write dbg.log when run with {peers} peers"
+            )
         return seconds
 
     def created(self, folder: Path) -> int:
@@ -114,19 +118,23 @@ def recognise(program: Path, folder: Path, clock: Callable[[], float]) -> Refere
     Raises `ReferenceFailedError` if it cannot run or logs no successful create.
     """
     if not program.exists():
-        raise ReferenceFailedError(f"{program} does not exist; name the Application you have built")
+        raise ReferenceFailedError(
+            f"{program} does not exist; pass the path of the Application that you built"
+        )
     if program.is_dir():
         raise ReferenceFailedError(
-            f"{program} is a folder; name the program in it, {program / 'Application'}"
+            f"{program} is a folder; pass the program in it, {program / 'Application'}"
         )
     if not os.access(program, os.X_OK):
-        raise ReferenceFailedError(f"{program} cannot be executed; name the Application itself")
+        raise ReferenceFailedError(
+            f"{program} cannot be executed; pass the path of the compiled Application"
+        )
     reference = Reference(program.resolve())
     reference.run(10, folder, clock)
     if reference.created(folder) == 0:
         raise ReferenceFailedError(
-            f"{program} has not logged a single create; is it the course's Application, "
-            "with both assignments done?"
+            f"{program} has not logged a single create; check that it is the course's "
+            "Application, and that both assignments are implemented"
         )
     return reference
 
@@ -148,7 +156,8 @@ def rebuild(program: Path, inserts: Sequence[int], folder: Path) -> list[Referen
     files += [*source_folder.glob("*.h"), *source_folder.glob("*.hpp")]
     if not units or not any(_CONSTANT.search(_text(path)) for path in files):
         raise ReferenceFailedError(
-            "its sources with NUMBER_OF_INSERTS and their Makefile are not beside the reference"
+            "the reference's folder must contain its Makefile and its source files with "
+            "NUMBER_OF_INSERTS"
         )
     built = []
     for number in inserts:

@@ -25,14 +25,14 @@ def search(bench: Bench) -> None:
     sent = _count_messages(count)
     _run_search(count, None)
     seconds = [_processor_time(partial(_run_search, count, None)) for _ in range(repeats)]
-    note = f"all properties judged; one process, {sent / count:,.0f} messages each"
+    note = f"all properties checked; one process, {sent / count:,.0f} messages per schedule"
     bench.add("search", "schedule/s", [count / duration for duration in seconds], note)
     bench.add("search.messages", "message/s", [sent / duration for duration in seconds])
     with ProcessPool(cores) as pool:
         _run_search(20 * cores, pool)  # Make sure that all workers have started.
         seconds = bench.times(partial(_run_search, 4 * count, pool), repeats)
     rates = [4 * count / duration for duration in seconds]
-    bench.add("search.cores", "schedule/s", rates, f"the same in {cores} processes")
+    bench.add("search.cores", "schedule/s", rates, f"the same search in {cores} processes")
 
 
 def nodes(bench: Bench) -> None:
@@ -49,7 +49,7 @@ def nodes(bench: Bench) -> None:
         bench.add(f"node.{name}", "tick/s", rates, "10 peers, processor time")
     plan = RandomSchedules(quiet_scenario().with_(node="store"))
     rates = [count / _processor_time(partial(_run_search, count, None, plan)) for _ in repeats]
-    bench.add("node.search", "schedule/s", rates, "in the example store; one process")
+    bench.add("node.search", "schedule/s", rates, "searching the example store; one process")
 
 
 def _run_search(count: int, executor: Executor | None, plan: RandomSchedules | None = None) -> None:

@@ -130,7 +130,7 @@ def _compare(page: Any, address: str, count: int) -> None:
                 click.echo(f"random_scenario({number}) differs in {', '.join(found)}")
             equal += not found
     click.echo(
-        f"{equal} of {count} scenarios have the server's run id, {', '.join(_COMPARED_TOPICS)}"
+        f"{equal} of {count} scenarios match the server in run id, {', '.join(_COMPARED_TOPICS)}"
     )
     raise SystemExit(equal < count)
 
@@ -164,10 +164,14 @@ def _measure(page: Any, address: str, megabits: float) -> None:
 
 @click.command()
 @click.argument("site", default="build/site", type=click.Path(exists=True, path_type=Path))
-@click.option("--compare", default=0, help="Instead, compare so many random runs with a server's.")
-@click.option("--megabits", default=20.0, help="Speed of the emulated connection.")
+@click.option(
+    "--compare",
+    default=0,
+    help="Compare this many random runs with a server's results, instead of measuring.",
+)
+@click.option("--megabits", default=20.0, help="Emulate a connection with this speed, in Mbit/s.")
 def main(site: Path, compare: int, megabits: float) -> None:
-    """Measure weight and times of the folder SITE, which `make site` has written."""
+    """Measure the download size and speed of the static site that `make site` wrote to SITE."""
     with static_host(site.resolve()) as (address, _), browsing() as browser:
         page = browser.new_page(viewport={"width": 1440, "height": 900})
         page.set_default_timeout(300_000)

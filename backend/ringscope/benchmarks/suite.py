@@ -30,31 +30,31 @@ from ringscope.kernel import COMPILED
 #: The function and description of each benchmark, by name, in the order in which they run.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "scenario": (whole_runs.scenario, "whole runs of create.conf"),
-    "store": (whole_runs.store, "the store, against the reference's"),
-    "campaign": (whole_runs.campaign, "a campaign on all cores"),
-    "membership": (membership.membership, "membership, by size of the group"),
+    "store": (whole_runs.store, "the store, compared with the reference"),
+    "campaign": (whole_runs.campaign, "grading many seeds on all cores"),
+    "membership": (membership.membership, "membership, for several group sizes"),
     "operations": (whole_runs.operations, "the store, operations per second"),
-    "grading": (whole_runs.grading, "grading over seeds"),
+    "grading": (whole_runs.grading, "grading with several seeds"),
     "logs": (whole_runs.logs, "grading logs"),
     "search": (search.search, "the search for failures"),
     "nodes": (search.nodes, "nodes written in Python"),
-    "bugs": (bugs.bugs, "the search, on planted bugs"),
-    "mutants": (bugs.mutants, "the search, on fresh mutants"),
-    "alarms": (bugs.alarms, "the search, on sound nodes"),
-    "frames": (browser.frames, "frames for the page"),
+    "bugs": (bugs.bugs, "the failure search, on known bugs"),
+    "mutants": (bugs.mutants, "the failure search, on randomly added bugs"),
+    "alarms": (bugs.alarms, "the failure search, on correct nodes"),
+    "frames": (browser.frames, "building frames for the dashboard"),
     "viewers": (browser.viewers, "a server with many viewers"),
     "lecture": (lecture.lecture, "a lecture with many phones"),
-    "abuse": (abuse.abuse, "a server that is misused"),
-    "rewind": (browser.rewind, "going through time"),
-    "page": (browser.page, "the page in a browser"),
-    "cold": (whole_runs.cold, "starting from a cold shell"),
+    "abuse": (abuse.abuse, "a server that is flooded with requests"),
+    "rewind": (browser.rewind, "jumping to other ticks"),
+    "page": (browser.page, "the dashboard in a browser"),
+    "cold": (whole_runs.cold, "the start-up time of commands"),
     "waits": (waits.waits, "whole commands"),
-    "stages": (whole_runs.stages, "where the time of a run goes"),
+    "stages": (whole_runs.stages, "the time that a run spends in each module"),
 }
 #: These take several minutes each, and run only if they are named.
 ON_REQUEST = ("bugs", "mutants", "alarms")
 LEFT_OUT = "left out by --only"
-NO_REFERENCE = "no --reference was given; name the course's Application that you have built"
+NO_REFERENCE = "no --reference was given; pass the path of your build of the course's Application"
 
 
 def run_suite(

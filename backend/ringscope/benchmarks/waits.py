@@ -51,12 +51,14 @@ WAITS = {
     "finding": Wait("hunt until a finding is shrunk", "hunt store --jobs 2", exit_code=1),
     "hunt": Wait("hunt through 84 schedules", "hunt --schedules 84 --count --jobs 1"),
     "hunt.node": Wait(
-        "the same in store.py", "hunt store --schedules 84 --count --jobs 1", exit_code=1
+        "hunt through 84 schedules of store.py",
+        "hunt store --schedules 84 --count --jobs 1",
+        exit_code=1,
     ),
     "export": Wait("export read as HTML", "export read --format html"),
     "export.busy": Wait("export 1,000 operations as HTML", "export busy.conf --format html"),
     "sweep": Wait("sweep 40 runs", "sweep singlefailure --measure detection --seeds 1-40 --jobs 2"),
-    "jumps": Wait("ten jumps in 1,000 operations, from Python", program=_JUMPS),
+    "jumps": Wait("jump to ten ticks in a run of 1,000 operations, from Python", program=_JUMPS),
     "large": Wait("run 1,000 peers", "run large.conf --no-recording"),
     "ticks": Wait("1,000 ticks of 1,000 peers, from Python", program=_TICKS),
 }

@@ -145,7 +145,10 @@ def store(bench: Bench) -> None:
         (extra_creates / our, their_extra / their) for our, their in turns if our > 0 and their > 0
     ]
     if not rates:
-        why = f"the machine was too noisy: {many} creates took no longer than {INSERTS}"
+        why = (
+            f"the timing on this machine was too noisy: {many} creates took no longer than "
+            f"{INSERTS} creates"
+        )
         bench.miss(f"ratio.{name}", why)
         return
     lost = f"{many - done} of {many} were lost" if done < many else f"all {many} succeeded"
@@ -177,8 +180,13 @@ def campaign(bench: Bench) -> None:
         _time_reference_runs(bench, bench.reference, runs, lanes) for lanes in (1, cores)
     )
     bench.add("reference.campaign", "run/s", [runs / in_a_row], "one after another")
-    bench.add("ratio.campaign", "times", [in_a_row / ours], "its processes in a row")
-    note = f"{cores} of its processes at a time"
+    bench.add(
+        "ratio.campaign",
+        "times",
+        [in_a_row / ours],
+        "with the reference's processes running one after another",
+    )
+    note = f"with {cores} of the reference's processes running at a time"
     bench.add("ratio.campaign.parallel", "times", [at_once / ours], note)
 
 
@@ -256,8 +264,11 @@ def operations(bench: Bench) -> None:
         note = "none lost" if worst == number else f"only {worst} succeeded"
         bench.add(f"store.{number}", "op/s", [number / seconds for _, seconds in timed], note)
         rates.append(bench.figures[-1].median)
-    bench.add("store.lost", "operations", [lost], "of all the above")
-    note = f"speed at {numbers[-1]} operations over that at {numbers[0]}; 1 is linear"
+    bench.add("store.lost", "operations", [lost], "lost in all the runs above")
+    note = (
+        f"speed with {numbers[-1]} operations divided by speed with {numbers[0]}; 1 means linear "
+        "scaling"
+    )
     bench.add("store.linear", "times", [rates[-1] / rates[0]], note)
 
 
@@ -291,7 +302,7 @@ def course(bench: Bench, name: str) -> list[Scenario]:
     """
     files = shipped()
     if absent := [stem for stem in COURSE_SCENARIOS if stem not in files]:
-        bench.miss(name, f"{absent[0]}.conf of the course is not installed")
+        bench.miss(name, f"the course's {absent[0]}.conf is not installed")
         return []
     return [load_scenario(files[stem]) for stem in COURSE_SCENARIOS]
 
