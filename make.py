@@ -134,7 +134,9 @@ def check_python(minors: range = range(11, 100), where: str = "") -> None:
     if sys.version_info[1] in minors:
         return
     if not minors:
-        refuse("Ringscope needs a 64-bit Python; this one has 32 bits.  Install the other kind.")
+        refuse(
+            "Ringscope needs a 64-bit Python, but this Python is 32-bit.  Install a 64-bit Python."
+        )
     wanted = f"to 3.{minors[-1]} on {where}" if where else "or newer"
     refuse(
         f"Ringscope needs Python 3.{minors[0]} {wanted}; this is {platform.python_version()}.  "
@@ -158,13 +160,14 @@ def check_venv_location(environment: Path) -> None:
     for created_at in re.findall(r"(?m)^command = .* -m venv (?:--\S+ )*(.+)$", text):
         if not (os.path.exists(created_at) and environment.samefile(created_at)):
             refuse(
-                f"{name} was made as {created_at}, in another folder or by another system; "
+                f"{name} was created at {created_at}, in another folder or on another system; "
                 f"delete {name} and try again."
             )
     for home in re.findall(r"(?m)^home = (.+)$", text):
         if not os.path.exists(home):
             refuse(
-                f"{name} needs the Python in {home}, which is gone; delete {name} and try again."
+                f"{name} needs the Python in {home}, which no longer exists; delete {name} and "
+                "try again."
             )
 
 
@@ -260,7 +263,7 @@ def page() -> None:
     """Build the dashboard if it is out of date, with `npm run build`, as hatch_build.py does."""
     # Also rebuild for a new environment. It may be on another OS, where npm needs other binaries.
     if is_stale(PAGE, VENV / "pyvenv.cfg", *filter(Path.is_file, in_frontend())):
-        print("Building the page ...", flush=True)
+        print("Building the dashboard ...", flush=True)
         call("npm", "run", "--silent", "build", cwd=FRONTEND)
         os.utime(PAGE)
 
@@ -398,7 +401,7 @@ def main(words: "list[str]") -> None:
             targets.append(TARGETS[word])
         else:
             known = [*TARGETS, *(f"{setting}=..." for setting in SETTINGS)]
-            refuse(f"make.py takes {', '.join(known)}, but not {word}.")
+            refuse(f"make.py does not know {word}. Choose from {', '.join(known)}.")
     os.chdir(ROOT)
     os.environ["PATH"] = os.pathsep.join([str(folder_of(VENV, "scripts")), *os.get_exec_path()])
     # Many containers set this, which would make every test process compile all modules again.

@@ -520,7 +520,10 @@ class NodeFailed(Event, frozen=True, gc=False, tag=True, omit_defaults=True):
         error = self.error if self.error.endswith((".", "?")) else f"{self.error}."
         crash = f"Peer {self.peer} crashed in {self.handler} at tick {self.tick}{handled}."
         if self.peer_goes_on:
-            crash = f"The thread {self.handler} of peer {self.peer} died of it at tick {self.tick}."
+            crash = (
+                f"This error ended the thread {self.handler} of peer {self.peer} at tick "
+                f"{self.tick}."
+            )
         if self.limit:
             crash = f"Ringscope stopped all peers at tick {self.tick}."
         callers = ", from ".join(
@@ -616,7 +619,7 @@ def to_json_value(value: object) -> object:
         return str(value)
     tolist = getattr(value, "tolist", None)  # Arrays and numpy scalars have this method.
     if tolist is None:
-        raise NotImplementedError(f"{value!r} has no place in JSON")
+        raise NotImplementedError(f"{value!r} cannot be converted to JSON")
     return tolist()
 
 

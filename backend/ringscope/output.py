@@ -85,7 +85,7 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
         return
     if text and _scenario_lines(file.read_text("utf-8", "replace")) == _scenario_lines(text):
         return
-    why = "exists already, and Ringscope did not write it; choose another name, or delete it"
+    why = "already exists, and Ringscope did not write it; choose another name, or delete the file"
     raise FileExistsError(errno.EEXIST, why, str(file))
 
 

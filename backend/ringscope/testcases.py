@@ -188,7 +188,7 @@ def _find_shipped_for_path(path: Path) -> Named | None:
     if path.is_dir() and is_node_file(shipped_file):
         return None  # A student's unfinished folder must not get the points of our example.
     found = _prefer_users_file(word, shipped_file)
-    remark = f"There is no file {word}, so the one that comes with Ringscope is used."
+    remark = f"There is no file {word}, so Ringscope uses its built-in {word}."
     return found._replace(remark=found.remark or remark)
 
 
@@ -211,11 +211,13 @@ def _prefer_users_file(word: str, shipped_file: Path) -> Named:
             return Named(
                 candidate,
                 _word_for(candidate),
-                f"{word} is your {_word_for(candidate)}, not {description}.",
+                f"Using your {_word_for(candidate)} for {word}, not {description}.",
             )
     if has_file or plain.is_dir():
         other = _word_for(file if has_file else plain)
-        return Named(shipped_file, word, f"{word} is {description}; for your own, write {other}")
+        return Named(
+            shipped_file, word, f"Using {description} for {word}; to use your own, pass {other}"
+        )
     return Named(shipped_file, word)
 
 

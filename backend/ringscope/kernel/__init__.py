@@ -45,7 +45,7 @@ def uncompiled_notice() -> str | None:
         return None
     return (
         "numba is missing or switched off, so nothing is compiled: the results are the same, but "
-        "large groups take hundreds of times as long"
+        "runs with many peers take hundreds of times as long"
     )
 
 

@@ -57,7 +57,7 @@ def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.p
         CannotBuildError: If a build tool is missing, the build fails, or `folder` is not writable.
     """
     if not is_writable(folder):
-        raise CannotBuildError(f"{folder} cannot be written")
+        raise CannotBuildError(f"{folder} is not writable")
     system = sys.version, sysconfig.get_platform(), extension.FILE.name
     name = f"extension-{hashed(system, sorted(call.symbol for call in calls))}"
     copies = [home / name for home in cache_folders(shared=True)]

@@ -25,7 +25,7 @@ class _Progress(Listener):
         self._waiting.remove(name)
         if not _Progress.has_spoken:
             _Progress.has_spoken = True
-            _say("Compiling kernels, for the first run only. This may take a minute.\n")
+            _say("Compiling the simulation, for the first run only. This may take a minute.\n")
         if sys.stderr is not None and sys.stderr.isatty():
             line = f"kernel {self._total - len(self._waiting)} of {self._total}"
             self._width = len(line)

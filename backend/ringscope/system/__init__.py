@@ -43,7 +43,10 @@ def missing_posix(what: str) -> str | None:
     `what` names the feature that needs POSIX, and becomes the subject of the message.
     """
     if IS_BROWSER:
-        return f"{what} needs processes of its own, which the static site lacks; install Ringscope"
+        return (
+            f"{what} needs to start processes, which is not possible in the browser; install "
+            "Ringscope on your computer"
+        )
     if IS_WINDOWS:
         return f"{what} needs Linux or macOS; on Windows, use WSL or a Linux container"
     return None

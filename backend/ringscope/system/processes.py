@@ -140,7 +140,7 @@ def describe_exit(code: int) -> str:
         return f"crashed with status 0x{code:X}"
     if code >= 0:
         return f"ended with exit code {code}"
-    hint = "; perhaps memory was short" if -code == getattr(signal, "SIGKILL", None) else ""
+    hint = "; it may have run out of memory" if -code == getattr(signal, "SIGKILL", None) else ""
     return f"ended with signal {-code} ({signal.strsignal(-code)}){hint}"
 
 
