@@ -22,8 +22,8 @@ _NOT_UTF8 = re.compile("[\ud800-\udfff]")
 _FAILED = "node failed at time"
 _DRIVER_FINDS_NO_PEER = (
     "the membership protocol does not remove failed peers in time",
-    OfCpp("updateRing keeps them in the ring"),
-    "the ring has a peer twice, or addresses that no peer has",
+    OfCpp("updateRing keeps failed peers in the ring"),
+    "the ring contains a peer twice, or contains addresses that do not belong to any peer",
 )
 
 
@@ -39,9 +39,9 @@ def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
     if lines:
         yield LossCause(
             defects.OTHER_SCENARIO,
-            f"The log says {quote_line(lines[0])}{at_lines(lines)}, which is not the course's "
-            "wording, so it cannot be explained.",
-            "the driver was changed; run it with the original Application.cpp",
+            f"The log says {quote_line(lines[0])}{at_lines(lines)}. The course's driver uses "
+            "different words, so Ringscope cannot explain this log.",
+            "the driver was changed; run the test with the original Application.cpp",
             lines,
         )
 
@@ -55,17 +55,18 @@ def nothing_logged(lost: LostCheck) -> Iterator[LossCause]:
             "The log is empty or missing.",
             [
                 "the program was not built or not run",
-                "it stopped before it logged anything",
-                "it wrote its log elsewhere",
+                "the program stopped before it logged anything",
+                "the program wrote its log to another place",
             ],
             kind="unseen-stop",
         )
     elif next(iter(records), None) is None:
         yield LossCause(
             defects.OTHER_SCENARIO,
-            f"No line of the log is a record of the course's logger; it begins with "
-            f"{quote_line(records.samples[0]) if records.samples else 'nothing but a first line'}. "
-            "Is it a dbg.log?",
+            "No line of the log has the format of the course's logger. "
+            "The log begins with "
+            f"{quote_line(records.samples[0]) if records.samples else 'one line and ends there'}. "
+            "Is this file a dbg.log?",
         )
 
 
@@ -86,8 +87,8 @@ def aborted(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(defect, finding, reasons, aborts)
     elif first.message.lower().startswith("could not fail"):
         finding += (
-            f" The driver found no live peer where {lost.names.replicas} had named the key's "
-            "replicas."
+            f" The driver did not find a live peer among the replicas that {lost.names.replicas} "
+            "returned for the key."
         )
         yield LossCause(defects.DRIVER_ABORTS, finding, _DRIVER_FINDS_NO_PEER, aborts)
     else:
@@ -113,12 +114,15 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
         missing = log.next_event
         before = f", before {missing}" if missing else ""
         if not missing and log.time_is_due:
-            before = f", and the time line of tick {TIME_LINE_INTERVAL} is missing"
+            before = f", and the line that reports the time at tick {TIME_LINE_INTERVAL} is missing"
         yield LossCause(
             defects.STOPS,
             f"Your program stopped at tick {end} or later: the log ends there with "
             f"{quote_line(last)} (line {last.number}){before}.",
-            ["it crashed or called exit", "it hung, as in an endless loop"],
+            [
+                "the program crashed or called exit",
+                "the program got stuck, for example in an endless loop",
+            ],
             [last],
             kind="stop",
         )
@@ -135,8 +139,8 @@ def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.NOT_TEXT,
             f"{pluralize(len(binary), 'line')}{at_lines(binary)} "
-            f"{verb(len(binary), 'contains', 'contain')} bytes that are not text; grep does not "
-            "print such lines, so the grader does not count them.",
+            f"{verb(len(binary), 'contains', 'contain')} bytes that are not text. The grader uses "
+            "grep, which skips lines with these bytes, so they are not counted.",
             [
                 wording.RAW_MESSAGE,
                 "an uninitialised or freed string is logged",

@@ -36,12 +36,12 @@ REMARK = Defect("", "")
 # --- The program ----------------------------------------------------------------------------------
 
 NOT_BUILT = Defect("not-built", "The program was not built")
-NO_MP1 = Defect("no-mp1", "The store has no MP1")
+NO_MP1 = Defect("no-mp1", "The store needs an MP1 solution")
 MAKE_FAILS = Defect("make-fails", "`make` fails")
-MAY_NOT_BUILD = Defect("may-not-build", "It may not build when it is handed in")
-WARNED = Defect("warned", "The compiler warns")
-NOT_SEPARATE = Defect("not-separate", "The peers are not separate, or not deterministic")
-ENDS_DIFFERENTLY = Defect("ends-differently", "The same run ends differently")
+MAY_NOT_BUILD = Defect("may-not-build", "The code may not build when you submit it")
+WARNED = Defect("warned", "The compiler gives warnings")
+NOT_SEPARATE = Defect("not-separate", "The peers share state, or are not deterministic")
+ENDS_DIFFERENTLY = Defect("ends-differently", "Repeating the same run gives a different result")
 INVARIANT = Defect("invariant", "An invariant is violated")
 STOPS = Defect("stops", "The program stops early")
 CRASHES = Defect("crashes", "The program crashes")
@@ -54,13 +54,13 @@ REFUSED = Defect("refused", "The network refuses messages", link="sent")
 # --- The log --------------------------------------------------------------------------------------
 
 NO_LOG = Defect("no-log", "There is no log")
-OTHER_SCENARIO = Defect("other-scenario", "The log is not that of the course's test")
+OTHER_SCENARIO = Defect("other-scenario", "The log does not come from the course's test")
 NOT_TEXT = Defect("not-text", "Lines of the log are not text")
 REOPENED = Defect("reopened", "The log file is opened twice")
 DEBUG_OUTPUT = Defect("debug-output", "The grader counts debug output")
 TOO_MANY_OPERATIONS = Defect("too-many-operations", "The grader counts too many operations")
 UNLUCKY = Defect("unlucky", "The grader misreads a correct log")
-FAILED_LOG = Defect("failed-log", "Failed peers log lines")
+FAILED_LOG = Defect("failed-log", "Peers write to the log after they have failed")
 NO_CAUSE = Defect("no-cause", "The log shows no cause")
 UNEXPLAINED = Defect("unexplained", "Tests without an explanation")
 
@@ -75,16 +75,16 @@ FIRST_REQUEST = Defect(
 
 # --- Membership -----------------------------------------------------------------------------------
 
-NO_GROUP = Defect("no-group", "The log shows no group")
+NO_GROUP = Defect("no-group", "The log shows that no group was formed")
 NO_JOIN_REQUEST = Defect("no-join-request", "No peer asks to join", link="joined")
 SILENT_INTRODUCER = Defect("silent-introducer", "The introducer does not answer", link="joined")
 NOT_IN_GROUP = Defect("not-in-group", "Peers never enter the group", link="joined")
 ONLY_INTRODUCER = Defect("only-introducer", "Only the introducer takes part")
-UNKNOWN_MEMBERS = Defect("unknown-members", "Members have addresses that no peer has")
+UNKNOWN_MEMBERS = Defect("unknown-members", "Member addresses do not belong to any peer")
 JOINS_MISSING = Defect("joins-missing", "Joins are missing", "receive")
-LATE_JOINS = Defect("late-joins", "Joins come late")
+LATE_JOINS = Defect("late-joins", "Peers join too late")
 JOINED_AGAIN = Defect("joined-again", "Joins are logged more than once")
-NO_HEARTBEATS = Defect("no-heartbeats", "Others are sent no heartbeat for too long", link="sent")
+NO_HEARTBEATS = Defect("no-heartbeats", "Peers send no heartbeats for too long", link="sent")
 LIVE_REMOVED = Defect("live-removed", "Live peers are removed")
 NOT_REMOVED = Defect("not-removed", "Failed peers are not removed", "tick", "removed")
 REMOVED_LATE = Defect("removed-late", "Failed peers are removed late", link="timed-out")
@@ -95,67 +95,71 @@ WRONG_REMOVED = Defect("wrong-removed", "Removals are logged with the wrong addr
 # --- Steps of a heartbeat that only a live run shows ----------------------------------------------
 
 NAMELESS_REQUEST = Defect(
-    "nameless-request", "A request to join does not say who asks", link="joined"
+    "nameless-request", "A join request does not contain the sender's id", link="joined"
 )
 ANSWER_ASTRAY = Defect(
-    "answer-astray", "The introducer's answer does not go to the peer that asks", link="joined"
+    "answer-astray", "The introducer's answer does not go to the joining peer", link="joined"
 )
-NOT_RAISED = Defect("not-raised", "A peer's own heartbeat never rises", link="raised")
-OWN_ENTRY = Defect("own-entry", "A peer's own entry is not renewed", link="raised")
-RAISED_BY_OTHERS = Defect("raised-by-others", "Peers raise the heartbeats of others", link="raised")
+NOT_RAISED = Defect("not-raised", "A peer's own heartbeat never increases", link="raised")
+OWN_ENTRY = Defect("own-entry", "A peer does not update its own entry", link="raised")
+RAISED_BY_OTHERS = Defect(
+    "raised-by-others", "Peers increase the heartbeats of other peers", link="raised"
+)
 NOT_CARRIED = Defect("not-carried", "The heartbeat is not in the message", link="sent")
 LEFT_OUT = Defect("left-out", "Messages leave out members", link="sent")
 FEW_TARGETS = Defect(
-    "few-targets", "Too little news of a live peer is sent or passed on", link="sent"
+    "few-targets", "Updates about a live peer do not reach all peers in time", link="sent"
 )
-NO_ACK = Defect("no-ack", "No answer is sent to the peer that asks", link="sent")
-BACKLOG = Defect("backlog", "Messages arrive, and wait in the queue", link="arrived")
+NO_ACK = Defect("no-ack", "A peer does not answer the sender of a ping", link="sent")
+BACKLOG = Defect("backlog", "Messages arrive but stay in the queue", link="arrived")
 MEMBER_NOT_STORED = Defect(
-    "member-not-stored", "A message arrives, and no member is stored", link="stored"
+    "member-not-stored", "A message arrives, but no member is stored", link="stored"
 )
-OVERWRITTEN = Defect("overwritten", "A new member is stored in place of another", link="stored")
+OVERWRITTEN = Defect("overwritten", "A new member overwrites another member", link="stored")
 STRANGER = Defect("stranger", "An entry is stored for a peer that does not exist", link="stored")
-NOT_STORED = Defect("not-stored", "A message arrives, and no sign of life is stored", link="stored")
+NOT_STORED = Defect(
+    "not-stored", "A message arrives, but its heartbeat is not stored", link="stored"
+)
 AS_IF_SILENT = Defect(
-    "as-if-silent", "A member is removed as if its messages were not stored", link="stored"
+    "as-if-silent", "A member is removed as if its messages were ignored", link="stored"
 )
 WRONG_HEARTBEAT = Defect(
-    "wrong-heartbeat", "A heartbeat is stored that its peer never had", link="stored"
+    "wrong-heartbeat", "A stored heartbeat is higher than the member's real one", link="stored"
 )
 OLD_TIMESTAMP = Defect(
     "old-timestamp", "A heartbeat is stored without the current time", link="stored"
 )
 KEPT_FRESH = Defect(
-    "kept-fresh", "A failed peer is stored anew, and never times out", link="stored"
+    "kept-fresh", "A failed peer's entry is still updated, so it never times out", link="stored"
 )
 COMES_BACK = Defect("comes-back", "A removed peer comes back", link="removed")
-TOO_SOON = Defect("too-soon", "A fresh entry times out", link="timed-out")
+TOO_SOON = Defect("too-soon", "An entry times out too early", link="timed-out")
 NOT_TIMED_OUT = Defect("not-timed-out", "A failed peer never times out", link="timed-out")
 NOT_EVERYWHERE = Defect(
     "not-everywhere", "A failed peer times out at only some peers", link="timed-out"
 )
 REMOVED_ON_MESSAGE = Defect(
-    "removed-on-message", "A fresh entry is removed upon a message", link="removed"
+    "removed-on-message", "A message causes an up-to-date entry to be removed", link="removed"
 )
-NOT_ERASED = Defect("not-erased", "A removal is logged, and the entry stays", link="removed")
+NOT_ERASED = Defect(
+    "not-erased", "A removal is logged, but the entry is not erased", link="removed"
+)
 WRONG_ERASED = Defect("wrong-erased", "The wrong entry is erased", link="removed")
-JOIN_UNLOGGED = Defect("join-unlogged", "Members are added, and not logged", link="logged")
+JOIN_UNLOGGED = Defect("join-unlogged", "Members are added but not logged", link="logged")
 WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address", link="logged")
-REMOVAL_UNLOGGED = Defect("removal-unlogged", "Members are erased, and not logged", link="logged")
+REMOVAL_UNLOGGED = Defect("removal-unlogged", "Members are erased but not logged", link="logged")
 LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", link="logged")
 
 # --- Steps of an operation that only a live run shows ---------------------------------------------
 
 WRONG_TARGETS = Defect("wrong-targets", "An operation is not sent to three replicas", link="sent")
 WRONG_REQUEST = Defect(
-    "wrong-request", "A request does not say what the client has asked", link="sent"
+    "wrong-request", "A request does not match the client's operation", link="sent"
 )
 NOT_KEPT = Defect("not-kept", "A replica does not store the key", link="stored")
 WRONG_COPY = Defect("wrong-copy", "A replica stores the wrong value", link="stored")
-FALSE_FAIL = Defect("false-fail", "Replicas log a fail for a key that they have", link="logged")
-WRONG_REPLY = Defect(
-    "wrong-reply", "A reply does not say what its replica has found", link="answered"
-)
+FALSE_FAIL = Defect("false-fail", "Replicas log a failure for a key that they have", link="logged")
+WRONG_REPLY = Defect("wrong-reply", "A reply does not match the replica's result", link="answered")
 COPY_ERASED = Defect("copy-erased", "A replica erases a key that it needs", link="repaired")
 COPIES_ASTRAY = Defect("copies-astray", "Copies are not sent to the new replica", link="repaired")
 COPY_SPOILT = Defect("copy-spoilt", "A repaired copy has the wrong value", link="repaired")
@@ -163,7 +167,7 @@ COPY_NOT_KEPT = Defect("copy-not-kept", "A new replica does not store its copy",
 
 # --- The ring -------------------------------------------------------------------------------------
 
-NO_MEMBERS = Defect("no-members", "The store has no members", link="joined")
+NO_MEMBERS = Defect("no-members", "The store gets too few members from MP1", link="joined")
 EMPTY_RING = Defect("empty-ring", "The ring is empty", link="sent")
 SMALL_RING = Defect("small-ring", "A ring has too few members")
 DIFFERENT_RINGS = Defect(
@@ -183,14 +187,14 @@ LATE_REPLIES = Defect("late-replies", "Replicas answer late", link="answered")
 REPEATED_REPLIES = Defect(
     "repeated-replies", "Replicas log an operation more than once", link="logged"
 )
-NO_REFUSAL = Defect("no-refusal", "Replicas log no fail for an unknown key", link="logged")
+NO_REFUSAL = Defect("no-refusal", "Replicas do not log a failure for an unknown key", link="logged")
 FALSE_SUCCESS = Defect(
     "false-success", "Replicas log success for a key that does not exist", link="logged"
 )
 NOT_CREATED = Defect("not-created", "Keys are not created")
-KEY_MISSING = Defect("key-missing", "Replicas lack the key", link="stored")
+KEY_MISSING = Defect("key-missing", "Replicas do not have the key", link="stored")
 NOT_REPLACED = Defect("not-replaced", "Lost copies are not replaced", link="repaired")
-NEEDLESS_COPIES = Defect("needless-copies", "Stabilisation makes needless copies")
+NEEDLESS_COPIES = Defect("needless-copies", "Stabilisation makes unnecessary copies")
 COPIES_LOGGED = Defect(
     "copies-logged", "Stabilisation is logged like a client's operation", link="logged"
 )
@@ -222,22 +226,24 @@ QUORUM_IGNORED = Defect(
     link="counted",
 )
 NO_FAIL = Defect(
-    "no-fail", "Coordinators log no fail when replies are missing", "serve", link="counted"
+    "no-fail", "Coordinators do not log a failure when replies are missing", "serve", link="counted"
 )
 REFUSALS_IGNORED = Defect(
-    "refusals-ignored", "Coordinators log no fail when replicas refuse", link="counted"
+    "refusals-ignored", "Coordinators do not log a failure when replicas refuse", link="counted"
 )
 LATE_RESULTS = Defect("late-results", "Coordinators answer late", link="counted")
 REPEATED_RESULTS = Defect(
     "repeated-results", "Coordinators log an operation more than once", link="logged"
 )
 SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number", link="counted")
-WRONG_KIND = Defect("wrong-kind", "An operation is logged as another kind", link="logged")
+WRONG_KIND = Defect(
+    "wrong-kind", "An operation is logged as the wrong kind of operation", link="logged"
+)
 WRONG_TIMEOUT = Defect("wrong-timeout", "A timeout is logged as another operation")
 WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key", link="logged")
 NO_KEY = Defect("no-key", "Results are logged without a key")
 WRONG_VALUE = Defect("wrong-value", "The wrong value is logged", link="logged")
-WRONG_ROLE = Defect("wrong-role", "Results are logged in the wrong role")
+WRONG_ROLE = Defect("wrong-role", "Results are logged with the wrong role (coordinator or server)")
 WRONG_ADDRESS = Defect("wrong-address", "Results are logged with the wrong address")
 
 

@@ -155,23 +155,30 @@ def _choose_evidence(
 # --- Hints for checks whose causes the log does not show ------------------------------------------
 
 _COMPARE = (
-    "Compare the 'removed' lines with the 'Node failed' lines: which peer removed which, and when."
+    "Compare the 'removed' lines with the 'Node failed' lines. Check which peer removed which "
+    "member, and when."
 )
 _WINDOW = (
-    "Look at the lines about the key of this step from its operation to the next one: three "
-    "replicas and the coordinator should log one line each."
+    "Look at the log lines about this step's key, between this operation and the next operation. "
+    "Three replicas and the coordinator should each log one line."
 )
-_BALANCE = "Count the success lines of each key: three replicas and the coordinator, once each."
+_BALANCE = (
+    "Count the success lines for each key. Three replicas and the coordinator should each log one "
+    "line."
+)
 _INVALID = (
-    "Look at the lines about invalidKey: each replica that is asked, and the coordinator, must log "
-    "a fail."
+    "Look at the lines about invalidKey. The coordinator and every replica that gets the request "
+    "must log a failure."
 )
 _HINTS = {
-    "join": "Compare, peer by peer, the 'joined' lines with the list of all peers.",
+    "join": "For each peer, compare its 'joined' lines with the list of all peers.",
     **dict.fromkeys(("completeness", "accuracy", "latency", "once"), _COMPARE),
-    "silence": "Look for lines of a peer after its 'Node failed' line.",
+    "silence": "Look for lines that a peer logged after its 'Node failed' line.",
     "end": "Look at the last lines of the log and at what the program printed when it ended.",
-    "stored": "Look at every line with the value of an updated key, also those of stabilisation.",
+    "stored": (
+        "Look at every line that shows the value of an updated key, including the lines logged "
+        "during stabilisation."
+    ),
     **dict.fromkeys(("invalid", "invalid.replicas", "invalid.coordinator", "5"), _INVALID),
 }
 

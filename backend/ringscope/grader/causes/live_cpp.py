@@ -264,4 +264,4 @@ class LiveCppRun(LiveRun):
         sent = turn.handled
         doing = f", while the peer handles {sent.name} from peer {sent.source}" if sent else ""
         place = str(self.code.lines.of(stack)[0])
-        return place, f"The line of tick {line.tick} is logged in {where}{doing}."
+        return place, f"The log line at tick {line.tick} is written in {where}{doing}."

@@ -214,13 +214,15 @@ def misread_lines(
     """
     strays = lost.stray_lines(phrase, *types)
     if lost.is_official and strays:
-        words, them = ("words", "them") if " " in phrase else ("word", "that word")
+        words, them = ("words", "these words") if " " in phrase else ("word", "that word")
         yield LossCause(
             defects.DEBUG_OUTPUT,
             f"{pluralize(len(strays), 'line')} with the {words} '{phrase}' "
-            f"{verb(len(strays), 'is', 'are')} no {what}, such as {quote_line(strays[0])}"
-            f"{at_lines(strays)}, but the grader counts every line with {them}.",
-            "your own lines in dbg.log use the grader's words; choose other ones",
+            f"{verb(len(strays), 'is', 'are')} not a real {what}, for example "
+            f"{quote_line(strays[0])}{at_lines(strays)}. But the grader counts every line that "
+            f"contains {them}.",
+            "your own lines in dbg.log contain words that the grader searches for; use different "
+            "words",
             strays,
         )
 

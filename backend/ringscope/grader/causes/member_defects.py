@@ -37,13 +37,16 @@ def no_group(lost: LostCheck) -> Iterator[LossCause]:
     if lost.log.is_idle:
         yield LossCause(
             defects.NO_GROUP,
-            "No peer ever logged that it added or removed another one, not even the introducer.",
+            "No peer ever logged that it added or removed another peer, not even the introducer.",
             [
                 OfCpp("recvCallBack does not handle the JOINREQ (it is empty in the template)"),
-                OfCpp("the JOINREQ is not sent, or is read in another layout than it was written"),
                 OfCpp(
-                    "the lists change, but logNodeAdd and logNodeRemove are not called with the "
-                    "member's address"
+                    "the JOINREQ is not sent, or the sender and the receiver use different "
+                    "message layouts"
+                ),
+                OfCpp(
+                    "the member lists change, but logNodeAdd and logNodeRemove are not called "
+                    "with the member's address"
                 ),
             ],
             lost.log.records.of(StartedRecord),
@@ -76,16 +79,22 @@ def unknown_members(lost: LostCheck) -> Iterator[LossCause]:
     if lost.part in ("completeness", "latency") and not after_failure:
         return  # These lines came before the failure, so they are not the missing removals.
     reasons = [
-        "an address or an entry is uninitialised or freed, as when a loop goes on after erase(it)",
-        "a message is read in another layout or length than it was written",
-        "an address is put together wrongly (the id takes four bytes, and the port two)",
+        "an address or an entry is uninitialised or freed, for example when a loop continues "
+        "after erase(it)",
+        "the sender and the receiver use a different message layout or length",
+        "an address is built incorrectly (the id takes four bytes, and the port takes two)",
     ]
     if all(int.from_bytes(record.member.to_bytes(4), "little") in peers for record in unknown):
-        reasons = ["its bytes are in reverse order; the lowest byte of the id comes first"]
+        reasons = [
+            (
+                "the bytes of the address are in reverse order; the lowest byte of the id must "
+                "come first"
+            )
+        ]
     yield LossCause(
         defects.UNKNOWN_MEMBERS,
         f"{capitalize(peer_set(record.peer for record in unknown))} "
-        f"{'added' if joins else 'removed'} an address that no peer has, "
+        f"{'added' if joins else 'removed'} an address that does not belong to any peer: "
         f"{quote_line(unknown[0].line)}{at_lines(unknown)}.",
         reasons,
         unknown,
@@ -102,8 +111,11 @@ def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
     if nearly_all(swapped, removals):
         yield LossCause(
             defects.WRONG_REMOVED,
-            f"The removals are logged in the name of failed peers{at_lines(swapped)}.",
-            OfCpp("the arguments of logNodeRemove are swapped; the peer's own address comes first"),
+            "The removal lines start with the addresses of failed peers, as if those peers had "
+            f"logged them{at_lines(swapped)}.",
+            OfCpp(
+                "the arguments of logNodeRemove are swapped; the peer's own address must come first"
+            ),
             swapped,
         )
 
@@ -118,14 +130,16 @@ def self_removals(lost: LostCheck) -> Iterator[LossCause]:
     if of_self == removals and of_self[0].tick > (group.first_failure or 0):
         reasons: list[str] = [
             OfCpp(
-                "logNodeRemove gets the same address twice; it needs the peer's, then the member's"
+                "logNodeRemove gets the same address twice; pass the peer's own address first, "
+                "then the removed member's address"
             ),
             wording.OTHER_ADDRESS,
         ]
         yield LossCause(defects.WRONG_REMOVED, finding, reasons, of_self)
     elif lost.part == "accuracy" and nearly_all(of_self, group.false_removals):
         reasons = [
-            "its own entry is neither renewed nor skipped in the search for timeouts",
+            "the peer does not update its own entry, and does not skip that entry when it checks "
+            "for timeouts",
             wording.OTHER_ADDRESS,
         ]
         yield LossCause(defects.LIVE_REMOVED, finding, reasons, of_self)
@@ -141,11 +155,12 @@ def never_in_group(lost: LostCheck) -> Iterator[LossCause]:
     if set(group.removals) == {INTRODUCER} and nearly_all(removed, group.members):
         yield LossCause(
             defects.ONLY_INTRODUCER,
-            f"The introducer removed {peer_set(removed)}{at_lines(group.false_removals)}, which "
-            "were alive and never removed anyone.",
+            f"The introducer removed {peer_set(removed)}{at_lines(group.false_removals)}. These "
+            "peers were alive, and never removed any member themselves.",
             [
                 OfCpp("the JOINREP is not sent, is not understood, or does not set inGroup"),
-                "the other peers' lists stay empty, so they have no one to gossip to",
+                "the member lists of the other peers stay empty, so they have nobody to send "
+                "gossip to",
             ],
             group.false_removals,
         )
@@ -163,12 +178,12 @@ def only_first_members(lost: LostCheck) -> Iterator[LossCause]:
     if 2 * len(incomplete) > len(added) and all(len({j.tick for j in js}) == 1 for js in added):
         yield LossCause(
             defects.JOINS_MISSING,
-            f"{capitalize(peer_set(join.peer for join in incomplete))} added members in one tick "
-            f"only{at_lines(incomplete)}.",
+            f"{capitalize(peer_set(join.peer for join in incomplete))} added members in a single "
+            f"tick, and never again{at_lines(incomplete)}.",
             [
-                "no member lists are gossiped later, or they do not arrive",
-                "the unknown members in them are not added",
-                OfCpp("they are added without logNodeAdd"),
+                "member lists are not gossiped after the join, or the gossip does not arrive",
+                "new members in the gossiped lists are not added",
+                OfCpp("new members are added without a call to logNodeAdd"),
             ],
             incomplete,
         )
@@ -179,17 +194,20 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
     false = lost.log.group.false_removals
     if false and false[0].tick < TREMOVE - JITTER_TICKS and counts_false_removals(lost):
         reasons = [
-            "the timeout is too short for the time between two heartbeats",
+            "the timeout is too short compared with the time between two heartbeats",
             wording.WRONG_AGE,
             wording.NOT_RENEWED,
         ]
         if not _is_heard_again(lost, false[0]):  # A longer timeout may not help then.
-            reasons.append("no heartbeats reach the peer, as when gossip never chooses it")
+            reasons.append(
+                "no heartbeats reach the peer, for example because it is never chosen as a gossip "
+                "target"
+            )
         yield LossCause(
             defects.LIVE_REMOVED,
-            f"Peer {false[0].peer} removed the live peer {false[0].member} as early as tick "
-            f"{false[0].tick}{at_lines(false)}, when it cannot have been silent for TREMOVE "
-            f"({TREMOVE}) ticks.",
+            f"Peer {false[0].peer} removed the live peer {false[0].member} at tick "
+            f"{false[0].tick}{at_lines(false)}. So early in the run, that peer cannot have been "
+            f"silent for TREMOVE ({TREMOVE}) ticks.",
             reasons,
             false,
         )
@@ -225,8 +243,8 @@ def never_renewed(lost: LostCheck) -> Iterator[LossCause]:
     if nearly_all(expired, entries):
         yield LossCause(
             defects.LIVE_REMOVED,
-            f"Peers remove live members about {usual} ticks after they added them"
-            f"{at_lines(expired)}, as if entries were never renewed.",
+            f"Peers remove live members about {usual} ticks after adding them{at_lines(expired)}. "
+            "It looks as if the entries are never updated.",
             [
                 f"{lost.names.tick} does not increase the heartbeat that the peer sends",
                 wording.SLOW_GOSSIP,
@@ -262,8 +280,8 @@ def never_erased(lost: LostCheck) -> Iterator[LossCause]:
             f"tick{at_lines(again)}.",
             [
                 "the entry is not erased from the list when its removal is logged",
-                "another one is erased instead",
-                "gossip puts it back at once, with its old timestamp",
+                "a different entry is erased instead",
+                "gossip immediately adds the entry again, with its old timestamp",
             ],
             again,
         )

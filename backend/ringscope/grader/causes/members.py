@@ -34,14 +34,16 @@ INTRODUCER = 1
 MAX_UNNOTICED = 3
 
 
-_UNLOGGED_JOIN = OfCpp("logNodeAdd is missing where members come with a JOINREP or with gossip")
-_NO_UPDATES = OfCpp("the JOINREP and the gossip are not sent, or leave out members")
-_NOT_ADDED = "the members in them are read wrongly, or are not added"
+_UNLOGGED_JOIN = OfCpp(
+    "your code does not call logNodeAdd when it adds members from a JOINREP or from gossip"
+)
+_NO_UPDATES = OfCpp("the JOINREP and the gossip are not sent, or do not include all members")
+_NOT_ADDED = "the members in the received messages are read incorrectly, or are not added"
 _WHY_REMOVED = (wording.SLOW_GOSSIP, wording.NOT_RENEWED, wording.WRONG_AGE)
-_NEVER_LISTED = "the failed peer was never in their lists"
+_NEVER_LISTED = "the failed peer was never in the member lists of these peers"
 _COMES_BACK = (
-    "other peers still gossip the failed peer's entry, which is then added again; do not "
-    "gossip entries that have timed out, and ignore those of removed peers for a while"
+    "other peers still gossip the failed peer's entry, so the entry is added again. Do not gossip "
+    "entries that have timed out, and ignore gossip about a removed peer for some time"
 )
 
 
@@ -52,8 +54,8 @@ def other_number_of_peers(lost: LostCheck) -> Iterator[LossCause]:
     if lost.is_official and created and peers != COURSE_PEERS and lost.log.conditions.peers is None:
         yield LossCause(
             defects.OTHER_SCENARIO,
-            f"The log is of {peers} peers; the course's grader expects {COURSE_PEERS}, so run the "
-            "scenario with MAX_NNB: 10.",
+            f"The log comes from a run with {peers} peers, but the course's grader expects "
+            f"{COURSE_PEERS}. Run the scenario with MAX_NNB: 10.",
         )
 
 
@@ -64,13 +66,13 @@ def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
     if first is not None and not records.of(CreatedRecord) and first.tick > 0:
         yield LossCause(
             defects.REOPENED,
-            f"The log begins at tick {first.tick} (line {first.line.number}), without the APP "
-            "lines of the start.",
+            f"The log begins at tick {first.tick} (line {first.line.number}). The APP lines from "
+            "the start of the run are missing.",
             [
-                "a second Log object opens the file again, which deletes all lines before",
+                "a second Log object opens the file again, which deletes all earlier lines",
                 OfCpp(
-                    "a long line overruns the logger's buffer, which makes old frameworks do "
-                    "the same"
+                    "a long line overflows the logger's buffer, which makes old versions of the "
+                    "framework open the file again"
                 ),
                 "the beginning was cut off later",
             ],
@@ -84,7 +86,7 @@ def no_joins(lost: LostCheck) -> Iterator[LossCause]:
     if log.group.peers > 1 and not log.records.of(JoinedRecord) and log.records.last is not None:
         yield LossCause(
             defects.JOINS_MISSING,
-            "No peer ever logged that another joined.",
+            "No peer ever logged that another peer joined.",
             OfCpp("logNodeAdd is not called when a member is added to the list"),
         )
 
@@ -99,11 +101,11 @@ def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.REOPENED,
             f"{pluralize(len(unnamed), 'join line')}{at_lines(unnamed)} "
-            f"{verb(len(unnamed), 'names', 'name')} no peer that logged it, like the very first "
-            "record of a log.",
+            f"{verb(len(unnamed), 'does', 'do')} not start with the address of the logging peer. "
+            "Normally, only the first record of a log has no address.",
             [
                 "the log file is opened again",
-                OfCpp("the logger gets 0.0.0.0 for the peer's own address"),
+                OfCpp("the logger gets 0.0.0.0 as the peer's own address"),
             ],
             unnamed,
         )
@@ -128,7 +130,7 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
         if set(lonely) == set(group.members) - {INTRODUCER}:
             text = f"Only the introducer, peer {INTRODUCER}, logged that other peers joined"
         if any(set(group.removals.get(peer, ())) - {peer} for peer in lonely):
-            text += ". The removals show that the lists do fill"
+            text += ". The logged removals show that members are added to the lists"
             reasons = [_UNLOGGED_JOIN]
     elif not known:
         text += f", and no other peer added {pronoun(lonely)}"
@@ -157,19 +159,26 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
         return
     all_peers = set(group.members)
     examples = list(incomplete)[:4]
-    pairs = join_words(f"peer {p} of {peer_set(all_peers - incomplete[p], 4)}" for p in examples)
+    pairs = join_words(
+        f"peer {p} did not log {peer_set(all_peers - incomplete[p], 4)}" for p in examples
+    )
     text = f"Some joins were never logged: {pairs}"
-    text += f", and so on for {len(incomplete)} peers." if len(incomplete) > 4 else "."
+    text += (
+        f". In total, {len(incomplete)} peers have missing joins." if len(incomplete) > 4 else "."
+    )
     absent = all_peers.difference(*incomplete.values())
     if absent and len(incomplete) > 1:
-        text += f" All of these lack {peer_set(absent)}."
+        text += f" None of these peers logged the join of {peer_set(absent)}."
     reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
     if any(set(group.removals.get(peer, ())) & (all_peers - known[peer]) for peer in incomplete):
-        text += " Such members are removed later, so they were in the list."
+        text += " Some of the missing members are removed later, so they were in the member list."
         reasons = [_UNLOGGED_JOIN]
     elif absent == {INTRODUCER} and len(incomplete) == group.peers - 1:
-        text += " That is the introducer."
-        reasons = ["it is not in the lists that it sends", _UNLOGGED_JOIN]
+        text += " That peer is the introducer."
+        reasons = [
+            "the introducer does not include itself in the member lists that it sends",
+            _UNLOGGED_JOIN,
+        ]
     last = _last_joins(lost, list(incomplete))
     yield LossCause(defects.JOINS_MISSING, text, reasons, last, list(incomplete))
 
@@ -198,8 +207,8 @@ def late_joins(lost: LostCheck) -> Iterator[LossCause]:
             f"{pluralize(len(late), 'join')} {verb(len(late), 'was', 'were')} logged only after "
             f"the failure at tick {first}{at_lines(late)}.",
             [
-                "news of members spreads too slowly",
-                OfCpp("logNodeAdd is called later than they are added"),
+                "updates about new members spread too slowly",
+                OfCpp("logNodeAdd is called some time after the member is added"),
             ],
             late,
         )
@@ -217,7 +226,10 @@ def no_failure(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.OTHER_SCENARIO,
             "No peer failed in this run (there is no line 'Node failed at time').",
-            ["it was another scenario than that of this test", "the failures were switched off"],
+            [
+                "the log comes from a different scenario than this test uses",
+                "the failures were switched off",
+            ],
         )
 
 
@@ -227,8 +239,8 @@ def many_failures(lost: LostCheck) -> Iterator[LossCause]:
     if lost.is_official and lost.log.test != "multifailure" and len(failed) > 1:
         yield LossCause(
             defects.OTHER_SCENARIO,
-            f"{pluralize(len(failed), 'peer')} failed{at_lines(failed)}; the grader of this "
-            "scenario can count the removals of one failed peer only.",
+            f"{pluralize(len(failed), 'peer')} failed{at_lines(failed)}, but the grader for this "
+            "scenario can count the removals of only one failed peer.",
             (),
             failed,
         )
@@ -287,9 +299,14 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
         delay = slowest.tick - failed[slowest.member].tick
         yield LossCause(
             defects.REMOVED_LATE,
-            f"Peer {slowest.peer} removed peer {slowest.member} only {delay} ticks after its "
-            f"failure{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in all).",
-            ["the timeout is too long", "the news spreads too slowly", wording.STAYS_FRESH],
+            f"Peer {slowest.peer} did not remove peer {slowest.member} until {delay} ticks after "
+            f"that peer failed{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in "
+            "total).",
+            [
+                "the timeout is too long",
+                "updates about the failure spread too slowly",
+                wording.STAYS_FRESH,
+            ],
             late,
             telling=[slowest],
         )
@@ -324,7 +341,7 @@ def added_again(lost: LostCheck) -> Iterator[LossCause]:
         defects.REMOVED_AGAIN,
         f"Peer {first.peer} removed the failed peer {first.member} at tick {removed.tick} and "
         f"added it again at tick {first.tick}{at_lines([removed, first])}"
-        + (f" ({pluralize(len(back), 'time')} in all)" if len(back) > 1 else "")
+        + (f" ({pluralize(len(back), 'time')} in total)" if len(back) > 1 else "")
         + ".",
         _COMES_BACK,
         [r for j in back for r in (removals[j.peer][j.member], j)],
@@ -350,8 +367,10 @@ def early_removals(lost: LostCheck) -> Iterator[LossCause]:
             defects.LIVE_REMOVED,
             f"{capitalize(peer_set(r.peer for r in early))} removed "
             f"{peer_set(r.member for r in early)}{ticks_of([r.line for r in early])}"
-            f"{at_lines(early)}, before the failure at "
-            f"tick {failed[early[0].member].tick}: it was still alive then.",
+            f"{at_lines(early)}. "
+            "This was before the failure at tick "
+            f"{failed[early[0].member].tick}, so the removed peer was "
+            "still alive.",
             _WHY_REMOVED,
             early,
             sorted({r.peer for r in early} | {r.member for r in early}),
@@ -375,12 +394,12 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     first = min(false, key=lambda r: (r.tick, r.line))
     pairs = {(r.peer, r.member) for r in false}
     text = (
-        f"Peer {first.peer} removed peer {first.member} at tick {first.tick}"
-        f"{at_lines([first])}, although it never failed"
+        f"Peer {first.peer} removed peer {first.member} at tick {first.tick}{at_lines([first])}, "
+        f"although peer {first.member} never failed"
     )
     if len(pairs) > 1:
         text = (
-            f"{pluralize(len(pairs), 'removal')} of members that never failed; first "
+            f"There were {pluralize(len(pairs), 'removal')} of members that never failed. First, "
             f"{text[0].lower()}{text[1:]}"
         )
     logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
@@ -388,8 +407,8 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
         text += f" and still logged a line at tick {max(logged)}"
     pattern, reasons = _describe_pattern(lost, pairs)
     if _is_listed_twice(lost, first):
-        pattern += " It had logged twice that this member joined."
-        reasons = ["the member is in the list twice, and the spare entry times out", *reasons]
+        pattern += f" Peer {first.peer} had logged the join of this member twice."
+        reasons = ["the member is in the list twice, and the extra entry times out", *reasons]
     victims = sorted({r.member for r in false})
     yield LossCause(defects.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
 
@@ -417,12 +436,21 @@ def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str
         removal.tick > (group.first_failure or 0) for removal in group.false_removals
     ):
         reasons = wording.OTHER_ADDRESS, *_WHY_REMOVED
-        return " Each peer that does so misses a failed one.", reasons
+        return (
+            " Each peer that removes a live member also does not remove one of the failed peers.",
+            reasons,
+        )
     many = len(pairs) >= max(2, (group.peers - 1) // 2)
     if many and len(observers) == 1:
-        return f" Peer {min(observers)} did all of them, as if no gossip reached it.", _WHY_REMOVED
+        return (
+            f" Peer {min(observers)} made all these removals, as if no gossip reached it.",
+            _WHY_REMOVED,
+        )
     if many and len(victims) == 1:
-        return f" All are removals of peer {min(victims)}, as if no peer heard it.", _WHY_REMOVED
+        return (
+            f" The removed member is always peer {min(victims)}, as if its messages reached no "
+            "peer."
+        ), _WHY_REMOVED
     if not any(removal.member in group.failed for removal in lost.log.records.of(RemovedRecord)):
         return " No failed peer is ever removed.", (wording.OTHER_ADDRESS, *_WHY_REMOVED)
     is_general = len(pairs) > 2 * (group.peers - 1)
@@ -449,16 +477,20 @@ def removed_twice(lost: LostCheck) -> Iterator[LossCause]:
     if twice and counts_repetitions(lost):
         first = twice[0]
         reasons = [
-            OfCpp("gossip brings the failed peer's entry back, without logNodeAdd"),
+            OfCpp("gossip adds the failed peer's entry again, without a call to logNodeAdd"),
             "the entry is not erased when its removal is logged",
-            "the list has the member twice",
+            "the member is in the list twice",
         ]
         yield LossCause(
             defects.REMARK if any(added_again(lost)) else defects.REMOVED_AGAIN,
             f"Peer {first[0].peer} removed peer {first[0].member} more than once"
             f"{ticks_of([r.line for r in first])}{at_lines(first)}"
-            + (f"; {pluralize(len(twice), 'such pair')} in all" if len(twice) > 1 else "")
-            + (": the grader counts each of these lines." if lost.is_official else "."),
+            + (
+                f". In total, this happened for {pluralize(len(twice), 'pair')} of peers"
+                if len(twice) > 1
+                else ""
+            )
+            + (". The grader counts each of these lines." if lost.is_official else "."),
             () if any(added_again(lost)) else reasons,
             [record for records in twice for record in records],
             telling=first[1:],
@@ -484,8 +516,8 @@ def added_twice(lost: LostCheck) -> Iterator[LossCause]:
             f"Peer {again[0].peer} logged again that peer {again[0].member} joined"
             f"{at_lines(again)}.",
             [
-                OfCpp("logNodeAdd is also called for members that are in the list"),
-                OfCpp(f"{wording.UNLOGGED_REMOVAL}, and come back"),
+                OfCpp("logNodeAdd is also called for members that are already in the list"),
+                OfCpp(f"{wording.UNLOGGED_REMOVAL}, and are then added again"),
             ],
             again,
         )
@@ -503,13 +535,14 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
     about = {member: sum(1 for _, m in removed if m == member) for member in failed}
     short = {member: seen for member, seen in about.items() if seen < len(survivors)}
     if lost.is_official and log.test == "multifailure" and short and removed:
-        counts = join_words((f"peer {m} by {n}" for m, n in short.items()), 6)
+        counts = join_words((f"peer {m} was removed by {n}" for m, n in short.items()), 6)
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
             defects.REMARK,
-            "For each failed peer the grader counts the removals of the other ones and wants "
-            f"exactly {wanted}. Other numbers result if a failed peer is removed by fewer "
-            f"than {pluralize(len(survivors), 'survivor')}: {counts}.",
+            "For each failed peer, the grader counts the removals of the other failed peers, and "
+            f"expects exactly {wanted}. The count is different if fewer than "
+            f"{pluralize(len(survivors), 'surviving peer')} remove a failed peer. In this run, "
+            f"{counts}.",
             (),
             log.records.of(RemovedRecord),
             sorted(short),
@@ -525,7 +558,7 @@ def lines_after_failure(lost: LostCheck) -> Iterator[LossCause]:
             defects.FAILED_LOG,
             f"Peer {first.peer} logged {quote_line(first.line)}{at_lines([first])} after it had "
             "failed.",
-            ["another peer logs with its address", "a failed peer still runs"],
+            ["another peer logs with the failed peer's address", "a failed peer still runs"],
             lines,
         )
 
@@ -555,26 +588,30 @@ def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list
     done = [r for table in removals.values() for m, r in table.items() if m == failure.peer]
     text = (
         f"{capitalize(peer_set(missing))} never removed peer {failure.peer}, which failed at tick "
-        f"{failure.tick}{at_lines([failure])}; "
+        f"{failure.tick}{at_lines([failure])}. "
     )
     text += (
-        f"{pluralize(len(done), 'other')} did{ticks_of([r.line for r in done])}"
+        f"{pluralize(len(done), 'other peer')} removed it{ticks_of([r.line for r in done])}"
         if done
-        else "no peer did"
+        else "No other peer removed it either"
     )
     unknown = [peer for peer in missing if failure.peer not in joins.get(peer, {})]
-    likely = ["the search for timeouts skips an entry or erases the wrong one"]
+    likely = ["the search for timed-out entries skips an entry, or erases the wrong entry"]
     if unknown:
-        text += f". {capitalize(peer_set(unknown))} had never logged that it joined"
+        text += (
+            f". {capitalize(peer_set(unknown))} had never logged that peer {failure.peer} joined"
+        )
         likely.insert(0, _NEVER_LISTED)
     elif not any(peer in removals for peer in missing):
-        text += f". {verb(len(missing), 'It', 'They')} logged no removal in the whole run"
+        text += f". {capitalize(peer_set(missing))} logged no removal in the whole run"
     elif not done and any(
         member in group.failed for table in removals.values() for member in table
     ):
         text += ". Other failed peers were removed"
     if done:
-        likely.append("only the peers that watch a member remove it, and the news is not passed on")
+        likely.append(
+            "only the peers that monitor a member remove it, and the other peers are not told"
+        )
     reasons = list(dict.fromkeys(_why_not_removed(lost, *likely)))
     involved = [failure.peer, *missing]
     lines, kind = [failure, *done], _kind_of_silence(lost)

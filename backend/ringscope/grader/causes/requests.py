@@ -41,30 +41,35 @@ _NEXT_STEP = {"1": "2", "2": "3.1", "3.1": "3.2", "3.2": "4"}
 _WHY_REPEATED = {
     "replica": (
         "the request is sent more than once, perhaps by stabilisation",
-        "it is logged in two places",
-        "the ring has a peer twice",
+        "your code logs the answer in two places",
+        "the ring contains a peer twice",
     ),
     "coordinator": (
-        "a transaction stays open once its result is logged; close it, and ignore later replies",
+        "a transaction stays open after its result is logged; close the transaction, and ignore "
+        "later replies",
     ),
 }
 _NEEDS_ALL = (
-    "it succeeds only if all replicas do, but a quorum of two is enough",
+    "the coordinator logs success only if all replicas succeed, but a quorum of two is enough",
     "one of the positive replies is not counted",
 )
 _WHY_SILENT = (
-    "the request is not sent to all of them, or the coordinator's ring differs from theirs",
-    "a replica does not handle or log it",
+    "the request is not sent to all replicas, or the coordinator's ring differs from the "
+    "replicas' rings",
+    "a replica does not handle or log the request",
     wording.NETWORK_FULL,
 )
 _WHY_LATE = (
-    "the result is logged only when a timeout ends, not as soon as a quorum has replied",
+    "the result is logged only after a timeout, instead of as soon as a quorum has replied",
     wording.BAD_COUNTER,
     "messages wait in a queue that is not emptied in every tick",
 )
 _REPLIES_LOST = (
-    OfCpp("the replies are not sent to it, or have another transID or type than it expects"),
-    "it does not count them for this transaction",
+    OfCpp(
+        "the replies are not sent to the coordinator, or do not have the transID or type that it "
+        "expects"
+    ),
+    "the coordinator does not count the replies for this transaction",
     wording.BAD_COUNTER,
 )
 
@@ -141,9 +146,9 @@ def copies_as_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
         first = counted[0]
         yield logged_copies(
             lost.log,
-            f"After {name} was answered under transID {answers[0].transaction}, "
-            f"{pluralize(len(counted), 'more line')} about its key came, from tick {first.tick} on "
-            f"and under transID {first.transaction}{at_lines(counted)}.",
+            f"After {name} was answered with transID {answers[0].transaction}, your code logged "
+            f"{pluralize(len(counted), 'more line')} about the same key, starting at tick "
+            f"{first.tick} with transID {first.transaction}{at_lines(counted)}.",
             counted,
         )
 
@@ -165,7 +170,10 @@ def repeated_answers(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
             reasons = list(_WHY_REPEATED[role])
             if role == "coordinator" and not request.replies:
                 reasons.append(
-                    OfCpp("replicas log with its address, and pass true for isCoordinator")
+                    OfCpp(
+                        "replicas log with the coordinator's address, and pass true for "
+                        "isCoordinator"
+                    )
                 )
             yield request_cause(
                 request,
@@ -189,11 +197,12 @@ def slow_replica(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         if late and request in (earlier, later):
             yield LossCause(
                 defects.LATE_REPLIES,
-                f"Peer {late[0].peer} answered the request of tick {earlier.tick} only at tick "
-                f"{late[0].tick}{at_lines(late)}, during a later step.",
+                f"Peer {late[0].peer} did not answer the request from tick {earlier.tick} until "
+                f"tick {late[0].tick}{at_lines(late)}. By then, a later step of the test had "
+                "started.",
                 [
                     f"{lost.names.serve} does not handle the whole queue in every tick",
-                    "the coordinator sends the request late, or again",
+                    "the coordinator sends the request late, or sends it again",
                 ],
                 [earlier.operation, *late],
                 telling=late,
@@ -211,9 +220,9 @@ def success_without_quorum(
         yield request_cause(
             request,
             defects.NO_QUORUM,
-            f"The coordinator, peer {first.peer}, logged success for {name} at tick {first.tick}"
-            f"{at_lines([first])}, when two of the three replicas had just failed and "
-            f"{'only ' * bool(accepted)}{peer_set(accepted)} had answered: that is no quorum.",
+            f"The coordinator, peer {first.peer}, logged success for {name} at tick "
+            f"{first.tick}{at_lines([first])}. But two of the three replicas had just failed, and "
+            f"{'only ' * bool(accepted)}{peer_set(accepted)} had answered. That is not a quorum.",
             _why_success(request, first),
             [first],
         )
@@ -223,13 +232,13 @@ def _why_success(request: LoggedRequest, success: ResultRecord) -> list[str]:
     """Return the possible reasons why a coordinator logged `success` without a quorum."""
     replies = [reply for reply in request.replies if reply.tick < success.tick]
     if not replies and success.tick <= request.tick + 1:
-        return ["it does not wait for the replies"]
+        return ["the coordinator does not wait for the replies"]
     reasons = [wording.NEGATIVE_COUNTED] * any(not reply.ok for reply in replies)
     if not replies or success.tick > replies[-1].tick + 2:
         return [*reasons, wording.TIMEOUT_SUCCEEDS, wording.BAD_COUNTER]
     if any(reply.ok for reply in replies):
         reasons += [
-            "one positive reply is enough for it, but a quorum needs two",
+            "the coordinator accepts one positive reply as enough, but a quorum needs two",
             "a reply is sent or counted twice",
         ]
     return [*reasons, wording.BAD_COUNTER]
@@ -244,9 +253,9 @@ def quorum_survives(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
         yield request_cause(
             request,
             defects.DIFFERENT_RINGS,
-            f"{capitalize(peer_set(request.accepted))} answered {name}{at_lines(request.replies)}, "
-            f"although the driver had just failed two of the three peers that "
-            f"{lost.names.replicas} gave it.",
+            f"{capitalize(peer_set(request.accepted))} answered "
+            f"{name}{at_lines(request.replies)}, although the driver had just crashed two of the "
+            f"three peers that {lost.names.replicas} returned.",
             _why_other_peers(lost),
             request.replies,
         )
@@ -295,12 +304,12 @@ def wrong_result_of_other_key(
     else:
         defect, reasons = defects.QUORUM_IGNORED, _why_fail(lost, request, first)
     if first.value == request.key:
-        reasons.insert(0, "replicas send the key in place of the value")
+        reasons.insert(0, "replicas send the key instead of the value")
     line = f"{quote_line(first.line)}{at_lines([first])}"
     evidence = [*request.lines(), first]
     finding = (
-        f"For {name} the coordinator logged {line}, but it must log "
-        f"{'a fail' if must_fail else 'success'}, and with the key of the request."
+        f"For {name}, the coordinator logged {line}. It must log "
+        f"{'a failure' if must_fail else 'success'} instead, with the key of the request."
     )
     yield LossCause(defect, finding, reasons, evidence, telling=[first])
 
@@ -323,12 +332,12 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     ][:1]
     log, coordinator = lost.log, request.coordinator
     finding = (
-        f"The coordinator of {name}, peer {coordinator}, never logged a result. Two of three "
-        "replicas had just failed, so their replies never come."
+        f"The coordinator of {name}, peer {coordinator}, never logged a result. Two of the three "
+        "replicas had just failed, so their replies never arrive."
     )
     reasons = [
-        "no timeout ends the transaction; it needs a timeout that logs a fail within the "
-        "grader's 50 ticks",
+        "the transaction never times out; it needs a timeout that logs a failure within the 50 "
+        "ticks that the grader allows",
         "the timeout is checked only when a message arrives, and not in every tick",
     ]
     defect = defects.NO_FAIL
@@ -341,18 +350,25 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     ]
     if late:
         finding = (
-            f"The fail of {name} came at tick {late[0].tick}{at_lines(late)}; the grader counts "
-            f"only ticks {request.tick} to {end - 1}."
+            f"The failure of {name} was logged at tick {late[0].tick}{at_lines(late)}, but the "
+            f"grader counts only ticks {request.tick} to {end - 1}."
         )
         reasons = [
             "the timeout is too long",
-            "it is checked only when a message arrives or the ring changes, not in every tick",
+            "the timeout is checked only when a message arrives or the ring changes, not in every "
+            "tick",
         ]
     elif late := others[:1]:
         defect = defects.WRONG_TIMEOUT
-        finding = f"The fail of {name} is logged as {quote_line(late[0].line)}{at_lines(late)}."
+        finding = (
+            f"{capitalize(name)} failed, but the failure was logged as another operation: "
+            f"{quote_line(late[0].line)}{at_lines(late)}."
+        )
         reasons = [
-            OfCpp("the timeout calls the logger of another kind of operation, or with another key")
+            OfCpp(
+                "the timeout code calls the log function for a different kind of operation, or "
+                "passes a different key"
+            )
         ]
     yield LossCause(
         defect, finding, reasons, [*request.lines(), *late], [coordinator], telling=late
@@ -412,18 +428,20 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         )
         reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
         if not all(crash.peer in removed for crash in kept):
-            reasons.append(OfCpp(f"it does, without logNodeRemove, and {stays}"))
+            reasons.append(
+                OfCpp(f"the failed peer is removed without a call to logNodeRemove, and {stays}")
+            )
     elif back := _added_again(lost, request):
         finding = f"had added the failed peer {back[0].member} again{at_lines(back)}"
         reasons, telling = ["the membership protocol brings removed peers back into the ring"], back
     elif failures and answering <= log.requests.creators(repaired.key):
         finding = (
-            f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no other "
-            "peer answers in their place"
+            f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no new "
+            "replica answered instead"
         )
         reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
         if not any(other.refused for other in log.requests.of(request.operation.kind)):
-            reasons.append("the new replicas lack the key, and log nothing then")
+            reasons.append("the new replicas do not have the key, and log nothing in that case")
     else:
         return
     holders = log.requests.creators(request.key) - request.accepted - request.refused
@@ -463,7 +481,12 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             f"Neither a replica nor the coordinator, peer {request.coordinator}, logged an answer "
             f"to {name}.",
             (
-                ["neither logs a fail for an unknown key, as both must"]
+                [
+                    (
+                        "the replicas and the coordinator do not log a failure for an unknown key, "
+                        "but all of them must"
+                    )
+                ]
                 if request.key == INVALID_KEY
                 else []
             )
@@ -477,7 +500,7 @@ def wrong_address(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
         yield request_cause(
             request,
             defects.WRONG_ADDRESS,
-            f"All server lines of {name}{at_lines(request.replies)} have the address of the "
+            f"All 'server' lines for {name}{at_lines(request.replies)} have the address of the "
             f"coordinator, peer {request.coordinator}.",
             wording.ONE_ADDRESS,
             request.replies,
@@ -497,7 +520,7 @@ def replies_after_failure(
             f"{capitalize(peer_set(failed))} answered {name} after "
             f"{verb(len(failed), 'it', 'they')} had failed: {quote_line(late[0].line)}"
             f"{at_lines(late)}.",
-            ["another peer logs with its address", "a failed peer still runs"],
+            ["another peer logs with the failed peer's address", "a failed peer still runs"],
             late,
         )
 
@@ -512,7 +535,7 @@ def success_for_nothing(lost: LostCheck, request: LoggedRequest, name: str) -> I
             defects.FALSE_SUCCESS,
             f"{capitalize(peer_set(request.accepted))} logged success for {name}"
             f"{at_lines(lines)}, although that key was never created.",
-            "a replica does not check whether the key exists, or ignores the result of that",
+            "a replica does not check whether the key exists, or ignores the result of that check",
             lines,
             sorted(request.accepted),
         )
@@ -526,7 +549,7 @@ def success_of_invalid(lost: LostCheck, request: LoggedRequest, name: str) -> It
             request,
             defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name}{at_lines([first])}, "
-            "a key that does not exist.",
+            "but that key does not exist.",
             _why_success(request, first)
             if request.replies
             else [wording.NEGATIVE_COUNTED, wording.BAD_COUNTER],
@@ -553,8 +576,8 @@ def wrong_value(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
         yield request_cause(
             request,
             defects.WRONG_VALUE,
-            f"For {name} {peer_set(peers)} logged the value {wrong[0].value or ''!r} where "
-            f"{written!r} is right{at_lines(same)}.{more}",
+            f"For {name}, {peer_set(peers)} logged the value {wrong[0].value or ''!r}, but the "
+            f"correct value is {written!r}{at_lines(same)}.{more}",
             reasons,
             same,
             peers,
@@ -571,36 +594,45 @@ def _explain_value(
     written, value = request.operation.value or "", wrong.value or ""
     creates = lost.log.requests.for_key("create", request.key)
     if value.startswith((f"{written}:", f"{written}|", f"{written}~")):
-        return "", ["remove what your store adds to a value (timestamp, role) before you log it"]
+        return "", [
+            (
+                "your store adds extra data to the value (timestamp, role); remove this data "
+                "before you log the value"
+            )
+        ]
     if value in {create.operation.value for create in creates}:
-        return " That is the value from before the update.", ["the stored value is logged"]
+        return " The logged value is the value from before the update.", [
+            "the old stored value is logged"
+        ]
     if wrong.role == "coordinator":
         reasons = [
-            "the coordinator takes it from where it is not: an update has it in the request, a "
-            "read in the reply",
-            "the value is written to the reply or read from it wrongly",
+            "the coordinator takes the value from the wrong place; for an update the value is in "
+            "the request, and for a read it is in the reply",
+            "the value is written to the reply incorrectly, or read from it incorrectly",
         ]
         if request.refused:
-            reasons.insert(0, "it logs the value of a replica that does not have the key")
-        return " It is the coordinator's line.", reasons
-    garbled = "the value is written to the request or read from it wrongly"
+            reasons.insert(
+                0, "the coordinator logs the value from a replica that does not have the key"
+            )
+        return " The coordinator logged this line.", reasons
+    garbled = "the value is written to the request incorrectly, or read from it incorrectly"
     if request.operation.kind != "read":
-        return "", [garbled, OfCpp("the logger gets another text than the request's value")]
+        return "", [garbled, OfCpp("the text passed to the logger is not the request's value")]
     holders = {reply.peer for reply in request.replies if reply.ok and reply.value == wrong.value}
     creators = lost.log.requests.creators(request.key)
     reasons = [
-        "it is stored or looked up wrongly",
-        OfCpp("the logger gets another text than that found"),
+        "the value is stored or looked up incorrectly",
+        OfCpp("the text passed to the logger is not the value that was found"),
     ]
     if not value:
         reasons.append("a replica that does not have the key logs success")
     if creators and not holders & creators:
-        copied = ["stabilisation copies it wrongly", *reasons[2:]]
-        return " Only new replicas have that value.", copied
+        copied = ["stabilisation copies the value incorrectly", *reasons[2:]]
+        return " Only new replicas have the wrong value.", copied
     if request.tick > (lost.log.group.first_failure or request.tick):
-        reasons.append("stabilisation overwrites it")
+        reasons.append("stabilisation overwrites the value")
     if all(reply.value == written for create in creates for reply in create.replies):
-        return " Their creates had the right value.", reasons
+        return " The replicas logged the correct value when the key was created.", reasons
     return "", [garbled, *reasons]
 
 
@@ -615,7 +647,7 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
             request,
             defects.LATE_RESULTS,
             f"{'An answer' if len(late) == 1 else f'{len(late)} answers'} to {name} came at tick "
-            f"{late[0].tick}{at_lines(late)}; the grader counts only ticks {request.tick} to "
+            f"{late[0].tick}{at_lines(late)}, but the grader counts only ticks {request.tick} to "
             f"{end - 1}.",
             _WHY_LATE,
             late,
@@ -639,8 +671,8 @@ def earlier_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
         again = len(other.results) > 1
         yield LossCause(
             defects.REPEATED_RESULTS if again else defects.LATE_RESULTS,
-            f"A result of the request of tick {other.tick} came at tick {result.tick}"
-            f"{at_lines([result])}, so the grader counts it for {name}.",
+            f"A result for the earlier request from tick {other.tick} was logged at tick "
+            f"{result.tick}{at_lines([result])}, so the grader counts it as a result of {name}.",
             _WHY_REPEATED["coordinator"] if again else _WHY_LATE,
             [result, *request.lines()],
         )
@@ -665,9 +697,9 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         yield request_cause(
             request,
             defects.KEY_MISSING,
-            f"{capitalize(peer_set(request.refused))} logged a fail for {name} as a replica, in "
-            f"addition to that of the coordinator{at_lines(fails)}. The grader wants exactly one "
-            f"fail line, so the last replica must have the key.{more}",
+            f"{capitalize(peer_set(request.refused))} logged a failure for {name} as a replica, "
+            f"in addition to the coordinator's failure line{at_lines(fails)}. The grader expects "
+            f"exactly one failure line, so the last live replica must have the key.{more}",
             reasons,
             fails,
             sorted(request.refused),
@@ -683,9 +715,9 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         yield request_cause(
             request,
             defects.DIFFERENT_RINGS,
-            f"Three replicas answered {name}, {peer_set(request.accepted)}. The grader wants two, "
-            f"since the driver has just failed one of the three that "
-            f"{lost.names.replicas} gave it.",
+            f"Three replicas ({peer_set(request.accepted)}) answered {name}. The grader expects "
+            "two, because the driver has just crashed one of the three peers that "
+            f"{lost.names.replicas} returned.",
             ring_defects(lost.log)
             or [*_why_other_peers(lost), "the failed peer is replaced at once, before any timeout"],
             request.replies,
@@ -697,18 +729,23 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
     """Detect that the request went to replicas which do not have its key."""
     if request.refused and request.key != INVALID_KEY and _lacks_replicas(lost, request):
         lines = [reply for reply in request.replies if not reply.ok]
-        were = verb(len(request.refused), "was asked as a replica but does", "were asked but do")
+        were = verb(
+            len(request.refused),
+            "got the request as a replica, but does",
+            "got the request as replicas, but do",
+        )
         more, reasons = _why_missing(lost, request)
         if request.successes and _lacks_quorum(lost, request):
             more += (
-                f" The coordinator logged success nevertheless{at_lines(request.successes)}: "
-                "refusals are sent or counted as successes, or its quorum or count is wrong."
+                f" The coordinator still logged success{at_lines(request.successes)}. Either "
+                "negative replies are sent or counted as successes, or the coordinator's quorum "
+                "size or reply count is wrong."
             )
         yield request_cause(
             request,
             defects.KEY_MISSING,
-            f"{capitalize(peer_set(request.refused))} {were} not hold the key of {name}"
-            f"{at_lines(lines)}.{more}",
+            f"{capitalize(peer_set(request.refused))} {were} not have the key for "
+            f"{name}{at_lines(lines)}.{more}",
             reasons,
             lines,
             sorted(request.refused),
@@ -723,24 +760,30 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     log = lost.log
     creators = log.requests.creators(request.key)
     if request.operation.kind == "create":
-        return "", [f"{lost.names.keep} reports a fail", "the create arrives twice"]
+        return "", [f"{lost.names.keep} reports a failure", "the create arrives twice"]
     if not creators:
-        return " No peer had stored it.", ["its create failed; correct the creates first"]
+        return " No peer had stored the key.", [
+            "the create of this key failed; fix the create operation first"
+        ]
     if (former_holders := creators & request.refused) and len(creators) > 1:
-        return f" {capitalize(peer_set(former_holders))} had stored it, so it was lost again.", [
+        return (
+            f" {capitalize(peer_set(former_holders))} had stored the key earlier, so the key was "
+            "lost later."
+        ), [
             "stabilisation erases a key and does not put it back",
-            "an earlier request, or a copy of this one, has erased it",
-            "a replica refuses a key that it has, such as under another replica type",
+            "an earlier request, or a duplicate of this request, erased the key",
+            "a replica refuses a key that it has, for example because the key is stored with a "
+            "different replica type",
         ]
     # `ring_defects` reads all creates, so call it only for the few test steps.
     is_step = request in log.steps.values()
     rings = (is_step and ring_defects(log)) or []
     if (log.group.first_failure or request.tick) >= request.tick:
-        stored = f" It was stored at {peer_set(creators)}."
+        stored = f" The key was stored at {peer_set(creators)}."
         return stored, rings or [wording.RINGS_DIFFER, wording.wrong_targets_reason(lost.names)]
     return "", [
         f"{lost.names.stabilise} does not run when the ring changes",
-        "it does not send the key to every new replica",
+        f"{lost.names.stabilise} does not send the key to every new replica",
         "the new replica does not keep the copy",
         *rings,
     ]
@@ -759,8 +802,11 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
                 defects.NO_QUORUM,
                 f"The coordinator, peer {result.peer}, logged success for {name} at tick "
                 f"{result.tick}{at_lines([result])} before {pluralize(quorum, 'replica')} had "
-                f"logged success ({peer_set(accepted)} had).",
-                [*_why_success(request, result), "a replica succeeds without logging it"],
+                f"logged success. At that time, {peer_set(accepted)} had logged success.",
+                [
+                    *_why_success(request, result),
+                    "a replica succeeds, but does not log its success",
+                ],
                 [result],
                 [result.peer],
             )
@@ -779,8 +825,8 @@ def wrong_failure(lost: LostCheck, request: LoggedRequest, name: str) -> Iterato
     yield request_cause(
         request,
         defects.QUORUM_IGNORED,
-        f"The coordinator, peer {first.peer}, logged a fail for {name} in tick {first.tick}"
-        f"{at_lines([first])} although {peer_set(request.accepted)} logged success.",
+        f"The coordinator, peer {first.peer}, logged a failure for {name} in tick "
+        f"{first.tick}{at_lines([first])}, although {peer_set(request.accepted)} logged success.",
         _why_fail(lost, request, first),
         [first],
     )
@@ -792,17 +838,28 @@ def _why_fail(lost: LostCheck, request: LoggedRequest, fail: ResultRecord) -> li
     reached = [reply.tick for reply in request.replies if reply.ok][quorum - 1]
     reasons: Sequence[str] = _REPLIES_LOST
     if fail.tick <= reached:
-        reasons = ["it gives up before their replies can arrive, two ticks after the request"]
+        reasons = [
+            (
+                "the coordinator stops waiting too early; the replies arrive two ticks after the "
+                "request"
+            )
+        ]
     elif _needs_all_replicas(lost, request):
         reasons = _NEEDS_ALL
     elif fail.tick == reached + 1:
         reasons = [
-            "their replies are not counted, or are sent or counted as negative",
-            "the coordinator decides before it has read them",
+            "the replicas' replies are not counted, or are sent or counted as negative replies",
+            "the coordinator decides before it has read the replies",
             wording.BAD_COUNTER,
         ]
     if request.refused and fail.tick > reached:
-        reasons = ["one negative reply is enough for a fail, or replies must be equal", *reasons]
+        reasons = [
+            (
+                "the coordinator logs a failure after just one negative reply, or requires all "
+                "replies to be equal"
+            ),
+            *reasons,
+        ]
     return list(reasons)
 
 
@@ -830,10 +887,10 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
             request,
             defects.WRONG_ADDRESS,
             f"The client sent {name} to peer {request.coordinator}, but "
-            f"{peer_set(result.peer for result in others)} logged as its coordinator"
-            f"{at_lines(others)}.",
+            f"{peer_set(result.peer for result in others)} logged the result as the "
+            f"coordinator{at_lines(others)}.",
             [
-                "the coordinator logs with another address",
+                "the coordinator logs with another peer's address",
                 OfCpp("replicas pass true for isCoordinator"),
             ],
             others,
@@ -862,8 +919,8 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
         yield request_cause(
             request,
             defects.TOO_MANY_ANSWER,
-            f"{len(request.accepted)} different replicas answered {name}, "
-            f"{peer_set(request.accepted)}; a key has {most}.",
+            f"{len(request.accepted)} different replicas ({peer_set(request.accepted)}) answered "
+            f"{name}, but a key has only {most} replicas.",
             [
                 f"the request goes to more peers than {lost.names.replicas} returns",
                 "stabilisation logs its copies",
@@ -884,8 +941,11 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
     if request.accepted:
         replies.append(f"{peer_set(request.accepted)} logged success")
     if request.refused:
-        replies.append(f"{peer_set(request.refused)} logged a fail")
-    reasons: Sequence[str] = [*_REPLIES_LOST, "it does not log success as soon as a quorum has"]
+        replies.append(f"{peer_set(request.refused)} logged a failure")
+    reasons: Sequence[str] = [
+        *_REPLIES_LOST,
+        "the coordinator does not log success as soon as a quorum has succeeded",
+    ]
     defect = defects.QUORUM_IGNORED
     if _lacks_quorum(lost, request):
         if lost.is_official and request.key != INVALID_KEY and _lacks_replicas(lost, request):
@@ -893,9 +953,10 @@ def silent_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> It
         defect = defects.REFUSALS_IGNORED
         reasons = [
             OfCpp(
-                "replicas send no negative replies, or with another transID or type than it expects"
+                "replicas do not send negative replies, or these replies do not have the transID "
+                "or type that the coordinator expects"
             ),
-            "it does not log a fail when a quorum has refused",
+            "the coordinator does not log a failure when a quorum has refused",
             wording.BAD_COUNTER,
         ]
     elif _needs_all_replicas(lost, request):
@@ -923,9 +984,9 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         yield request_cause(
             request,
             defects.TOO_FEW_ANSWER,
-            f"{capitalize(peer_set(silent))} stored the key of {name} and "
-            f"{verb(len(silent), 'is', 'are')} alive, but never logged an answer; "
-            f"{peer_set(request.accepted)} did.",
+            f"{capitalize(peer_set(silent))} stored the key for {name} and "
+            f"{verb(len(silent), 'is', 'are')} alive, but never logged an answer. Success was "
+            f"logged by {peer_set(request.accepted)}.",
             _WHY_SILENT,
             (),
             sorted(silent),
@@ -935,8 +996,11 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         yield request_cause(
             request,
             defects.TOO_FEW_ANSWER,
-            f"Of the {wanted} replicas that {name} should have, {only} logged success.",
-            ["the ring has failed peers, or addresses that no peer has", *_WHY_SILENT],
+            f"{capitalize(name)} should reach {wanted} replicas, but {only} logged success.",
+            [
+                "the ring contains failed peers, or addresses that do not belong to any peer",
+                *_WHY_SILENT,
+            ],
         )
 
 
@@ -950,9 +1014,9 @@ def few_refusals(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         yield request_cause(
             request,
             defects.TOO_FEW_ANSWER,
-            f"{replicas} logged a fail for {name}.",
+            f"{replicas} logged a failure for {name}.",
             [
                 "a replica that does not have the key logs nothing",
-                "the other replicas have failed, or are not asked",
+                "the other replicas have failed, or the request is not sent to them",
             ],
         )

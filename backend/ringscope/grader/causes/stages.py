@@ -122,7 +122,7 @@ def _merge(causes: Sequence[LossCause]) -> LossCause:
     finding = first.finding
     if others:
         noun = "operation" if len(others) == 1 else "operations"
-        finding += f" The same goes for {len(others)} more {noun}."
+        finding += f" The same problem affects {len(others)} more {noun}."
     return LossCause(
         first.defect,
         finding,

@@ -36,7 +36,7 @@ from ringscope.phrasing import peer_set, pluralize, verb
 #: such creates are expected and none occurs, we rule out chance (the odds are 1 in 160,000).
 MIN_EXPECTED_CREATES = 12
 
-_RING_EMPTY = OfCpp("updateRing does not fill the ring, as in the template")
+_RING_EMPTY = OfCpp("updateRing does not fill the ring (the template's version does not fill it)")
 _NO_MEMBERSHIP = (
     OfCpp("MP1Node.cpp is not a working membership protocol, so there are no members"),
     wording.CHANGED_DRIVER,
@@ -78,12 +78,13 @@ def no_answers(lost: LostCheck) -> Iterator[LossCause]:
     finding = "No replica answered any operation."
     reasons = [
         _RING_EMPTY,
-        f"{lost.names.client('create')} sends nothing, or nothing that can be read",
-        f"{lost.names.serve} does not handle and log it",
+        f"{lost.names.client('create')} sends nothing, or sends a message that cannot be read",
+        f"{lost.names.serve} does not handle and log the request",
     ]
     if not _has_members(log, requests[0].tick):
         finding = (
-            "No peer had logged that another joined before the operations, and no replica answered."
+            "No peer had logged another peer's join before the operations started, and no replica "
+            "answered."
         )
         reasons[:0] = _NO_MEMBERSHIP
     yield request_cause(requests[0], defects.NO_ANSWERS, finding, reasons)
@@ -105,8 +106,8 @@ def why_no_ring(log: CourseLog, tick: int) -> list[str]:
     if any(removal.tick <= tick for removal in log.group.false_removals):
         return ["the membership protocol removes live peers", *reasons]
     if any(len(log.group.joins.get(peer, ())) < log.copies for peer in log.group.members):
-        return ["the member lists do not fill", *reasons]
-    return [*reasons, OfCpp("MP1Node keeps its members elsewhere than in memberNode->memberList")]
+        return ["members are not added to the member lists", *reasons]
+    return [*reasons, OfCpp("MP1Node does not keep its members in memberNode->memberList")]
 
 
 def other_kind(lost: LostCheck) -> Iterator[LossCause]:
@@ -174,11 +175,11 @@ def keyless_fail(lost: LostCheck) -> Iterator[LossCause]:
         ):
             yield LossCause(
                 defects.QUORUM_IGNORED,
-                f"The coordinator logged a fail for {name}{at_lines([fail])} although "
+                f"The coordinator logged a failure for {name}{at_lines([fail])}, although "
                 f"{peer_set(request.accepted)} logged success.",
                 OfCpp(
-                    "their replies are sent or counted as negative; a READREPLY has only a value, "
-                    "neither the flag success nor the key"
+                    "the replicas' replies are sent or counted as negative replies; a READREPLY "
+                    "contains only a value, without the success flag or the key"
                 ),
                 [*request.replies, fail],
                 telling=[fail],
@@ -207,7 +208,8 @@ def other_key(lost: LostCheck) -> Iterator[LossCause]:
     if wrong:
         yield LossCause(
             defects.WRONG_KEY,
-            f"The key in {quote_line(wrong[0].line)}{at_lines(wrong)} is no operation's.",
+            f"The key in {quote_line(wrong[0].line)}{at_lines(wrong)} does not belong to any "
+            "operation.",
             _why_other_key(wrong[0], [request.key for request in lacking[:MAX_EVIDENCE]]),
             wrong,
         )
@@ -219,17 +221,20 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
         return ["something is added to the key before it is logged"]
     garbled = [
         OfCpp("the arguments of the logger or of Message are in the wrong order"),
-        "the message is parsed in another way than it was written",
+        "the message is parsed in a different format than it was written in",
         wording.RAW_MESSAGE,
     ]
     if result.role == "server":
         return garbled
-    not_kept = "a reply has no key, so the coordinator must keep it with the transaction"
+    not_kept = (
+        "a reply does not contain the key, so the coordinator must store the key with the "
+        "transaction"
+    )
     if result.value not in keys:
-        return [not_kept, "the transaction is not found, or is erased before it is logged"]
+        return [not_kept, "the transaction is not found, or is erased before its result is logged"]
     if result.key:
         return garbled
-    return [f"{not_kept}, and replicas send the key in place of the value", *garbled]
+    return [f"{not_kept}; also, replicas send the key instead of the value", *garbled]
 
 
 def _is_missing_line(lost: LostCheck, result: ResultRecord, request: LoggedRequest) -> bool:
@@ -254,7 +259,12 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
     Usually, the program has logged the copying of keys to new replicas as client operations.
     `finding` describes the lines to the student.
     """
-    reasons = ["stabilisation sends ordinary requests, which must not be logged like a client's"]
+    reasons = [
+        (
+            "stabilisation sends ordinary requests, and they are logged like client requests; they "
+            "must not be logged that way"
+        )
+    ]
     removals = [
         removal for removal in log.records.of(RemovedRecord) if removal.tick <= lines[0].tick
     ]
@@ -262,8 +272,9 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
         reasons.append("the coordinator sends or logs a finished request again")
     elif (removed := removals[-1]) in log.group.false_removals:
         finding += (
-            f" Just before, peer {removed.peer} had removed the live peer {removed.member}"
-            f"{at_lines([removed])}, a defect of the membership protocol that changed its ring."
+            f" Just before this, peer {removed.peer} had removed the live peer "
+            f"{removed.member}{at_lines([removed])}. That is a bug in the membership protocol, "
+            f"and it changed the ring of peer {removed.peer}."
         )
     return LossCause(defects.COPIES_LOGGED, finding, reasons, lines)
 
@@ -341,9 +352,9 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
         who, flag = ("Coordinators", "true") if first.role == "server" else ("Replicas", "false")
         yield LossCause(
             defects.WRONG_ROLE,
-            f"{who} log as '{first.role}', such as peer {first.peer} at tick {first.tick}"
-            f"{at_lines(wrong)}.",
-            OfCpp(f"they must pass {flag} for isCoordinator"),
+            f"{who} log their results as '{first.role}', for example peer {first.peer} at tick "
+            f"{first.tick}{at_lines(wrong)}.",
+            OfCpp(f"{who.lower()} must pass {flag} for isCoordinator"),
             wrong,
         )
 
@@ -360,16 +371,16 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
     defect, name = defects.not_logged(test), test.title()
     if not any(request.replies for request in requests):
         reasons = [
-            f"{lost.names.client(test)} does not send it",
-            f"{lost.names.serve} does not handle and log it",
+            f"{lost.names.client(test)} does not send the request",
+            f"{lost.names.serve} does not handle and log the request",
         ]
         if succeeded:
             reasons = [
                 OfCpp(
-                    f"each one must call log{name}Success or log{name}Fail, not only the "
-                    "coordinator"
+                    "only the coordinator logs the result, but every replica must also call "
+                    f"log{name}Success or log{name}Fail"
                 ),
-                "the coordinator logs success without asking them",
+                "the coordinator logs success without asking the replicas",
             ]
         yield request_cause(requests[0], defect, f"No replica ever logged any {test}.", reasons)
     elif succeeded and any(request in valid for request, _ in lost.requests):
@@ -378,7 +389,8 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
             defect,
             f"Replicas log only the {test}s that fail.",
             OfCpp(
-                f"they do not call log{name}Success, which each one must, not only the coordinator"
+                f"the replicas do not call log{name}Success; every replica must call it, not only "
+                "the coordinator"
             ),
         )
 
@@ -409,10 +421,11 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
         yield request_cause(
             first,
             defects.KEY_MISSING,
-            f"All server lines have the address of the coordinator, and none finds key {first.key}"
-            f"{at_lines(first.replies)}.",
+            "All 'server' lines have the coordinator's address, and none of them reports that "
+            f"key {first.key} was found{at_lines(first.replies)}.",
             [
-                f"it seems to ask only itself, not the peers that {lost.names.replicas} returns",
+                "the coordinator seems to send the request only to itself, not to the peers that "
+                f"{lost.names.replicas} returns",
                 "replicas log with the sender's address, and do not keep or find the key",
             ],
             first.replies,
@@ -428,11 +441,12 @@ def asks_one_replica(lost: LostCheck) -> Iterator[LossCause]:
         yield request_cause(
             same[0],
             defects.REPLICA_TWICE,
-            f"All server lines of a request are those of one replica, such as peer "
+            "All 'server' lines for a request come from the same replica, for example peer "
             f"{replies[0].peer}{at_lines(replies)}.",
             [
-                f"every message goes to the same element of {lost.names.replicas}",
-                "the ring has each peer several times",
+                f"every message goes to the same peer in the list that {lost.names.replicas} "
+                "returns",
+                "the ring contains each peer several times",
             ],
             replies,
         )
@@ -460,8 +474,9 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
             f"{peer_set(create.accepted | create.refused)}{at_lines(create.replies)}.",
             [
                 f"{lost.names.replicas} returns one replica twice",
-                "the ring has a peer twice, such as the own one",
-                f"the request is sent twice to one element of {lost.names.replicas}",
+                "the ring contains a peer twice, for example the peer that builds the ring",
+                f"the request is sent twice to one peer in the list that {lost.names.replicas} "
+                "returns",
             ],
             [*create.replies, *same[0].lines()],
         )
@@ -482,7 +497,7 @@ def asks_too_few(lost: LostCheck) -> Iterator[LossCause]:
     elif short == requests and all(len(request.replies) < log.copies for request in _tested(log)):
         reasons = [
             f"the request must go to all peers that {lost.names.replicas} returns",
-            "one kind of replica (primary, secondary, tertiary) does not log",
+            "one kind of replica (primary, secondary or tertiary) does not log its result",
         ]
     else:
         return
@@ -525,7 +540,7 @@ def mixed_up_keys(lost: LostCheck) -> Iterator[LossCause]:
             if other := short.get((request.tick, reply.transaction)):
                 yield LossCause(
                     defects.WRONG_KEY,
-                    f"TransID {reply.transaction} is that of the {log.test} of {other.key}, but "
+                    f"TransID {reply.transaction} belongs to the {log.test} of {other.key}, but "
                     f"peer {reply.peer} logged it with the key {request.key}{at_lines([reply])}.",
                     [wording.RAW_MESSAGE, "messages share a buffer or a variable for the key"],
                     [reply, *other.lines()],
@@ -553,8 +568,8 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
             f"went to {peer_set(first.accepted | first.refused)}{at_lines(first.replies)}.",
             ring_defects(log)
             or [
-                f"{lost.names.client(log.test)} chooses its replicas in another way than "
-                f"{lost.names.client('create')}",
+                f"{lost.names.client(log.test)} and {lost.names.client('create')} choose the "
+                "replicas differently",
                 "the ring has changed since the create",
             ],
             [reply for reply in first.replies if not reply.ok],
@@ -576,7 +591,12 @@ def ring_defects(log: CourseLog) -> list[str]:
     ):
         return []
     if _is_never_a_replica(log):
-        return ["each peer is missing from its own ring, since no coordinator is ever a replica"]
+        return [
+            (
+                "each peer is missing from its own ring (the log shows that no coordinator is "
+                "ever a replica)"
+            )
+        ]
     return [
         "peers have different member lists",
         OfCpp("updateRing leaves out members, or does not sort them by hash code"),
@@ -601,12 +621,13 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
         yield request_cause(
             first,
             defects.KEY_MISSING,
-            f"The same peers that logged the create of {first.key} log a fail for its {log.test}"
-            f"{at_lines(first.replies)}.",
+            f"The same peers that logged the create of {first.key} log a failure for the "
+            f"{log.test} of that key{at_lines(first.replies)}.",
             [
                 f"{lost.names.keep} does not keep the key in the {lost.names.store}",
-                "stabilisation erases it",
-                f"the replica's {log.test} looks it up or reports its result wrongly",
+                "stabilisation erases the key",
+                f"the replica's {log.test} code looks up the key incorrectly, or reports the "
+                "wrong result",
             ],
             first.replies,
         )
@@ -636,10 +657,12 @@ def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
                 yield LossCause(
                     defects.SHARED_NUMBER,
                     f"Peer {request.coordinator} used transID {reply.transaction} for both "
-                    f"{other.key} and {request.key}{at_lines(lines)}, and did not answer both.",
+                    f"{other.key} and {request.key}{at_lines(lines)}, and at least one of these "
+                    "operations got no result.",
                     [
-                        "each operation needs a transaction number of its own",
-                        "replicas log and reply with another number than that of the request",
+                        "each operation needs its own transaction number",
+                        "replicas log and reply with a different transaction number than the "
+                        "request has",
                     ],
                     lines,
                 )

@@ -44,8 +44,11 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.NOT_CREATED,
             f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
-            f"{join_words(keys, 4)}: correct the creates first.",
-            ["the create does not reach them", "they do not store it, or do not log that"],
+            f"{join_words(keys, 4)}. Fix the create operation first.",
+            [
+                "the create does not reach the replicas",
+                "the replicas do not store the key, or do not log that they stored it",
+            ],
             [
                 line
                 for key in keys
@@ -70,10 +73,11 @@ def too_few_operations(lost: LostCheck) -> Iterator[LossCause]:
         last = requests[-1].operation
         yield LossCause(
             defects.OTHER_SCENARIO if log.stopped_at is None else defects.REMARK,
-            f"Only {len(requests)} of the six {log.test} operations are in the log, the last at "
-            f"tick {last.tick}{at_lines([last])}"
+            f"Only {len(requests)} of the six {log.test} operations are in the log. The last one "
+            f"is at tick {last.tick}{at_lines([last])}"
             + (
-                ": the grader needs all six to know where its time windows begin and end."
+                ". The grader needs all six, because it uses their ticks to decide which log "
+                "lines belong to each step."
                 if lost.is_official
                 else "."
             ),
@@ -91,9 +95,13 @@ def too_many_operations(lost: LostCheck) -> Iterator[LossCause]:
     if lost.is_official and len(lines) > len(STEPS):
         yield LossCause(
             defects.TOO_MANY_OPERATIONS,
-            f"The grader counts {len(lines)} lines as {lost.log.test} operations and expects six; "
-            f"the others move its time windows{at_lines(lines)}.",
-            ["your own lines in dbg.log use the grader's words", "the driver was changed"],
+            f"The grader counts {len(lines)} lines as {lost.log.test} operations, but expects "
+            f"six{at_lines(lines)}. Because of the extra lines, it checks the wrong range of "
+            "ticks for the steps of the test.",
+            [
+                "your own lines in dbg.log contain words that the grader searches for",
+                "the driver was changed",
+            ],
             lines,
         )
 
@@ -108,9 +116,10 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
     if sorted(ticks) != sorted(ticks, key=str):
         yield LossCause(
             defects.OTHER_SCENARIO,
-            "The grader sorts the ticks of the operations as text, so the order of "
-            f"{join_words(sorted(ticks), 7)} becomes {join_words(sorted(ticks, key=str), 7)}: all "
-            "need the same number of digits.",
+            "The grader sorts the ticks of the operations as text, so it reads "
+            f"{join_words(sorted(ticks), 7)} in the order "
+            f"{join_words(sorted(ticks, key=str), 7)}. All these ticks must have the same number "
+            "of digits.",
             (),
             [o.line for o in lost.log.records.of(OperationRecord) if o.kind == lost.log.test],
         )
@@ -134,10 +143,10 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
     if other:
         yield LossCause(
             defects.UNLUCKY,
-            f"The grader searches the digits {times[index]} of a tick in whole operation lines, "
-            f"and also finds them in a key or value, {quote_line(other[0])}{at_lines(other)}. So "
-            "it reads several keys as one, which no line contains. Run the test again: keys are "
-            "random.",
+            f"The grader searches the operation lines for the tick {times[index]}, but these "
+            f"digits also appear in a key or value: {quote_line(other[0])}{at_lines(other)}. So "
+            "the grader joins several keys into one key, which it cannot find in any line. The "
+            "keys are random, so run the test again.",
             (),
             other,
         )
@@ -159,9 +168,10 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.NEEDLESS_COPIES,
             f"{len(redundant)} of the {len(copies)} copies that were logged after the failures "
-            "were not needed, because the peer already had the key or enough others did; the first "
-            f"by peer {first.peer} at tick {first.tick}{at_lines([first])}. One holder of a key "
-            "should make only the missing copies.",
+            "were not needed, because the peer already had the key or enough other peers had it. "
+            f"Peer {first.peer} logged the first of them at tick {first.tick}{at_lines([first])}. "
+            "Only one peer that has the key should send copies, and it should send only the "
+            "missing copies.",
             (),
             redundant,
         )
@@ -176,11 +186,12 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.OLD_VALUES,
             f"{capitalize(peer_set(result.peer for result in stale))} stored or read "
-            f"{first.value!r} for key {first.key}, first at tick {first.tick}{at_lines(stale)}, "
-            f"after its update to {update.value!r} had succeeded.",
+            f"{first.value!r} for key {first.key} after the key had been successfully updated to "
+            f"{update.value!r}. This first happened at tick {first.tick}{at_lines(stale)}.",
             [
                 "replicas log the update but do not store it",
-                "a peer that missed it still has the key, and stabilisation copies an old value",
+                "a peer that missed the update still has the key, and stabilisation copies its "
+                "old value",
             ],
             [update, *stale],
             sorted({answer.peer for answer in stale}),
@@ -203,8 +214,8 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
         first = wrong[0]
         yield LossCause(
             defects.WRONG_ADDRESS,
-            f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}: "
-            "all server lines of the create have the address of the coordinator, peer "
+            f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}. "
+            "All 'server' lines for the create have the address of the coordinator, peer "
             f"{first.coordinator}{at_lines(first.replies)}.",
             wording.ONE_ADDRESS,
             [reply for create in wrong for reply in create.replies],
@@ -236,13 +247,16 @@ def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
     first = unmatched[0]
     finding = (
         f"{pluralize(len(unmatched), 'line')} about {log.test}s "
-        f"{verb(len(unmatched), 'belongs', 'belong')} to no {log.test} of a client, first "
-        f"{quote_line(first.line)}{at_lines(unmatched)}."
+        f"{verb(len(unmatched), 'does', 'do')} not belong to any {log.test} that a client "
+        f"requested. The first is {quote_line(first.line)}{at_lines(unmatched)}."
     )
     if not first.key:
         reasons = [
-            OfCpp("a reply for a closed transaction makes an empty one, by map[transID]"),
-            "the key is taken from a reply, which has none",
+            OfCpp(
+                "a reply arrives for a closed transaction, and map[transID] creates a new, empty "
+                "transaction"
+            ),
+            "the key is taken from a reply, but a reply does not contain the key",
         ]
         yield LossCause(defects.NO_KEY, finding, reasons, unmatched)
     else:

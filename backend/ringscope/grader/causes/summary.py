@@ -21,7 +21,10 @@ _ORDER = (
     "update.1", "delete.2", "read.2", "update.2", "read.3.1", "update.3.1", "read.3.2",
     "update.3.2", "read.4", "update.4", "read.5", "update.5",
 )  # fmt: skip
-_OTHER_RUN = "With its own seed and memory, the graded run may have crashed at another line."
+_OTHER_RUN = (
+    "The graded run had its own seed and memory contents, so it may have crashed at a different "
+    "line."
+)
 
 
 class ToMend(msgspec.Struct, frozen=True):
@@ -48,7 +51,7 @@ class ToMend(msgspec.Struct, frozen=True):
         if not self.shared:
             return where
         how_many = "all" if self.shared == self.points else self.shared
-        return f"{where}; {how_many} of them have another cause too"
+        return f"{where}; {how_many} of these points are also lost for another reason"
 
     def lines(self) -> Iterator[str]:
         """Yield the details as lines of text: the finding, a log line and the possible reasons."""
@@ -59,7 +62,7 @@ class ToMend(msgspec.Struct, frozen=True):
         if len(self.cause.reasons) == 1:
             yield f"Cause: {self.cause.reasons[0]}."
         elif self.cause.reasons:
-            yield "The cause is uncertain. The log fits each of these:"
+            yield "The cause is uncertain. Each of these causes could explain the log:"
             yield from (f"- {reason}" for reason in self.cause.reasons)
 
 
@@ -130,7 +133,10 @@ def with_crash(check: Check, ended: str, site: str) -> Check:
     known = next(filter(_may_be_crash, explanation.defects), None) if explanation else None
     if explanation is None or known is None or (known.kind == "crash" and not site):
         return check
-    text = f"The program crashed ({ended}); no line of yours was found at which it does."
+    text = (
+        f"The program crashed ({ended}), but Ringscope could not find the line in your code where "
+        "it crashed."
+    )
     if site:
         text = f"{site} {_OTHER_RUN}"
     crash = defects.CRASHES.cause(

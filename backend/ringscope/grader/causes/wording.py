@@ -65,31 +65,40 @@ class OfLog(str):
 
 def wrong_targets_reason(names: Names) -> str:
     """Return the reason to show when a request goes to peers that are not its key's replicas."""
-    return f"the request goes to other peers than {names.replicas} returns"
+    return f"the request does not go to the peers that {names.replicas} returns"
 
 
-MAY_HAVE_STOPPED = OfLog("the program crashed or hung, which this log cannot show")
-CHANGED_DRIVER = OfLog("Application.cpp was changed, and does not run it")
+MAY_HAVE_STOPPED = OfLog(
+    "the program crashed or got stuck (this log cannot show whether that happened)"
+)
+CHANGED_DRIVER = OfLog("Application.cpp was changed, and does not run the membership protocol")
 OTHER_ADDRESS = OfCpp("logNodeRemove gets another entry's address, or the wrong entry is erased")
 SLOW_GOSSIP = (
-    "new heartbeats arrive too rarely for the timeout (gossip more often, to more peers that are "
-    "alive, or wait longer)"
+    "new heartbeats do not arrive often enough to prevent a timeout (gossip more often, gossip to "
+    "more live peers, or use a longer timeout)"
 )
 NOT_RENEWED = "a newer heartbeat arrives, but is not read or not stored with a new timestamp"
 WRONG_AGE = "the age of an entry is computed or compared wrongly"
-STAYS_FRESH = "the timestamp of a failed peer's entry is renewed without a higher heartbeat"
-UNLOGGED_REMOVAL = OfCpp("entries are erased, or only marked, without logNodeRemove")
-NETWORK_FULL = OfCpp("messages are lost because so many are sent that EmulNet's buffer is full")
+STAYS_FRESH = (
+    "the timestamp of a failed peer's entry is updated although its heartbeat has not increased"
+)
+UNLOGGED_REMOVAL = OfCpp(
+    "entries are erased, or only marked as failed, without a call to logNodeRemove"
+)
+NETWORK_FULL = OfCpp(
+    "your code sends so many messages that EmulNet's buffer is full and messages are lost"
+)
 RAW_MESSAGE = OfCpp(
-    "a Message is sent as raw bytes, not by toString(), so its strings are freed memory"
+    "a Message is sent as raw bytes instead of with toString(), so its strings point to freed "
+    "memory"
 )
 RINGS_DIFFER = "peers have different rings"
 NEGATIVE_COUNTED = "negative replies are sent or counted as positive ones"
-BAD_COUNTER = "a counter of replies does not start at zero, or is shared between transactions"
-TIMEOUT_SUCCEEDS = "the timeout logs success"
+BAD_COUNTER = "a reply counter does not start at zero, or is shared between transactions"
+TIMEOUT_SUCCEEDS = "the coordinator logs success when the operation times out"
 ONE_ADDRESS = (
     "replicas log with the sender's address instead of their own",
-    "the coordinator asks only itself",
+    "the coordinator sends the request only to itself",
 )
 
 

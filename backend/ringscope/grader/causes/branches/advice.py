@@ -62,7 +62,9 @@ def _explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: W
     branch = next((b for b in enablers if _is_threshold(b) and not _is_dispatch(b, live)), None)
     if branch is None:
         return cause
-    sentence = f"In that tick {step.place} runs because {_describe_condition(branch, code)}."
+    sentence = (
+        f"In that tick, the code at {step.place} runs because {_describe_condition(branch, code)}."
+    )
     # Once the student sees both the age and the limit, it is clear which of the two is wrong.
     is_settled = cause.id == defects.TOO_SOON.id and len(_operand_ranges(branch)) > 1
     return replace(
@@ -105,10 +107,10 @@ def _explain_missing_step(
     when = f"At tick {first}" if first == last else f"From tick {first} to {last}"
     (branch, target), *others = blockers
     sentences = [
-        f"{cause.finding} {when}, on peer {step.peer}, {target.place} does not run, because "
-        f"{_describe(branch, code)}.",
+        f"{cause.finding} {when}, the code at {target.place} does not run on peer {step.peer}, "
+        f"because {_describe(branch, code)}.",
         *(
-            f"On the way to {skipped.place}, also {_describe(other, code)}."
+            f"Also, on the way to {skipped.place}, {_describe(other, code)}."
             for other, skipped in others
         ),
     ]
@@ -119,14 +121,19 @@ def _explain_missing_step(
     if branch.jump is None and branch.statement.kind == "if":
         guard = branch.statement
         if early_exit := flow.find_early_exit(guard):
-            sentences.append(f"Its loop ends early: {_describe(early_exit, code)}.")
+            sentences.append(
+                f"The loop around this condition ends early: {_describe(early_exit, code)}."
+            )
             place, is_settled = (early_exit.jump or guard).place, True
         elif (filtered := flow.find_filter(guard)) and _operand_ranges(
             filtered
         ).keys() & _operand_ranges(branch):
-            sentences.append(f"It is not even tested when {_describe(filtered, code)}.")
+            sentences.append(f"This condition is not even tested when {_describe(filtered, code)}.")
         elif not _operand_ranges(branch) and (source := flow.find_assignment(guard)):
-            sentences.append(f"Its variable is set in {_quote(code.text_of(source, source.span))}.")
+            sentences.append(
+                "The variable in this condition is set in "
+                f"{_quote(code.text_of(source, source.span))}."
+            )
             place = source.place
     is_settled = is_settled and not any(trace.counts[statement] for statement in targets)
     reasons = () if is_settled else cause.reasons
@@ -227,7 +234,7 @@ def _describe(branch: Branch, code: Instrumented) -> str:
             return f"the loop {head} ({statement.place}) runs zero times{_describe_values(branch)}"
         return _describe_condition(branch, code)
     keyword = re.split(r"\W", jump.code)[0]
-    taken = f"the `{keyword}` at {jump.place} is taken"
+    taken = f"the `{keyword}` at {jump.place} is executed"
     return taken if jump is statement else f"{_describe_condition(branch, code)}, so {taken}"
 
 
@@ -242,7 +249,7 @@ def _describe_values(branch: Branch) -> str:
     described = [
         f"{_quote(text)} = {low:.15g}"
         if low == high
-        else f"{_quote(text)} from {low:.15g} to {high:.15g}"
+        else f"{_quote(text)} ranging from {low:.15g} to {high:.15g}"
         for text, (low, high) in [*_operand_ranges(branch).items()][-_MAX_VALUES:]
     ]
     return f", with {join_words(described)}" if described else ""

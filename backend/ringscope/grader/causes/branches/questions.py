@@ -71,7 +71,7 @@ _DUE_AT_ONCE = {
     defects.NOT_STORED.id: (_STORES_TIME, "receive", "stores a timestamp"),
     defects.OLD_TIMESTAMP.id: (_STORES_TIME, "receive", "stores a timestamp"),
     defects.OWN_ENTRY.id: (_STORES_HEARTBEAT, "tick", "stores a heartbeat"),
-    defects.NOT_RAISED.id: (_RAISES_HEARTBEAT, "tick", "raises the heartbeat"),
+    defects.NOT_RAISED.id: (_RAISES_HEARTBEAT, "tick", "increases the heartbeat"),
     defects.NOT_ERASED.id: (_ERASES, "loop", "erases an entry"),
     defects.NO_REPLIES.id: (_SENDS, "serve", "sends a message"),
     defects.NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),

@@ -29,16 +29,19 @@ def find_counting_defect(trace: OperationTrace) -> LossCause | None:
     replies = [reply for reply in trace.replies if reply.target == trace.coordinator]
     got = f"{len(replies)} replies" if len(replies) != 1 else "1 reply"
     if replies:
-        found = "a success" if trace.should_succeed else "a fail"
-        got += f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}after {found}"
+        found = "a success" if trace.should_succeed else "a failure"
+        got += (
+            f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}sent after {found} at "
+            "the replica"
+        )
     if len(trace.asked) > len(trace.requests):
-        got += ", besides its own result"
+        got += ", in addition to its own result"
     finding = (
         f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. "
         f"It {logs}."
     )
     if rival := _find_same_transaction(trace):
-        finding += f" Its transID, {trace.own_id}, is also that of {rival.name}."
+        finding += f" The same transID, {trace.own_id}, is also used for {rival.name}."
         location = run.sender(trace.requests[0])
         return LossCause(
             defects.SHARED_NUMBER,
@@ -88,14 +91,14 @@ def _find_wrong_result(trace: OperationTrace) -> tuple[defects.Defect, str, int 
     logs = f"logs {quote_line(first.line)}"
     if first.ok != is_ok:
         defect = defects.QUORUM_IGNORED if is_ok else defects.NO_QUORUM
-        return defect, f"{logs}, where a {'success' if is_ok else 'fail'} is due", 0
+        return defect, f"{logs}, but it should log a {'success' if is_ok else 'failure'}", 0
     if wrong := find_wrong_field(trace, first):
         return wrong[0], f"{logs}, {wrong[1]}", 0
     if len(results) > 1 and results[1].transaction == first.transaction:
         again = f"and again at tick {results[1].tick}: {quote_line(results[1].line)}"
         return defects.REPEATED_RESULTS, f"logs a result at tick {first.tick}, {again}", 1
     if first.tick - trace.tick >= (ANSWER_DUE + 1 if is_ok else _RESULT_WAIT_TICKS):
-        return defects.LATE_RESULTS, f"logs the result only at tick {first.tick}", 0
+        return defects.LATE_RESULTS, f"does not log the result until tick {first.tick}", 0
     return None
 
 
@@ -114,27 +117,34 @@ def _find_same_transaction(trace: OperationTrace) -> OperationTrace | None:
 def _reasons(trace: OperationTrace, defect: defects.Defect) -> list[str]:
     if defect == defects.QUORUM_IGNORED:
         if len(trace.reached) < len(trace.requests) and not _has_early_result(trace):
-            return ["it waits for all replicas, and not for two", "a reply is not counted"]
+            return [
+                "the coordinator waits for all replicas instead of two",
+                "a reply is not counted",
+            ]
         reasons = [
             "a reply is not recognised, or not matched with its operation",
-            "the counter is not kept, or is compared wrongly",
+            "the reply counter is not saved, or is compared incorrectly",
         ]
         if _has_early_result(trace):
-            reasons.append("it gives up before the replies can arrive")
+            reasons.append("the coordinator stops waiting before the replies can arrive")
         return reasons
     if defect == defects.NO_QUORUM:
         if not trace.should_succeed:  # No replica has succeeded, so no threshold is too low.
             return [
-                "a refusal counts as a success",
-                "the result is logged as a success in any case",
+                "a negative reply is counted as a success",
+                "the result is always logged as a success",
             ]
-        too_few = "fewer than two successes are taken for a quorum"
-        return [too_few] if _has_early_result(trace) else [too_few, "the timeout logs success"]
+        too_few = "the coordinator treats fewer than two successes as a quorum"
+        return (
+            [too_few]
+            if _has_early_result(trace)
+            else [too_few, "the coordinator logs success when the operation times out"]
+        )
     if defect == defects.NO_FAIL:
         return [
             "there is no timeout",
-            "it is only checked when a message arrives, or never fires",
-            f"it is longer than the {_RESULT_WAIT_TICKS - 1} ticks that the test waits",
+            "the timeout is checked only when a message arrives, or it never expires",
+            f"the timeout is longer than the {_RESULT_WAIT_TICKS - 1} ticks that the test waits",
         ]
     return []
 

@@ -71,15 +71,15 @@ def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause 
     assert new is not None
     actual = max(own_heartbeats(run.view(turn.tick, member), member))
     finding = (
-        f"{turn.doing}, and stores heartbeat {new.heartbeat} for peer {member}, which has itself "
-        f"only got to {actual}."
+        f"{turn.doing}, and stores heartbeat {new.heartbeat} for peer {member}. But peer "
+        f"{member}'s own heartbeat has only reached {actual}."
     )
     defect, location = defects.WRONG_HEARTBEAT, run.function("receive" if message else "tick").place
     if message and (sender_entry := message.view.entry(member)) and is_readable(message):
         if not has_number(message, sender_entry.heartbeat) and has_number(message, new.heartbeat):
             finding += (
-                f" The sender's entry has {sender_entry.heartbeat}, but its "
-                f"{described(message)} has only the higher number."
+                f" The sender's entry has heartbeat {sender_entry.heartbeat}, but its "
+                f"{described(message)} contains only the higher number."
             )
             defect, location = defects.NOT_CARRIED, run.writer(message)
     elif old and new.heartbeat == old.heartbeat + 1 and not message:

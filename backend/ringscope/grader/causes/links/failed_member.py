@@ -55,20 +55,23 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
     if not changes and member not in group.joins.get(peer, ()):
         return diagnose_unlogged_join(run, peer, member)
     cause = partial(LossCause, peers=[peer])
-    about = f"peer {member}, which fails at tick {failed_at}"
+    about = f"peer {member} (which fails at tick {failed_at})"
     instead = (
         record for record in group.false_removals if record.peer == peer and record.tick > failed_at
     )
     if run.has_introducer and run.is_lossless and (line := next(instead, None)):
-        finding = f"Peer {peer} logs no removal of {about}, but logs {quote_line(line.line)}."
+        finding = (
+            f"Peer {peer} does not log the removal of {about}. Instead, it logs "
+            f"{quote_line(line.line)}."
+        )
         return cause(defects.WRONG_REMOVED, finding, (), [line], place=run.logger(line))
     calls = run.lines_with(r"[.>]\s*logNodeRemove\b")
     if erasing := [turn for turn in changes if turn.after.entry(member) is None]:
         turn = next((turn for turn in erasing if turn.tick > failed_at), erasing[-1])
-        finding = f"{turn.doing}. It erases the entry of {about}, and logs no removal of it."
+        finding = f"{turn.doing}. It erases the entry for {about}, but does not log this removal."
         if named := {record.member for record in turn.logged if isinstance(record, RemovedRecord)}:
-            finding += f" It logs that of {peer_set(named)}."
-        reasons = [] if calls or group.removals else ["logNodeRemove is called nowhere"]
+            finding += f" It logs the removal of {peer_set(named)}."
+        reasons = [] if calls or group.removals else ["your code never calls logNodeRemove"]
         location = run.function("receive" if turn.handled else "tick").place
         return cause(defects.REMOVAL_UNLOGGED, finding, reasons, place=location, tick=turn.tick)
     if silent := find_silence(run, range(failed_at - SILENCE_TICKS, failed_at)):
@@ -78,27 +81,31 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
     finding = f"Peer {peer} never removes {about}."
     if entry := (view := run.view(run.end, peer)).entry(member):
         finding = (
-            f"At tick {run.end} peer {peer} still lists {about}. Its entry, number "
-            f"{view.ids.index(member) + 1} of {len(view.ids)}, has had {entry} since tick "
+            f"At tick {run.end} peer {peer} still has {about} in its member list. This is entry "
+            f"{view.ids.index(member) + 1} of {len(view.ids)}, and it has had {entry} since tick "
             f"{changes[-1].tick}."
         )
     if others := [other for other, removed in group.removals.items() if member in removed]:
         reasons = [
-            "the search for overdue entries skips some",
-            "only some peers watch a member, and their news is not sent or not taken",
+            "the search for timed-out entries skips some entries",
+            "only some peers monitor a member, and their updates are not sent or are ignored",
         ]
-        finding += f" Only {peer_set(others)} logged its removal."
+        finding += f" Only {peer_set(others)} logged the removal of peer {member}."
         return cause(defects.NOT_EVERYWHERE, finding, reasons, place=tick.place, tick=run.end)
-    reasons = [f"{tick.name} does not look for overdue entries, or computes their age wrongly"]
+    reasons = [
+        f"{tick.name} does not look for timed-out entries, or computes their age incorrectly"
+    ]
     location = calls[0].place if len(calls) == 1 else tick.place
     if not entry:
-        reasons += ["old news of the failed peer counts as a sign of life"]
+        reasons += [
+            "an old heartbeat of the failed peer is treated as proof that the peer is alive"
+        ]
     elif len(calls) == 1 and not group.removals:
         finding, reasons = f"{finding} No peer ever calls logNodeRemove.", []
     else:
-        reasons += ["an overdue entry is neither erased nor logged"]
+        reasons += ["a timed-out entry is not erased, and its removal is not logged"]
     if run.has_introducer and not calls:
-        finding += " logNodeRemove is called nowhere."
+        finding += " Your code contains no call to logNodeRemove."
     defect = defects.NOT_TIMED_OUT if entry else defects.NOT_REMOVED
     return cause(defect, finding, reasons, place=location, tick=run.end)
 
@@ -124,7 +131,7 @@ def _diagnose_late_refresh(
         wrong.finding = f"Peer {turn.peer} never removes {about}. {wrong.finding}"
         return wrong
     location, compared = locate_heartbeat_store(run, bool(turn.handled))
-    finding = f"{turn.doing}. Its entry of {about}, goes from {old} to {new}.{compared}"
+    finding = f"{turn.doing}. Its entry for {about} changes from {old} to {new}.{compared}"
     return LossCause(defects.KEPT_FRESH, finding, peers=[turn.peer], place=location, tick=turn.tick)
 
 
@@ -142,14 +149,17 @@ def _diagnose_repetition(
     changes = (turn for turn in run.changes(peer, member) if first.tick <= turn.tick <= second.tick)
     back = next((turn for turn in changes if not turn.before.entry(member)), None)
     if back := back or (run.turn_of(joined) if joined else None):
-        finding = f"{twice} {back.doing}, and adds it again"
+        finding = f"{twice} {back.doing}, and adds peer {member} again"
         if turn and (old := turn.before.entry(member)) and (new := back.after.entry(member)):
-            finding += f", with heartbeat {new.heartbeat}; the erased entry had {old.heartbeat}"
+            finding += (
+                f", with heartbeat {new.heartbeat}. The erased entry had heartbeat {old.heartbeat}"
+            )
         if back.handled and (sender_entry := back.handled.view.entry(member)):
             finding += f". The sender's entry has {sender_entry}"
         reasons = [
             "peers still send entries that have timed out",
-            "a peer forgets whom it has removed, and takes an old entry for a new member",
+            "a peer does not remember which members it removed, so it treats an old entry as a "
+            "new member",
         ]
         location = run.logger(joined) if joined else run.function("receive").place
         return LossCause(
@@ -159,20 +169,26 @@ def _diagnose_repetition(
     if back := next((turn for turn in renewals if turn.handled and is_refresh(turn, member)), None):
         location, compared = locate_heartbeat_store(run)
         old, new = back.before.entry(member), back.after.entry(member)
-        finding = f"{twice} {back.doing}, and its entry goes from {old} to {new}.{compared}"
+        finding = (
+            f"{twice} {back.doing}, and its entry for peer {member} changes from {old} to "
+            f"{new}.{compared}"
+        )
         return LossCause(defects.COMES_BACK, finding, peers=[peer], place=location, tick=back.tick)
     if turn is None:
         return None
     cause = partial(LossCause, evidence=[second], place=run.logger(second))
     if turn.before.ids.count(member) > 1:
-        finding = f"{twice} Its memberList had that peer twice."
+        finding = f"{twice} Its memberList contained peer {member} twice."
         return cause(defects.LISTED_TWICE, finding, place=run.function("receive").place)
     if run.logger(first) != run.logger(second) or not run.view(run.end, peer).entry(member):
-        finding = f"{twice} The first line comes from {run.logger(first)}."
+        finding = f"{twice} The first removal is logged at {run.logger(first)}."
         if run.view(second.tick - 1, peer).entry(member):
-            finding += " The entry is erased only later."
+            finding += " The entry is not erased until later."
         return cause(defects.LOGGED_TWICE, finding)
-    return cause(defects.NOT_ERASED, f"{twice} After the first line it still lists that peer.")
+    return cause(
+        defects.NOT_ERASED,
+        f"{twice} After the first removal, peer {member} is still in its member list.",
+    )
 
 
 # Their names in release 0.11.

@@ -49,7 +49,10 @@ def find_group_exit(run: LiveRun) -> LossCause | None:
     for peer in run.log.group.survivors:
         if _was_in_group(run, peer) and not run.view(run.end, peer).in_group:
             turn = next(turn for turn in reversed(run.turns[peer]) if turn.before.in_group)
-            finding = f"{turn.doing}, and sets inGroup to false, so it takes no more turns."
+            finding = (
+                f"{turn.doing}, and sets inGroup to false. After that, its periodic membership "
+                "code no longer runs."
+            )
             location = run.function("receive" if turn.handled else "tick").place
             return LossCause(
                 defects.NOT_IN_GROUP, finding, (), (), [peer], place=location, tick=turn.tick
@@ -66,8 +69,8 @@ def _diagnose_python_node(run: LiveRun) -> LossCause | None:
         return None
     return LossCause(
         defects.FIRST_MESSAGE,
-        "No peer sends a message yet, so each knows only itself. Call self.send in tick, and "
-        "keep those whom a peer hears of in self.members.",
+        "No peer sends a message yet, so each peer knows only itself. Call self.send in tick. "
+        "When a peer hears about another peer, add that peer to self.members.",
         place=run.function("tick").place,
         tick=1,
         kind="start",
@@ -79,14 +82,14 @@ def _diagnose_join_request(run: LiveRun, peer: int, end: int) -> LossCause | Non
     sent = [message for message in run.gossip if message.source == peer]
     request = next((message for message in sent if message.target == INTRODUCER), None)
     if request is None or peer == INTRODUCER:
-        finding, location = f"Peer {peer} starts, and sends nothing.", run.function("join").place
+        finding, location = f"Peer {peer} starts, but sends nothing.", run.function("join").place
         if peer == INTRODUCER:
             finding = "The introducer, peer 1, starts, but its inGroup stays false."
             return cause(defects.NOT_IN_GROUP, finding, place=location, tick=0)
         if sent:
             finding = (
                 f"At tick {sent[0].tick} peer {peer} sends {sent[0].name} to peer "
-                f"{sent[0].target}, and nothing to the introducer, peer 1."
+                f"{sent[0].target}, but it sends nothing to the introducer, peer 1."
             )
             location = run.sender(sent[0])
         return find_refusal(run, range(end), peer) or cause(
@@ -103,13 +106,16 @@ def _diagnose_join_request(run: LiveRun, peer: int, end: int) -> LossCause | Non
     ]
     if received and (not replies or any(_REPLY.search(message.kind) for message in received)):
         answer = next((message for message in received if _REPLY.search(message.kind)), received[0])
-        reasons = [f"{receive.name} does not recognise the answer", "it does not set inGroup"]
+        reasons = [
+            f"{receive.name} does not recognise the answer",
+            f"{receive.name} does not set inGroup",
+        ]
         if any(map(_REPLY.search, run.code.kinds[0])) and not _REPLY.search(answer.kind):
             reasons.insert(0, "no answer is sent, or its type is not set")
         finding = (
             f"Peer {peer} asks to join at tick {request.tick}, and gets {answer.name} from peer "
-            f"{answer.source} at tick {answer.tick + 1}. Its inGroup stays false, so it never "
-            "takes its turn."
+            f"{answer.source} at tick {answer.tick + 1}. Its inGroup stays false, so its periodic "
+            "membership code never runs."
         )
         return cause(
             defects.NOT_IN_GROUP, finding, reasons, place=receive.place, tick=answer.tick + 1
@@ -117,24 +123,27 @@ def _diagnose_join_request(run: LiveRun, peer: int, end: int) -> LossCause | Non
     tick, cause = request.tick + 1, partial(LossCause, peers=[INTRODUCER], tick=request.tick + 1)
     asked = f"Peer {INTRODUCER} gets {request.name} from peer {peer} at tick {tick}"
     if is_readable(request) and not has_number(request, peer):
-        finding = f"{asked}, and the id {peer} is not in its {len(request.payload)} bytes."
+        finding = (
+            f"{asked}, but the message's {len(request.payload)} bytes do not contain the id {peer}."
+        )
         return cause(defects.NAMELESS_REQUEST, finding, place=run.writer(request))
     if refused := request.turn and find_refusal_in(run, request.turn):
-        finding = f"{asked}, and peer {peer} never gets an answer. {refused.finding}"
+        finding = f"{asked}, but peer {peer} never gets an answer. {refused.finding}"
         return cause(defects.ANSWER_ASTRAY, finding, place=refused.place)
     if receive.is_empty:
         finding = (
-            f"{asked}, and {receive.name} is still empty. Let the introducer add the sender to "
+            f"{asked}, but {receive.name} is still empty. Make the introducer add the sender to "
             "its memberList, call logNodeAdd, and answer with a JOINREP."
         )
         return cause(defects.FIRST_ANSWER, finding, place=receive.place, kind="start")
     if answers := replies or answers:
         finding = (
             f"{asked}, and then sends {answers[-1].name} only to "
-            f"{peer_set(message.target for message in answers)}. Peer {peer} stays outside."
+            f"{peer_set(message.target for message in answers)}. Peer {peer} never enters the "
+            "group."
         )
         return cause(defects.ANSWER_ASTRAY, finding, place=run.sender(answers[-1]))
-    finding = f"{asked}, and sends nothing in return. Peer {peer} never gets a message."
+    finding = f"{asked}, but does not answer. Peer {peer} never gets a message."
     return cause(defects.SILENT_INTRODUCER, finding, place=receive.place)
 
 

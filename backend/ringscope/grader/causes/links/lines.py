@@ -21,7 +21,7 @@ AboutMember = JoinedRecord | RemovedRecord
 #: A message of up to this many bytes may not be meant to contain a member list.
 _MAX_BYTES_WITHOUT_LIST = 24
 _MISREAD = (
-    "the message is read with another layout or count than it was written with",
+    "the sender and the receiver use a different message layout or a different number of entries",
     "fewer bytes are copied or sent than the message needs",
 )
 
@@ -45,7 +45,7 @@ def _check_line(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | No
             f"{turn.doing}, with {len(turn.handled.payload)} bytes, and logs "
             f"{quote_line(record.line)}. No peer has that address."
         )
-        reasons = [*_MISREAD, "the address is put together wrongly for the log"]
+        reasons = [*_MISREAD, "the address is built incorrectly for the log"]
         return LossCause(defects.STRANGER, finding, reasons, [record], place=run.logger(record))
     old, new = (turn.before, turn.after) if is_join else (turn.after, turn.before)
     logged = {line.member for line in turn.logged if isinstance(line, type(record))}
@@ -66,9 +66,14 @@ def _check_line(run: LiveRun, record: AboutMember, turn: Turn) -> LossCause | No
     did = f" It {'adds' if is_join else 'erases'} {peer_set(changed)}, and" if changed else " It"
     finding = f"{turn.doing}.{did} logs {quote_line(record.line)}."
     if not is_named:
-        finding += f" The addresses of peers are {address(1)} to {address(group.peers)}."
+        finding += f" Valid peer addresses range from {address(1)} to {address(group.peers)}."
     is_swapped = member == turn.peer != record.peer and record.peer in changed
-    reason = ["the line has the two addresses in the wrong order; the peer's own comes first"]
+    reason = [
+        (
+            "the two addresses in the line are in the wrong order; the logging peer's own address "
+            "must come first"
+        )
+    ]
     defect = defects.WRONG_JOINED if is_join else defects.WRONG_REMOVED
     location = run.logger(record)
     return LossCause(defect, finding, reason * is_swapped, [record], [turn.peer], place=location)
@@ -100,9 +105,8 @@ def find_wrong_erasure(run: LiveRun, until: int) -> LossCause | None:
         is_younger = fresh > _timestamp(turn, failed) + TFAIL and fresh >= turn.tick - 2 * TFAIL
         if is_meant or (is_younger and not has_ping_answers(run)):
             finding = (
-                f"{turn.doing}. It erases the live peer {member}, with "
-                f"{turn.before.entry(member)}, and keeps the failed peer {failed}, with "
-                f"{turn.before.entry(failed)}."
+                f"{turn.doing}. It erases the live peer {member} ({turn.before.entry(member)}), "
+                f"but keeps the failed peer {failed} ({turn.before.entry(failed)})."
             )
             location = run.logger(logged[0]) if logged else run.function("tick").place
             peers = [turn.peer]
@@ -154,7 +158,7 @@ def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
             turn for turn in run.turns[message.source] if member in _unsigned(turn.after.ids)
         )
     shown = next(listed for listed in turn.after.ids if listed % 2**32 == member)
-    added = f"{turn.doing}, and adds an entry with the id {shown}, which no peer has."
+    added = f"{turn.doing}, and adds an entry with the id {shown}. No peer has this id."
     cause = partial(LossCause, peers=[turn.peer], tick=turn.tick)
     logged = (
         record
@@ -173,13 +177,13 @@ def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
         example = message if message in lacking else lacking[0]
         finding = (
             f"{added} At tick {example.tick} peer {example.source} knows "
-            f"{peer_set(_left_out(run, example))}, but no such id is in the "
-            f"{described(example)} that it sends."
+            f"{peer_set(_left_out(run, example))}, but the {described(example)} that it sends "
+            "does not contain any of these ids."
         )
         if len(example.payload) > _MAX_BYTES_WITHOUT_LIST:
             return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], place=run.writer(example))
     finding = (
-        f"{added} The sender has no such entry, and has sent {len(message.payload)} bytes in "
+        f"{added} The sender does not have this entry. It sent {len(message.payload)} bytes in "
         f"{run.writer(message)}."
     )
     return cause(

@@ -191,9 +191,9 @@ class _HeartbeatTrace(GivenUp):
             if not own_entry or own_entry.heartbeat >= first.heartbeat or sends_counter or not sent:
                 return None
             finding = (
-                f"By tick {gap[-1]} peer {member} has raised its heartbeat to {last.heartbeat}, "
-                f"but its own entry in its memberList still has {own_entry}. "
-                "No peer renews an entry."
+                f"By tick {gap[-1]} peer {member} has increased its heartbeat to "
+                f"{last.heartbeat}, but its own entry in its memberList still has {own_entry}. No "
+                "peer updates any entry."
             )
             return self.cause(defects.OWN_ENTRY, finding, place=location, tick=gap[-1])
         if (
@@ -210,16 +210,21 @@ class _HeartbeatTrace(GivenUp):
         )
         if (can_read and has_counter(sent) and not own_entry) or not (heartbeats or can_read):
             return None
-        finding = f"no number but the time rises in the messages of peer {member}"
+        finding = f"the messages of peer {member} contain no increasing number except the time"
         if heartbeats:
-            finding = f"the heartbeat of peer {member} itself stays at {max(heartbeats)}"
-        finding = f"From tick {gap[MIN_UPDATE_TICKS]} on {finding}, and no peer renews an entry."
+            finding = f"peer {member}'s own heartbeat stays at {max(heartbeats)}"
+        finding = (
+            f"From tick {gap[MIN_UPDATE_TICKS]} onwards, {finding}. No peer updates any entry."
+        )
         reasons = []
         if own_entry and last.heartbeat == -1:
             # The student has removed `Member.heartbeat`, so the only counter is in the member's own
             # entry. The code that merges lists may be discarding the increment.
             finding += locate_heartbeat_store(run)[1]
-            reasons = ["nothing increases it", "the higher one is discarded where it is stored"]
+            reasons = [
+                "your code never increases the heartbeat",
+                "the code that stores heartbeats discards the higher heartbeat",
+            ]
         return self.cause(defects.NOT_RAISED, finding, reasons, place=location, tick=gap[-1])
 
     def find_send_defect(self) -> LossCause | None:
@@ -246,7 +251,7 @@ class _HeartbeatTrace(GivenUp):
             return None
         message = sent[-1]
         finding = (
-            f"By tick {message.tick} peer {member} has raised its heartbeat to "
+            f"By tick {message.tick} peer {member} has increased its heartbeat to "
             f"{max(self._newer_heartbeats(message))}, but that number is not in the "
             f"{described(message)} that it sends."
         )
@@ -287,20 +292,25 @@ class _HeartbeatTrace(GivenUp):
         message = next((message for message in ignored if self._may_contain(message)), ignored[0])
         turn, (location, hint) = message.turn, locate_heartbeat_store(run)
         assert turn is not None
-        whose = "its heartbeat" if message.source == member else f"its heartbeat of peer {member}"
+        whose = (
+            "the sender's heartbeat"
+            if message.source == member
+            else f"the sender's heartbeat for peer {member}"
+        )
         sent_when = "".join(
             f", sent when {whose} was {heartbeat}"
             for heartbeat in sorted(self._newer_heartbeats(message))[-1:]
         )
         finding = f"{turn.doing}{sent_when}. "
-        finding += f"The entry of peer {member} stays at {turn.after.entry(member)}."
-        finding += "" if self._refreshes else " No peer renews an entry."
+        finding += f"The entry for peer {member} still has {turn.after.entry(member)}."
+        finding += "" if self._refreshes else " No peer updates any entry."
         reasons = [
-            "the heartbeat is taken for an old one, or is stored in a copy or in another entry",
-            "it is not read from the message, or not from where it was written",
+            "the heartbeat is treated as old, or is stored in a copy of the entry or in the wrong "
+            "entry",
+            "the heartbeat is not read from the message, or is read from the wrong position",
         ]
         if not self._may_contain(message):
-            reasons.append("it is not in the message")
+            reasons.append("the heartbeat is not in the message")
         return self.cause(
             defects.NOT_STORED, finding + hint, reasons, place=location, tick=turn.tick
         )
@@ -324,39 +334,43 @@ class _HeartbeatTrace(GivenUp):
         if not sent or (len(gap) <= _SHORT_TIMEOUT_TICKS and not has_fixed_targets):
             return None
         finding = (
-            f"Its entry has had {self.entry} since tick {gap.start}. In that time peer {member} "
-            f"sends {pluralize(len(sent), 'message')}, to "
+            f"Its entry for peer {member} has had {self.entry} since tick {gap.start}. During "
+            f"that time, peer {member} sends {pluralize(len(sent), 'message')}, to "
             f"{peer_set((message.target for message in sent), 9)}."
         )
         if late := next(filter(self._likely_contains, self._received_updates), None):
             finding += (
-                f" A newer heartbeat arrives only at tick {late.tick + 1}, and is not stored."
+                f" A newer heartbeat does not arrive until tick {late.tick + 1}, and it is not "
+                "stored."
             )
         reasons = [
-            "heartbeats go too seldom, or to too few peers, or always to the same ones",
-            "those who get them do not pass them on, or do not store them",
-            f"a timeout of {pluralize(len(gap), 'tick')} is too short for this gossip",
+            "heartbeats are sent too rarely, to too few peers, or always to the same peers",
+            "the peers that receive the heartbeats do not forward them, or do not store them",
+            f"a timeout of {pluralize(len(gap), 'tick')} is too short, because your gossip needs "
+            "longer to spread",
         ]
         location = run.sender(sent[-1])
         return self.cause(defects.FEW_TARGETS, finding, reasons, place=location, tick=gap[-1])
 
     def blame_timeout(self) -> LossCause:
         """Return the fallback diagnosis: the peer removed a live member after too short a time."""
-        action = f"stored {self.entry} for it" if self.entry else "added it"
+        action = f"stored {self.entry} for that peer" if self.entry else "added that peer"
         when = (
-            f"only {pluralize(len(self.gap), 'tick')} before" if self.gap else "in this very tick"
+            f"only {pluralize(len(self.gap), 'tick')} earlier" if self.gap else "in the same tick"
         )
-        finding = f"It has {action} {when}."
+        finding = f"It {action} {when}."
         reasons = [
             "the age of an entry is computed or compared wrongly",
             "the timeout is too short",
         ]
         if len(self.gap) > MIN_UPDATE_TICKS:
-            reasons = [*reasons[::-1], "heartbeats are sent too seldom for it"]
+            reasons = [*reasons[::-1], "heartbeats are sent too rarely for this timeout"]
         defect = defects.TOO_SOON
         if self.turn and (message := self.turn.handled):
-            finding += f" It removes it while it handles {message.name} from peer {message.source}."
-            reasons.insert(0, "that message is taken for a reason to remove it")
+            finding += (
+                f" The removal happens while it handles {message.name} from peer {message.source}."
+            )
+            reasons.insert(0, "your code treats that message as a reason to remove the peer")
             defect = defects.REMOVED_ON_MESSAGE
         return self.cause(defect, finding, reasons, place=self.place, tick=self.tick)
 
@@ -368,7 +382,7 @@ class _HeartbeatTrace(GivenUp):
             return None
         turns = self.live.turns[self.peer]
         turn = next(turn for turn in turns if turn.after.ids.count(self.member) > 1)
-        finding = f"{turn.doing}, and adds a second entry of peer {self.member}."
+        finding = f"{turn.doing}, and adds a second entry for peer {self.member}."
         location = (
             next(map(self.live.logger, turn.logged), "") or self.live.function("receive").place
         )
@@ -389,7 +403,7 @@ class _HeartbeatTrace(GivenUp):
             return None
         old = turn.before.entry(member)
         finding = f"{turn.doing}, and stores {turn.after.entry(member)} for peer {member}"
-        finding += f", in place of {old}." if old else "."
+        finding += f", replacing {old}." if old else "."
         location = locate_heartbeat_store(self.live, bool(turn.handled))[0]
         return self.cause(defects.OLD_TIMESTAMP, finding, place=location, tick=turn.tick)
 
@@ -426,12 +440,13 @@ class _HeartbeatTrace(GivenUp):
         if not (sent := sent_to_others(run, gap, member)):
             return None
         finding = (
-            f"That is {len(gap)} ticks after it has added it, as with the other removals, although "
-            f"peer {member} sends {pluralize(len(sent), 'message')} in between."
+            f"This happens {len(gap)} ticks after it added that peer, and the other removals have "
+            f"about the same delay. But peer {member} sends {pluralize(len(sent), 'message')} "
+            "during that time."
         )
         reasons = [
             "a newer heartbeat is not stored with a new timestamp",
-            "the heartbeat does not rise, or is not in the message",
+            "the heartbeat does not increase, or is not in the message",
             "the timeout is too short",
         ]
         location = run.handler("receive", sent[-1]).place

@@ -45,11 +45,11 @@ def find_refusal_in(run: LiveRun, turn: Turn) -> LossCause | None:
 
 
 def _refusal_cause(run: LiveRun, refused: Refused) -> LossCause:
-    problem = f"to the address {refused.target}, which no peer has"
+    problem = f"to the address {refused.target}. No peer has this address"
     if refused.is_too_large:
-        problem = f"of {refused.size:,} bytes, where up to {MAX_PAYLOAD:,} are allowed"
+        problem = f"of {refused.size:,} bytes. The limit is {MAX_PAYLOAD:,} bytes"
     finding = f"At tick {refused.tick} peer {refused.source} sends a message {problem}"
-    finding += ", so it never arrives."
+    finding += ", so the message never arrives."
     location = run.sender(refused)
     return LossCause(
         defects.REFUSED, finding, peers=[refused.source], place=location, tick=refused.tick

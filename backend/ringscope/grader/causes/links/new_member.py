@@ -43,11 +43,15 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
         turn = changes[0]
         if len(turn.after.ids) <= len(turn.before.ids):
             old, new = _describe_ids(turn.before.ids), _describe_ids(turn.after.ids)
-            finding = f"{turn.doing}. Its memberList had {old}, and then has {new}."
+            finding = (
+                f"{turn.doing}. Before this, its memberList had {old}. Afterwards it has {new}."
+            )
             return cause(defects.OVERWRITTEN, finding, place=receive.place, tick=turn.tick)
-        finding = f"{turn.doing}, and adds peer {member} to its memberList, but never logs that."
+        finding = (
+            f"{turn.doing}, and adds peer {member} to its memberList, but never logs this join."
+        )
         can_log = run.lines_with(r"[.>]\s*logNodeAdd\b") or run.log.group.joins
-        reasons = [] if can_log else ["logNodeAdd is called nowhere"]
+        reasons = [] if can_log else ["your code never calls logNodeAdd"]
         return cause(defects.JOIN_UNLOGGED, finding, reasons, place=receive.place, tick=turn.tick)
     ticks = range(min(run.log.conditions.crash_tick, run.end))
     sent = sent_to_others(run, ticks)
@@ -62,9 +66,10 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
     if not (from_knowing := [message for message in sent if message.source in knowing]):
         return find_silence(run, ticks, member)
     finding = (
-        f"Only {peer_set(knowing)} ever {'knows' if len(knowing) == 1 else 'know'} of peer "
-        f"{member}. Up to tick {ticks.stop} all messages from there go to "
-        f"{peer_set(message.target for message in from_knowing)}, and none to peer {peer}."
+        f"Only {peer_set(knowing)} ever {'knows' if len(knowing) == 1 else 'know'} about peer "
+        f"{member}. Up to tick {ticks.stop}, "
+        f"{'this peer sends' if len(knowing) == 1 else 'these peers send'} messages only to "
+        f"{peer_set(message.target for message in from_knowing)}, and never to peer {peer}."
     )
     return find_refusal(run, ticks) or cause(
         defects.FEW_TARGETS, finding, place=run.sender(from_knowing[-1]), tick=from_knowing[-1].tick
@@ -96,14 +101,14 @@ def _diagnose_ignored_updates(run: LiveRun, updates: Sequence[Sent], member: int
         message = next(message for message in reversed(updates) if message not in carrying)
         lacking = {known for known in (member, *message.view.ids) if not has_number(message, known)}
         finding = (
-            f"At tick {message.tick} peer {message.source} knows {peer_set(lacking)}, but no such "
-            f"id is in the {described(message)} that it sends to peer {peer}. Peer {peer} never "
-            f"learns of peer {member}."
+            f"At tick {message.tick} peer {message.source} knows {peer_set(lacking)}, but the "
+            f"{described(message)} that it sends to peer {peer} does not contain any of these "
+            f"ids. Peer {peer} never learns about peer {member}."
         )
         return cause(defects.LEFT_OUT, finding, place=run.writer(message), tick=message.tick)
     got = f"Peer {peer} gets {message.name} from peer {message.source} at tick {tick}"
     if message.source != member:
-        got += f", which knows peer {member}"
+        got += f" (the sender knows peer {member})"
     if not run.has_introducer:
         finding = f"{got}, but {handler.name} does not put peer {member} into self.members."
         return cause(defects.MEMBER_NOT_STORED, finding, place=handler.place)
@@ -115,8 +120,9 @@ def _diagnose_ignored_updates(run: LiveRun, updates: Sequence[Sent], member: int
     if run.shows_lists and message.source == member and member not in message.view.ids:
         finding += f" Peer {member} is not in its own memberList."
     reasons = [
-        f"{handler.name} does not read all members in the message, or does not add unknown ones",
-        "the message leaves out members that its sender knows, or the sender itself",
+        f"{handler.name} does not read all members in the message, or does not add the new members",
+        "the message does not include all members that the sender knows, or does not include the "
+        "sender",
     ]
     return cause(defects.MEMBER_NOT_STORED, finding, reasons, place=handler.place)
 

@@ -34,7 +34,7 @@ def find_send_defect(trace: OperationTrace) -> LossCause | None:
     )
     serving = {reply.peer for reply in trace.request.replies}
     if len({*trace.asked}) != copies != len(serving) or len(trace.asked) > len({*trace.asked}):
-        finding = f"{sends}, and a key has {copies} different replicas."
+        finding = f"{sends}, but a key must have {copies} different replicas."
         ring = run.ring(trace.tick, trace.coordinator)
         if ring and len({*ring}) < len(ring):
             finding += f" Its ring is {_format_ring(ring)}."
@@ -66,8 +66,9 @@ def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
     others = len({*view.ids} - {peer})
     if view is not UNSEEN and (others < run.log.copies - 1 or not view.in_group):
         finding = (
-            f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its memberList"
-            f"{'' if view.in_group else ', and inGroup is false'}, so it has no ring."
+            f"At tick {tick} peer {peer} has {pluralize(others, 'other peer')} in its "
+            f"memberList{'' if view.in_group else ', and inGroup is false'}, so it cannot build a "
+            "ring."
         )
         found = diagnose_joining(run.with_mp1) or diagnose_false_removal(run.with_mp1, tick)
         return _with_mp1_hint(
@@ -79,13 +80,13 @@ def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
         return cause(
             defects.FIRST_RING if is_blank else defects.EMPTY_RING,
             f"At tick {tick} peer {peer} has {len(view.ids)} members in its memberList, but "
-            f"{len(ring)} in its ring, so {trace.name} has no replicas to go to.",
+            f"{len(ring)} in its ring. So it finds no replicas for {trace.name}.",
             place=run.function("ring").place,
             kind="start" if is_blank else "",
         )
     return cause(
         defects.FIRST_REQUEST if is_blank else defects.not_sent(trace.kind),
-        f"Peer {peer} gets {trace.name} at tick {tick}, and {function.name} sends nothing.",
+        f"Peer {peer} gets {trace.name} at tick {tick}, but {function.name} sends nothing.",
         place=function.place,
         kind="start" if is_blank else "",
     )
@@ -99,11 +100,11 @@ def _wrong_content(trace: OperationTrace) -> str:
     """
     message, fields = trace.requests[0], trace.live.fields_of(trace.requests[0])
     if message.kind in {kind.upper() for kind in STORE_TESTS if kind != trace.kind}:
-        return f"as {message.kind}"
+        return f"the message has the type {message.kind}"
     if trace.key not in fields.get("key", trace.key):
-        return f"with the key {fields['key']!r}"
+        return f"the message has the key {fields['key']!r}"
     if (value := trace.operation.value or "") not in fields.get("value", value):
-        return f"with the value {fields['value']!r}, and not {value!r}"
+        return f"the message has the value {fields['value']!r} instead of {value!r}"
     return ""
 
 
@@ -124,7 +125,7 @@ def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
     if removed := group.false_removals and diagnose_false_removal(run.with_mp1, trace.tick):
         return _with_mp1_hint(removed)
     finding = (
-        f"{sends}, but peer {creation.coordinator} has sent its create to "
+        f"{sends}, but peer {creation.coordinator} sent the create of this key to "
         f"{peer_set(creation.asked)} at tick {creation.tick}."
     )
     ring, create_ring = (
@@ -135,10 +136,13 @@ def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
         alive = [peer for peer in ring if group.is_alive(peer, trace.tick)]
         create_alive = [peer for peer in create_ring if group.is_alive(peer, trace.tick)]
         if alive == create_alive:
-            finding += " Their rings have the same order."
+            finding += " The rings of both coordinators have the same order."
         else:
-            finding += f" Their rings are {_format_ring(ring)}, and {_format_ring(create_ring)}."
-            finding += f" Peer {trace.coordinator} is not in its own." * (
+            finding += (
+                f" The first coordinator's ring is {_format_ring(ring)}. The ring used for the "
+                f"create is {_format_ring(create_ring)}."
+            )
+            finding += f" Peer {trace.coordinator} is not in its own ring." * (
                 trace.coordinator not in ring
             )
             location = run.function("ring").place
@@ -155,10 +159,10 @@ def diagnose_stale_ring(
     `symptom` is a sentence on what was observed, with which the diagnosis begins. Returns None if
     the run did not record the peers' member lists.
     """
-    since = f"{symptom} Peer {failed} has failed at tick {run.log.group.failed[failed].tick}"
+    since = f"{symptom} Peer {failed} failed at tick {run.log.group.failed[failed].tick}"
     cause = partial(LossCause, peers=[peer], tick=tick)
     if failed in run.view(tick - 1, peer).ids:
-        finding = f"{since}, and is still in the memberList of peer {peer}."
+        finding = f"{since}, but it is still in the memberList of peer {peer}."
         if failed in run.view(run.end, peer).ids and (
             found := diagnose_unremoved(run.with_mp1, peer, failed)
         ):
@@ -168,17 +172,21 @@ def diagnose_stale_ring(
         )
     if not run.shows_lists:
         return None
-    task, finding = "ring", f"{since}. The memberList of peer {peer} no longer has it"
+    task, finding = "ring", f"{since}. It is no longer in the memberList of peer {peer}"
     if (ring := run.ring(tick, peer)) is not None:
-        finding += ", but its ring does" if failed in ring else ", nor has its ring"
+        finding += (
+            ", but it is still in that peer's ring"
+            if failed in ring
+            else ", or in that peer's ring"
+        )
         task = "ring" if failed in ring else "place"
     return cause(defects.STALE_RING, f"{finding}.", place=run.function(task).place)
 
 
 def _with_mp1_hint(cause: LossCause) -> LossCause:
     cause.finding += (
-        " MP2 runs on this MP1, so mend that first; add `--membership gossip` to grade the "
-        "store without it."
+        " MP2 depends on your MP1 code, so fix MP1 first. To grade the store without your MP1 "
+        "code, add `--membership gossip`."
     )
     return cause
 

@@ -27,7 +27,7 @@ def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
         location = trace.live.sender(turn.sent[0])
     return trace.cause(
         defects.NO_ACK,
-        f"{_describe_ping(ping)}, which then sends {to}.",
+        f"{_describe_ping(ping)}. That peer then sends {to}.",
         place=location,
         tick=turn.tick,
     )
@@ -45,13 +45,17 @@ def find_ignored_answer(trace: GivenUp) -> LossCause | None:
             finding = (
                 f"{_describe_ping(ping)}, and gets {answer.name} back at tick {answer.arrival}."
             )
-            reasons = ["the answer is not recognised, or not noted", "the timeout ignores it"]
+            reasons = [
+                "the answer is not recognised, or is not recorded",
+                "the timeout check ignores the answer",
+            ]
             location, tick = trace.live.function("receive").place, answer.arrival
             return trace.cause(defects.AS_IF_SILENT, finding, reasons, place=location, tick=tick)
     if not pings or trace.tick >= pings[0].tick + 2:
         return None
     finding = (
-        f"{_describe_ping(pings[0])}, and does not wait for the answer, which takes two ticks."
+        f"{_describe_ping(pings[0])}, but does not wait for the answer, which needs two ticks to "
+        "arrive."
     )
     return trace.cause(defects.TOO_SOON, finding, place=trace.place, tick=trace.tick)
 

@@ -22,7 +22,9 @@ def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCaus
     cause = partial(LossCause, peers=[peer], place=function.place, tick=trace.tick + 1)
     changes = [copy for copy in run.copies if (copy.peer, copy.key) == (peer, trace.key)]
     if changes := [copy for copy in changes if copy.tick <= trace.tick]:
-        finding = f"{lacks} It has had it, and has erased it at tick {changes[-1].tick}."
+        finding = (
+            f"{lacks} This peer had the key earlier, but erased it at tick {changes[-1].tick}."
+        )
         return cause(defects.COPY_ERASED, finding, tick=changes[-1].tick)
     if (since := group.first_failure) is None or since >= trace.tick:
         return cause(defects.KEY_MISSING, lacks, place=run.function("serve").place)
@@ -40,8 +42,8 @@ def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCaus
     copies = [message for message in sent if trace.key.encode() in message.payload]
     if given := next((message for message in copies if message.target == peer), None):
         finding = (
-            f"{lacks} It has got {given.name} with that key from peer {given.source} at tick "
-            f"{given.arrival} (sent in {run.sender(given)}), and has not stored it."
+            f"{lacks} This peer got {given.name} with that key from peer {given.source} at tick "
+            f"{given.arrival} (sent in {run.sender(given)}), but did not store the key."
         )
         location = run.function("serve").place
         return cause(defects.COPY_NOT_KEPT, finding, place=location, tick=given.arrival)
@@ -57,22 +59,25 @@ def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCaus
         crashed = (member for member in ring if member in group.failed)
         if failed := [member for member in crashed if not group.is_alive(member, deadline)]:
             return diagnose_stale_ring(
-                run, holder, failed[0], trace.tick, f"{lacks} Peer {holder} has it."
+                run, holder, failed[0], trace.tick, f"{lacks} Peer {holder} has the key."
             )
     if not all(map(is_readable, sent)):
         return cause(
-            defects.KEY_MISSING, f"{lacks} It has stored no copy since the failure at tick {since}."
+            defects.KEY_MISSING,
+            f"{lacks} This peer has not stored a copy since the failure at tick {since}.",
         )
-    observation = "the store has sent nothing but for clients"
+    observation = "the store has sent messages only for client operations"
     if sent:
-        observation = "no message but for clients has had that key in its bytes"
+        observation = (
+            "that key has not appeared in any message, except in messages for client operations"
+        )
     has = ""
     if holders:
-        has = f" Only {peer_set(holders)} still {'has' if len(holders) == 1 else 'have'} it."
+        has = f" Only {peer_set(holders)} still {'has' if len(holders) == 1 else 'have'} the key."
     when = "for every change of the ring" if sent else "when the ring changes"
     reasons = [
         f"{function.name} is not called {when}",
-        "it does not find that this key needs a new replica",
+        f"{function.name} does not detect that this key needs a new replica",
     ]
     finding = f"{lacks}{has} Since the failure at tick {since}, {observation}."
     if function.is_empty:

@@ -20,7 +20,9 @@ def find_queue_defect(trace: OperationTrace) -> LossCause | None:
     run = trace.live
     for request in (request for request in trace.reached if request.turn is None):
         if any(message.turn for message in run.store_messages if message.target == request.target):
-            finding = f"{_gets(trace, request)}, and leaves it in its queue for a later tick."
+            finding = (
+                f"{_gets(trace, request)}, but leaves the request in its queue until a later tick."
+            )
             return _cause_at(
                 request, defects.LATE_REPLIES, finding, place=run.function("serve").place
             )
@@ -39,7 +41,7 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
         if not (lines or trace.replies or (is_kept and trace.kind == "create")):
             if not run.has_introducer:
                 return None  # A Python node's log has no line for a replica that has not answered.
-            finding = f"{_gets(trace, request)}, and neither logs nor sends anything."
+            finding = f"{_gets(trace, request)}, but does not log or send anything."
             location = run.handler("serve", request).place
             return _cause_at(request, defects.not_handled(trace.kind), finding, place=location)
         if spoilt := _find_wrong_copy(trace, request):
@@ -47,7 +49,7 @@ def find_store_defect(trace: OperationTrace) -> LossCause | None:
         if any(line.ok for line in lines) or not trace.should_succeed:
             continue
         if trace.kind == "create" and not (is_kept or run.has_introducer):
-            finding = f"{_gets(trace, request)}, and does not have the key afterwards."
+            finding = f"{_gets(trace, request)}, but does not have the key afterwards."
             return _cause_at(
                 request, defects.NOT_KEPT, finding, place=run.handler("keep", request).place
             )
@@ -71,8 +73,8 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
     copies = (copy for copy in trace.live.copies if (copy.peer, copy.key) == (peer, trace.key))
     tick = max(copy.tick for copy in copies if copy.tick <= trace.tick)
     finding = (
-        f"{_gets(trace, request)}. At tick {tick} it has stored {held!r} for that key, whose value "
-        f"is {value!r}."
+        f"{_gets(trace, request)}. At tick {tick} it stored {held!r} for that key, but the "
+        f"correct value is {value!r}."
     )
     is_repair = tick > (trace.live.log.group.first_failure or trace.tick)
     defect, task = (defects.COPY_SPOILT, "stabilise") if is_repair else (defects.WRONG_COPY, "keep")
@@ -84,7 +86,7 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
     if given := next((message for message in got if trace.key.encode() in message.payload), None):
         has_value, sender = value.encode() in given.payload, trace.live.sender(given)
         having = "with" if has_value else "without"
-        finding += f" In that tick it gets {given.name} {having} that value ({sender})."
+        finding += f" In that tick it got {given.name} {having} the correct value ({sender})."
         task = "serve" if given.kind == "READ" else "keep" if has_value else task
     return LossCause(
         defect, finding, peers=[peer], place=trace.live.function(task).place, tick=tick
@@ -93,23 +95,23 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
 
 def _diagnose_missing_key(trace: OperationTrace, request: Sent) -> LossCause | None:
     run, peer, creation = trace.live, request.target, trace.creation
-    lacks = f"{_gets(trace, request)}, and its {run.names.store} does not have that key."
+    lacks = f"{_gets(trace, request)}, but its {run.names.store} does not have that key."
     if not run.copies:  # The student may keep the keys outside the hash table.
-        lacks = f"{_gets(trace, request)}, and logs a fail."
+        lacks = f"{_gets(trace, request)}, and logs a failure."
     given = next(
         (message for message in (creation.requests if creation else ()) if message.target == peer),
         None,
     )
     has_had = any((copy.peer, copy.key) == (peer, trace.key) for copy in run.copies)
     if given and not has_had:
-        finding = f"{lacks} It has got the create at tick {given.tick + 1}"
-        finding += ", and never stored it." if run.copies else "."
+        finding = f"{lacks} It got the create at tick {given.tick + 1}"
+        finding += ", but never stored the key." if run.copies else "."
         if not run.copies:
-            finding += f" No {run.names.store} ever has a key."
+            finding += f" No peer ever has a key in its {run.names.store}."
         known = {operation.key for operation in run.operations}
         instead = (copy for copy in run.copies if (copy.peer, copy.tick) == (peer, given.arrival))
         if strange := next((copy for copy in instead if copy.key not in known), None):
-            finding += f" In that tick it stores the key {strange.key!r}."
+            finding += f" In that tick it stored the key {strange.key!r}."
         return _cause_at(given, defects.NOT_KEPT, finding, place=run.handler("keep", given).place)
     return find_repair_defect(trace, peer, lacks)
 
@@ -126,9 +128,9 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
             should = f"log{trace.kind.title()}{'Success' if trace.should_succeed else 'Fail'}"
             defect = defects.not_logged(trace.kind) if trace.should_succeed else defects.NO_REFUSAL
             reasons = (
-                [] if run.lines_with(rf"[.>]\s*{should}\b") else [f"{should} is called nowhere"]
+                [] if run.lines_with(rf"[.>]\s*{should}\b") else [f"your code never calls {should}"]
             )
-            finding = f"{gets}, and logs nothing, where {should} is due."
+            finding = f"{gets}, but logs nothing. It should call {should}."
             return _cause_at(request, defect, finding, reasons, place=run.function("serve").place)
         line = lines[0]
         if wrong := find_wrong_field(trace, line):
@@ -136,16 +138,28 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
         elif line.ok != trace.should_succeed:
             held = trace.value_at(request.target, trace.tick + (trace.kind == "create"))
             defect = defects.FALSE_SUCCESS if line.ok else defects.FALSE_FAIL
-            instead = f"although it has the value {held!r}" if held else "and does not have the key"
+            instead = (
+                f"although it has the value {held!r}" if held else "and it does not have the key"
+            )
             if held is None and not line.ok:
                 defect = defects.NOT_KEPT
             elif line.ok and (made := trace.value_at(request.target, trace.tick + 1)):
-                defect, instead = defects.WRONG_COPY, f"and stores {made!r} for that unknown key"
+                defect, instead = (
+                    defects.WRONG_COPY,
+                    f"and stores {made!r} for that key, which did not exist",
+                )
         elif len(lines) > 1:
-            line, defect, instead = lines[1], defects.REPEATED_REPLIES, "as its second line for it"
+            line, defect, instead = (
+                lines[1],
+                defects.REPEATED_REPLIES,
+                "which is its second line for this operation",
+            )
             if (turn := run.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
                 defect = defects.COPIES_LOGGED
-                instead += f", upon {copy.name} that no client has asked for ({run.sender(copy)})"
+                instead += (
+                    f". It logs this line while handling {copy.name} that does not belong to any "
+                    f"client operation ({run.sender(copy)})"
+                )
             elif line.transaction != lines[0].transaction:
                 continue  # The line may belong to an earlier operation.
         else:
@@ -164,11 +178,11 @@ def find_wrong_field(
     """
     value = trace.operation.value
     if line.kind != trace.kind:
-        return defects.WRONG_KIND, f"and not the {trace.kind}"
+        return defects.WRONG_KIND, f"but the operation to log is the {trace.kind}"
     if line.key != trace.key:
-        return defects.WRONG_KEY, f"and not the key {trace.key}"
+        return defects.WRONG_KEY, f"but the correct key is {trace.key}"
     if line.ok and trace.kind in ("read", "update") and value and value not in (line.value or ""):
-        return defects.WRONG_VALUE, f"and not the value {value!r}"
+        return defects.WRONG_VALUE, f"but the correct value is {value!r}"
     return None
 
 
@@ -192,13 +206,13 @@ def find_reply_defect(trace: OperationTrace) -> LossCause | None:
                 continue  # The replica may answer only after emptying its inbox.
             location = run.handler("serve", request).place
             return (request.turn and find_refusal_in(run, request.turn)) or _cause_at(
-                request, defects.NO_REPLIES, f"{gets}, and sends no reply.", place=location
+                request, defects.NO_REPLIES, f"{gets}, but sends no reply.", place=location
             )
         reply = next((reply for reply in replies if reply.target == trace.coordinator), None)
         cause = partial(_cause_at, request, place=run.sender(reply or replies[0]))
         if reply is None:
             finding = (
-                f"{gets} from peer {trace.coordinator}, and sends {replies[0].name} to "
+                f"{gets} from peer {trace.coordinator}, but sends {replies[0].name} to "
                 f"{peer_set(reply.target for reply in replies)}."
             )
             return cause(defects.REPLIES_ASTRAY, finding)
@@ -214,12 +228,16 @@ def _wrong_reply(trace: OperationTrace, request: Sent, reply: Sent) -> str:
     if not (asked and answer):
         return ""
     if answer["transID"] != asked["transID"]:
-        return f"and transID {answer['transID']}, where the request had {asked['transID']}"
+        return (
+            f"that has transID {answer['transID']}, but the request had transID {asked['transID']}"
+        )
     if answer.get("success") == f"{not trace.should_succeed:d}":
         found = "succeeded" if trace.should_succeed else "failed"
-        return f"and success={answer['success']}, although it has {found}"
+        return (
+            f"that has success={answer['success']}, although the operation {found} on this replica"
+        )
     if trace.kind == "read" and trace.should_succeed and value not in answer.get("value", value):
-        return f"and the value {answer['value']!r}, and not {value!r}"
+        return f"that has the value {answer['value']!r} instead of {value!r}"
     return ""
 
 

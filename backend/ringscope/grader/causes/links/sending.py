@@ -23,8 +23,8 @@ def find_backlog(run: LiveRun) -> LossCause | None:
         left = [message for message in received if message.turn is None]
         if 2 * len(left) > len(received) and any(turn.handled for turn in run.turns[peer]):
             finding = (
-                f"From tick {JOIN_END_TICK} to {ticks.stop} peer {peer} gets {len(received)} "
-                f"messages, and leaves {len(left)} of them in its queue for a later tick."
+                f"From tick {JOIN_END_TICK} to {ticks.stop}, peer {peer} gets {len(received)} "
+                f"messages, but leaves {len(left)} of them in its queue until a later tick."
             )
             location, tick = run.function("take").place, left[0].tick + 1
             return LossCause(defects.BACKLOG, finding, peers=[peer], place=location, tick=tick)
@@ -46,10 +46,13 @@ def find_silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCau
     to_self = [message for message in later if peer in (None, message.source)]
     sender = peer or (to_self[0].source if to_self else run.log.group.survivors[0])
     who = f"peer {peer} sends no message" if peer else "no peer sends a message"
-    finding = f"From tick {since} to {ticks[-1]} {who} to another."
+    finding = f"From tick {since} to {ticks[-1]}, {who} to another peer."
     if run.shows_lists:
         others = {*run.view(since, sender).ids} - {sender}
-        finding += f" At tick {since} peer {sender} lists {pluralize(len(others), 'other peer')}."
+        finding += (
+            f" At tick {since} peer {sender} has {pluralize(len(others), 'other peer')} in its "
+            "member list."
+        )
     if to_self:
         finding += f" Peer {sender} sends {to_self[0].name} only to itself."
     if function.is_empty:
@@ -61,7 +64,10 @@ def find_silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCau
         and last.origin.handled
         and last.turn
     ):
-        finding += f" The last message is {last.name} to peer {last.target}, which then is silent."
+        finding += (
+            f" The last message is {last.name} to peer {last.target}, and that peer sends nothing "
+            "afterwards."
+        )
     location = (to_self and run.sender(to_self[0])) or function.place
     return LossCause(defects.NO_HEARTBEATS, finding, peers=[sender], place=location, tick=since)
 
