@@ -45,7 +45,7 @@ class WhyDetection(msgspec.Struct, frozen=True, tag=True):
         If `causes` is not empty, these incidents are used as the root causes instead of a search.
         """
         if self.observer == self.member:
-            raise QueryError(f"no peer ever {self.verb}s itself")
+            raise QueryError(f"a peer never {self.verb}s itself; choose two different peers")
         scenario = rerun.scenario
         kind = NodeDetection if scenario.membership == "NODE" else _HeartbeatDetection
         answer, steps, found = kind(

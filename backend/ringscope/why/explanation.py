@@ -112,7 +112,9 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
     def legend(self) -> list[str]:
         """Return a footnote saying that "?" marks an unusual event, or [] if none is marked."""
-        legend = "A step with ? is unusual: look there first. The fault may be elsewhere."
+        legend = (
+            "A step marked with ? is unusual, so look there first. The bug may still be elsewhere."
+        )
         return [legend] if any(step.suspect for step in self.steps) else []
 
     def in_full(self) -> str:
@@ -143,7 +145,7 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         shown = [line for index, line in enumerate(lines) if index in kept]
         has_suspect = any(step.suspect for index, step in enumerate(self.steps) if index in kept)
         left = phrasing.pluralize(len(lines) - len(kept), "more line")
-        more = [f"({left} with --full, or .in_full() in Python)"] * (len(kept) < len(lines))
+        more = [f"(to see {left}, use --full, or .in_full() in Python)"] * (len(kept) < len(lines))
         return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
 
     def with_figures(self, draw: Callable[["Explanation"], str]) -> "Explanation":

@@ -69,8 +69,8 @@ class FoundDetection:
                 raise QueryError(f"there is no peer {peer}; peers are numbered from 1 to {size}")
         if found is None:
             raise QueryError(
-                f"peer {self._observer} did not {self._verb} peer {self._member} in the ticks "
-                f"before {until}"
+                f"peer {self._observer} did not {self._verb} peer {self._member} before tick "
+                f"{until}"
             )
         return found
 

@@ -47,7 +47,9 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
         begun = [incident for incident in incidents.all if incident.began == self.tick]
         over = [fault for fault in incidents.faults if fault.ended == self.tick]
         if not (begun or over):
-            raise QueryError(f"no peer changed, and no fault began or ended, in tick {self.tick}")
+            raise QueryError(
+                f"in tick {self.tick}, no peer started or stopped, and no fault began or ended"
+            )
         ends = [new_step(FaultOver(self.tick, (), fault_fact(fault)), "root") for fault in over]
         answer: list[AnyFact] = [_origin(rerun, self.tick, [*begun, *over])]
         effects = [*_reactions(begun, later, incidents)]

@@ -45,7 +45,9 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         copies = KeyCopies(rerun, self.key, until - 1)
         now = copies.now
-        question = f"Why is key {self.key} {'not repaired' if now.lacking else 'where it is'}?"
+        question = (
+            f"Why is key {self.key} {'not repaired' if now.lacking else 'stored where it is'}?"
+        )
         return new_explanation(
             rerun, question, [now], copies.between(), tick=now.tick, key=self.key
         )

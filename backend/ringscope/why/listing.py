@@ -83,7 +83,7 @@ class Listing:
         if not rerun.scenario.capabilities.has_member_lists:
             raise QueryError("the peers of this run have no member lists")
         if observer == member:
-            raise QueryError("name two different peers")
+            raise QueryError("choose two different peers")
         self._rerun, self._observer, self._member, self._last = rerun, observer, member, last
         self._incidents = incidents = CauseTracker()
         self._changes: list[tuple[int, bool]] = []
@@ -94,9 +94,9 @@ class Listing:
             ]
         start = incidents.last(observer, last, *STARTS)
         if start is None or self._is_down(observer):
-            raise QueryError(f"peer {observer} does not run after {max(0, last + 1)} ticks")
+            raise QueryError(f"peer {observer} is not running after {max(0, last + 1)} ticks")
         if incidents.last(member, last, *STARTS) is None:
-            raise QueryError(f"no peer {member} has started in the first {last + 1} ticks")
+            raise QueryError(f"peer {member} has not started in the first {last + 1} ticks")
         self._changes = changes = [change for change in self._changes if change[0] >= start.began]
         since, is_listed = changes[-1] if changes else (None, False)
         is_up = not self._is_down(member)

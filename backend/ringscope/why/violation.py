@@ -96,7 +96,9 @@ class ExplainedViolation:
     def __init__(self, rerun: Rerun, name: str) -> None:
         known = [prop.name for prop in properties_of(rerun.scenario)]
         if name not in known:
-            raise QueryError(f"this run has no property {name[:40]!r}; it has {', '.join(known)}")
+            raise QueryError(
+                f"this run has no property {name[:40]!r}; its properties are {', '.join(known)}"
+            )
         self._rerun, self._name, self._incidents = rerun, name, CauseTracker()
         change, events = self._check_property(rerun.spans(), self._incidents)
         if change is None or change.standing != "violated":

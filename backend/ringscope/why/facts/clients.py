@@ -36,11 +36,14 @@ class ClientAsked(Fact, frozen=True):
             return f"A client sent “{self.request}” to {peer}."
         if not self.round:
             return f"A client asked {peer} to {self.operation} {self.key}."
-        did = f"Query round: it asked {replicas}, for {verb(size, 'its copy', 'their copies')}"
+        did = (
+            f"In the query round, that peer asked {replicas}, for "
+            f"{verb(size, 'its copy', 'their copies')}"
+        )
         if self.round == "write":
-            did = f"Write round: it sent the new copy to {replicas}"
+            did = f"In the write round, that peer sent the new copy to {replicas}"
         asked = f"A client asked {peer} to {self.operation} key {self.key}."
-        return f"{asked} {did}; a quorum is {self.quorum}."
+        return f"{asked} {did}. The quorum is {self.quorum}."
 
 
 class ClientGot(Fact, frozen=True):
@@ -66,12 +69,16 @@ class ClientGot(Fact, frozen=True):
         if self.got:
             return f"The client got {self.got}."
         if self.logged:
-            what = "a fail where a success was due" if self.logged == "fail" else "no clear result"
-            return f"The log has {what}, which counts as timed out."
+            what = (
+                "a fail where a success was expected"
+                if self.logged == "fail"
+                else "no clear result"
+            )
+            return f"The log has {what}, so the operation counts as timed out."
         return {
-            "success": "The client got the answer that it had succeeded.",
-            "failure": "The client got the answer that it had failed.",
-            "timeout": "The client got no result, so it counts as timed out.",
+            "success": "The client was told that the operation had succeeded.",
+            "failure": "The client was told that the operation had failed.",
+            "timeout": "The client got no result, so the operation counts as timed out.",
             "lost": "The client would never get an answer.",
         }[self.outcome]
 
@@ -153,7 +160,7 @@ class KeyInTheWay(Fact, frozen=True):
     def _state(self) -> str:
         return {
             "absent": "The key did not exist",
-            "exists": "The key existed already",
+            "exists": "The key already existed",
             "differs": f"The key had the value '{self.value}'",
         }[self.state]
 
@@ -182,7 +189,7 @@ class KeyHolders(Fact, frozen=True):
     def text(self) -> str:
         held = [f"{peer_set(peers)} had '{value}'" for value, peers in self.holders.items()]
         nobody = "no running peer had the key in its store"
-        return f"When it began, {join_words(held, NAMED) or nobody}."
+        return f"When the operation began, {join_words(held, NAMED) or nobody}."
 
 
 class CopiesChanged(Fact, frozen=True):
@@ -230,8 +237,8 @@ class NoCopySent(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"From tick {self.since} on, no peer sent {peer_set(self.peers)} a message that names "
-            f"key {self.key}."
+            f"From tick {self.since} on, no peer sent {peer_set(self.peers)} a message about key "
+            f"{self.key}."
         )
 
 

@@ -24,7 +24,7 @@ _CHANGES: dict[ChangeKind, str] = {
     "removed": "removed {old} from {place}",
     "appended": "appended {new} to {place}",
     "cut": "removed {old} from {place}",
-    "replaced": "replaced {old} by {new} in {place}",
+    "replaced": "replaced {old} with {new} in {place}",
     "stored": "stored '{new}' for key {entry}",
     "dropped": "deleted key {entry}",
 }
@@ -39,11 +39,11 @@ _AFTER_RESTART: dict[ChangeKind, str] = _CHANGES | {
 Oddity: TypeAlias = Literal["restart", "forgets", "copy", "stale", "lowers"]
 
 _ODDITIES: dict[Oddity, str] = {
-    "restart": "it is a restart",
-    "forgets": "the peer comes back with less than it had",
-    "copy": "it acts on a repeated message",
-    "stale": "it acts on a message whose {field} is below its own",
-    "lowers": "it lowers {place}",
+    "restart": "the peer restarts",
+    "forgets": "the peer restarts with less data than it had before",
+    "copy": "the peer acts on a repeated message",
+    "stale": "the peer acts on a message whose {field} is lower than its own",
+    "lowers": "the peer decreases {place}",
 }
 
 
@@ -109,7 +109,7 @@ class Unusual(msgspec.Struct, frozen=True):
         clauses = (
             _ODDITIES[reason].format(field=self.field, place=self.place) for reason in self.reasons
         )
-        return f"Suspect, since {', and '.join(clauses)}."
+        return f"This step is suspicious, because {', and '.join(clauses)}."
 
 
 class Sending(msgspec.Struct, frozen=True):
@@ -231,7 +231,7 @@ class HandlerRan(Fact, frozen=True):
         said = LongValues()
         trigger, sent_at = self.trigger.clause_in(said), self.trigger.sent
         if sent_at is not None:
-            trigger += f", sent {pluralize(self.tick - sent_at, 'tick')} before at tick {sent_at}"
+            trigger += f", sent {pluralize(self.tick - sent_at, 'tick')} earlier at tick {sent_at}"
         if kept := [f"{name} = {said.value(value)}" for name, value in self.kept]:
             trigger += f", with {join_words(kept)}"
         did = [*_change_clauses(self.changes, self.trigger.is_restart, said)]
@@ -293,8 +293,14 @@ class PeerAnswered(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        did = {"success": "answered", "failure": "refused it"}.get(self.outcome, "logged its end")
-        part = f"; {peer_set(self.helpers)} had a part in it" if len(self.helpers) > 1 else ""
+        did = {"success": "answered", "failure": "refused the operation"}.get(
+            self.outcome, "logged the end of the operation"
+        )
+        part = (
+            f". {capitalize(peer_set(self.helpers))} took part in the operation"
+            if len(self.helpers) > 1
+            else ""
+        )
         return f"{self.who} {did} at tick {self.tick}, when it {self.trigger.clause}{part}."
 
 
@@ -321,9 +327,15 @@ class NoResult(Fact, frozen=True):
         if not self.is_over:
             text = f"{self.no_answer} yet"
         if self.trigger is None:
-            return f"{text}; {peer_list(self.peers)} took no turn to handle it."
+            return (
+                f"{text}. {capitalize(peer_list(self.peers))} did not run any code for the "
+                "operation."
+            )
         did = self.trigger.clause + (" and sent nothing" if self.sent_nothing else "")
-        return f"{text}; its last step was at tick {self.last}, when {peer_list(self.peers)} {did}."
+        return (
+            f"{text}. The operation's last step was at tick {self.last}, when "
+            f"{peer_list(self.peers)} {did}."
+        )
 
 
 class ReplicasLogged(Fact, frozen=True):
@@ -343,14 +355,14 @@ class ReplicasLogged(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lack = f"lacked key {self.key} and " if [*self.lacking] == [*self.refused] else ""
+        lack = f"did not have key {self.key} and " if [*self.lacking] == [*self.refused] else ""
         did = {
             "reported success": self.agreed,
             f"{lack}reported failure": self.refused,
             "reported nothing": self.silent,
         }
         parts = [f"{peer_set(peers)} {report}" for report, peers in did.items() if peers]
-        return f"Of the replicas, {join_words(parts)}; a quorum is {self.quorum}."
+        return f"Among the replicas, {join_words(parts)}. The quorum is {self.quorum}."
 
 
 class PeerWaits(Fact, frozen=True):
@@ -375,13 +387,16 @@ class PeerWaits(Fact, frozen=True):
         if self.timers:
             named = join_words((timer for timer in self.timers if timer != "tick"), NAMED)
             clauses = [f"has a timer set for {named}"] if named else []
-            clauses += ["runs its handler tick"] if "tick" in self.timers else []
-            timers = f"{join_words(clauses)}; all else has to wait for a message or a client"
+            clauses += ["runs its tick handler"] if "tick" in self.timers else []
+            timers = (
+                f"{join_words(clauses)}. Its other code runs only when a message or a client's "
+                "request arrives"
+            )
         if not self.awaited:
             return f"{self.who} {timers}."
         return (
-            f"{self.who} has heard nothing from {peer_set(self.awaited)} since it sent "
-            f"{self.name} at tick {self.since}, and {timers}."
+            f"{self.who} has received nothing from {peer_set(self.awaited)} since it sent "
+            f"{self.name} at tick {self.since}. It {timers}."
         )
 
 

@@ -66,7 +66,7 @@ class Fates(msgspec.Struct, frozen=True):
         text = f"{were.get(total, f'all {total} messages were')} {next(iter(self.counts))}"
         if len(self.counts) > 1:
             parts = [f"{n} {verb(n, 'was', 'were')} {fate}" for fate, n in self.counts.items()]
-            text = f"of {total} messages {join_words(parts)}"
+            text = f"of {total} messages, {join_words(parts)}"
         return text + in_brackets(self.lines)
 
 

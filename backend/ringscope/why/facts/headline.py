@@ -47,11 +47,11 @@ _Fact = TypeVar("_Fact", bound=Fact)
 
 #: A headline names at most this many causes, and counts the others.
 _NAMED = 3
-_DONE_TO_PEERS = {"returned": "restarted", "leaving": "sent away", "left": "sent away"}
+_DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut down"}
 _VIOLATIONS = {
     "lost-write": "a confirmed write of {key} was lost",
-    "misplaced": "{key} is not at its replicas",
-    "different-lists": "the member lists never came to agree",
+    "misplaced": "{key} is not stored at its replicas",
+    "different-lists": "the member lists never became equal",
     "no-group": "the peers never formed a group",
 }
 
@@ -92,7 +92,7 @@ class Headline(NamedTuple):
         if cause := self._other_cause():
             return f"{capitalize(cause)}, so {effect}."
         if self._find(NoFaultYet) or self._find(ViolatedAnyway) or self._find(FailsAnyway):
-            return f"With no fault of the scenario to blame, {effect}."
+            return f"{capitalize(effect)}. No fault in the scenario caused this."
         return f"{capitalize(effect)}."
 
     def _find(self, kind: type[_Fact]) -> _Fact | None:
@@ -130,12 +130,16 @@ class Headline(NamedTuple):
         text = ", and ".join(clauses) + (
             f", with {pluralize(-slots_left, 'more cause')}" * (slots_left < 0)
         )
-        text += " long before" if text and self._find(LongOver) else ""
+        text += " much earlier" if text and self._find(LongOver) else ""
         # It is obvious that a peer's restart needs its crash, so "it takes both" is omitted then.
         is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
         lines = len({fact.line for fact in self._incidents})
         if self.takes_all and lines > 1 and not is_one_peer:
-            text += " (it takes both)" if lines == 2 else f" (it takes all {number_word(lines)})"
+            text += (
+                " (both causes were needed)"
+                if lines == 2
+                else f" (all {number_word(lines)} causes were needed)"
+            )
         return text
 
     def _deeds(self, facts: Sequence[PeersChanged | FaultActive | LineApplied]) -> Iterator[str]:
@@ -218,7 +222,8 @@ class Headline(NamedTuple):
             case CheckOutgrown(how="removals") if self._are_stops:
                 them = verb(len(self._named), "it", "them")
                 return (
-                    f"the others rightly removed {them}, but the test allows only its own crashes"
+                    f"the other peers correctly removed {them}, but the test allows only its own "
+                    "crashes"
                 )
             case CheckOutgrown():
                 return fact.clause
@@ -240,7 +245,7 @@ class Headline(NamedTuple):
             lists = f"removed {member} " + (
                 "and later added it again" if fact.is_listed else "again"
             )
-        since = "since" if fact.is_listed == fact.is_up else "although"
+        since = "because" if fact.is_listed == fact.is_up else "although"
         state = "up" if fact.is_up else "down"
         who = "it" if member == "it" else "that peer"
         return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
@@ -255,7 +260,7 @@ class Headline(NamedTuple):
             return ""
         last, how = found[-1], ""
         if last.by_goodbye:
-            how = " on its goodbye"
+            how = " when its goodbye message arrived"
         elif last.since is not None:
             how = f" after {pluralize(last.tick - last.since, 'tick')} without a new heartbeat"
         elif last.place:
@@ -267,7 +272,7 @@ class Headline(NamedTuple):
         if fact.how == "removed-alive" and (removal := self._detection(is_wrong=True)):
             return removal
         if fact.claim:
-            became = "became false" if fact.name == "invariant" else "did not come true in time"
+            became = "became false" if fact.name == "invariant" else "did not become true in time"
             became = "did not stay true" if fact.how == "relapse" else became
             return f"“{fact.claim.removesuffix('.')}” {became}"
         if fact.how == "exception":
@@ -300,11 +305,11 @@ class Headline(NamedTuple):
             case CoordinatorLost():
                 return f"{asked} lost its coordinator and got no answer"
             case NoTimeLeft():
-                return f"{asked} had no time left for its last round"
+                return f"{asked} had no time left for its last round of messages"
             case OperationSlow():
                 return f"{asked} took {fact.took} ticks rather than {fact.usual}"
             case PeerAnswered():
-                did = {"success": "answered", "failure": "refused"}.get(fact.outcome, "gave up")
+                did = {"success": "answered", "failure": "refused"}.get(fact.outcome, "gave up on")
                 return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
             case NoResult():
                 end = f"{asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
@@ -335,7 +340,7 @@ class Headline(NamedTuple):
             return tally
         if fact.outcome == "success" and replies >= fact.quorum:
             return f"{tally}, so it succeeded"
-        return f"{tally}, yet it counts as {'a success' if fact.outcome == 'success' else 'failed'}"
+        return f"{tally}, but it counts as {'a success' if fact.outcome == 'success' else 'failed'}"
 
 
 def _did(changes: Sequence[PeersChanged]) -> str:
@@ -344,4 +349,6 @@ def _did(changes: Sequence[PeersChanged]) -> str:
 
 
 def _when(trigger: Trigger) -> str:
-    return f"on the message {trigger.name}" if trigger.sender else f"in {trigger.handler}"
+    return (
+        f"when it handled the message {trigger.name}" if trigger.sender else f"in {trigger.handler}"
+    )

@@ -37,7 +37,7 @@ class FaultActive(Fact, frozen=True):
     @property
     def clause(self) -> str:
         """The fact as a clause that can be part of a longer sentence."""
-        return f"from tick {self.tick} on {self.says} ({self.line})"
+        return f"from tick {self.tick} on, {self.says} ({self.line})"
 
     @property
     def text(self) -> str:
@@ -51,7 +51,7 @@ class FaultOver(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{capitalize(self.fault.clause)}; that ended at tick {self.tick}."
+        return f"{capitalize(self.fault.clause)}. This fault ended at tick {self.tick}."
 
 
 class PeersChanged(Fact, frozen=True):
@@ -88,7 +88,7 @@ class PeersChanged(Fact, frozen=True):
     def manner(self) -> str:
         """Extra words on how the peers crashed or restarted, such as ` without its disk`, or ""."""
         if self.within:
-            return f" {self.within.clause}" if len(self.peers) == 1 else " within a step"
+            return f" {self.within.clause}" if len(self.peers) == 1 else " in the middle of a step"
         return f" without {verb(len(self.peers), 'its disk', 'their disks')}" * self.lost_disk
 
     @property
@@ -128,11 +128,10 @@ class LineApplied(Fact, frozen=True):
     @property
     def text(self) -> str:
         if not self.is_operation:
-            return f"The run has the action {self.line}."
+            return f"This run includes the line {self.line}."
         return (
-            f"A client sent an operation of its own ({self.line}). That adds lines to the log "
-            "which the grader counts, and may change the peers that the test's operations go "
-            "through."
+            f"A client sent an extra operation ({self.line}). It adds lines to the log, and the "
+            "grader counts them. It may also change which peers receive the test's operations."
         )
 
 
@@ -164,13 +163,13 @@ class IncidentOrigin(Fact, frozen=True):
     @property
     def text(self) -> str:
         if self.by == "code":
-            return "An error in the peers' code did that."
+            return "An error in the peers' code caused this."
         if self.by == "settings":
-            return "The settings of the scenario schedule that; it has no AT line."
+            return "The scenario's settings cause this. There is no AT line for it."
         origins = {
             "you {}": [self.deeds.get(line, f"injected {line}") for line in self.injected],
             "the scenario has {}": self.written,
-            "the course's test does {}": self.of_test,
+            "the course's test includes {}": self.of_test,
         }
         parts = [form.format(join_words(lines, NAMED)) for form, lines in origins.items() if lines]
         return f"{capitalize(join_words(parts))}."

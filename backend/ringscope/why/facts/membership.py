@@ -34,7 +34,7 @@ class LastHeartbeat(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        route = f" by way of {peer_list(self.via)}" if self.via else ""
+        route = f" through {peer_list(self.via)}" if self.via else ""
         return f"The last heartbeat of peer {self.member} reached {peer_list(self.peers)}{route}."
 
 
@@ -64,18 +64,22 @@ class NoHeartbeat(Fact, frozen=True):
         observer, member = f"peer {self.observer}", f"peer {self.member}"
         newer, fates = f"newer heartbeat of {member}", self.fates.clause if self.fates else ""
         shun = (
-            f"peers that knew a {newer} suspected {observer} itself, or did not list it, and so "
-            "did not gossip to it"
+            f"peers that had a {newer} suspected {observer} or did not list it, so they did not "
+            "gossip to it"
         )
         text = {
             "hindered": f"no {newer} reached {observer}: {fates}",
             "stopped": f"{member} did not increase its heartbeat",
             "unlisted": f"{member} did not list {observer}, and so sent it no heartbeat",
-            "far": f"no {newer} came near {observer}: {fates}",
+            "far": (
+                f"no {newer} reached the peers that could have passed it on to {observer}: {fates}"
+            ),
             "all-shun": f"all {shun}",
             "most-shun": f"most {shun}",
-            "chance": f"{peer_list(self.knowing, NAMED)} knew a {newer}, but by chance did not "
-            f"gossip to {observer} (FANOUT: {self.fanout})",
+            "chance": (
+                f"{peer_list(self.knowing, NAMED)} had a {newer}, but gossip goes to random "
+                f"peers, and {observer} was not chosen (FANOUT: {self.fanout})"
+            ),
         }
         return f"{capitalize(text[self.why])}."
 
@@ -124,12 +128,15 @@ class MemberDetected(Fact, frozen=True):
         limit = f"{_LIMITS[self.verb]} = {self.limit}"
         if self.since is not None:
             silence = f"{self.tick} - {self.since} = {self.tick - self.since} ticks"
-            return f"{silence} without a newer heartbeat are more than {limit}: {did}."
+            return (
+                f"{capitalize(did)} after {silence} without a newer heartbeat, which is more than "
+                f"{limit}."
+            )
         how = _when_and_where(self.trigger, self.place)
         if self.by_goodbye:
-            how = ", when its goodbye arrived"
+            how = ", when that peer's goodbye message arrived"
         elif self.limit is not None:
-            how = f": its entry in members was more than {limit} ticks old"
+            how = f": that peer's entry in members was more than {limit} ticks old"
         return f"{capitalize(did)} at tick {self.tick}{how}."
 
 
@@ -158,13 +165,13 @@ class DetectionJudged(Fact, frozen=True):
         subject = "The suspicion" if self.verb == "suspect" else "The removal"
         if self.stands_alone:
             subject += f" of peer {self.member} by {peer_list(self.peers)} at tick {self.tick}"
-        due = f", and came {because(self.lines, self.deeds)}" if self.lines else ""
+        due = f", and happened {because(self.lines, self.deeds)}" if self.lines else ""
         if self.down is None:
             again = "" if self.back is None else f" again since tick {self.back}"
             return f"{subject} was wrong{due}: peer {self.member} was up{again}."
         if self.is_cause:
             return f"{subject} was right{due}."
-        return f"{subject} was right all the same: {self.down.clause}."
+        return f"{subject} was still right: {self.down.clause}."
 
 
 class LastNews(Fact, frozen=True):
@@ -185,10 +192,10 @@ class LastNews(Fact, frozen=True):
     def text(self) -> str:
         if not self.entry:
             return (
-                f"The last message of peer {self.member} reached {peer_list(self.peers)} at tick "
-                f"{self.tick}: {self.message}."
+                f"The last message from peer {self.member} reached {peer_list(self.peers)} at "
+                f"tick {self.tick}: {self.message}."
             )
-        on = f", on a message from peer {self.sender}" if self.sender else ""
+        on = f", when it handled a message from peer {self.sender}" if self.sender else ""
         return (
             f"{self.who} last set members[{self.member}] at tick {self.tick}, to {self.entry}{on}."
         )
@@ -203,7 +210,7 @@ class NoNews(Fact, frozen=True):
     @property
     def text(self) -> str:
         peer = peer_list(self.peers)
-        return f"No message of peer {self.member} reached {peer} from tick {self.tick} on."
+        return f"No message from peer {self.member} has reached {peer} since tick {self.tick}."
 
 
 class ListChanged(Fact, frozen=True):
@@ -257,7 +264,9 @@ class ListState(Fact, frozen=True):
                 f"{self.since}."
             )
         if self.is_listed and not self.is_up:
-            return f"{self.who} still lists {member}; it has done so since tick {self.since}."
+            return (
+                f"{self.who} still lists {member}. It has listed that peer since tick {self.since}."
+            )
         return f"{self.who} {did} {member}, at tick {self.since}, and has not {before} it since."
 
 
@@ -281,6 +290,6 @@ class MembersNoticed(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        until = f", the last at tick {self.until}" if self.until > self.tick else ""
+        until = f". This last happened at tick {self.until}" if self.until > self.tick else ""
         members = verb(len(self.members), "", "some of ") + peer_set(self.members)
         return f"{capitalize(peer_set(self.peers))} {self.how} {members}{until}."

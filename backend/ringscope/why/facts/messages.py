@@ -21,37 +21,37 @@ ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
 #: A sentence names at most this many members. If there are more, it gives their number.
 _MEMBERS_NAMED = 12
 _CONTENTS = {
-    "settle": "a query for its copy of {key}, which operation {number} left contested",
-    "query": "a query for its copy of {key}: operation {number} is to {kind} it",
+    "settle": "a query for its copy of {key}, because operation {number} left a contested copy",
+    "query": "a query for its copy of {key}, because operation {number} needs to {kind} it",
     "repair": "the newest copy of {key} ({copy}), to repair the replicas",
     "write": "the new copy of {key} ({copy}), in the write round of operation {number}",
     "reply": "its reply to operation {number} on {key}: {copy}",
-    "digest": "a digest of the copies that both should have",
-    "offer": "the versions that it has of {key}",
+    "digest": "a digest (a summary) of the copies that both peers should have",
+    "offer": "an offer that lists its versions of {key}",
     "answer": "its reply to an offer of {key}",
     "transfer": "copies of {key}",
     "hand-over-request": "a request to hand over a range of the ring",
     "hand-over": "a range of the ring, with its copies of {key}",
-    "term": "its term, the tick in which the group last went on without a missing peer",
-    "relay": "a message of a hand-over, by way of a third peer",
+    "term": "its term, which is the tick in which the group last continued without a missing peer",
+    "relay": "a hand-over message that travels through a third peer",
     "leave-transfer": "copies of {key}, before it leaves",
     "leave-reply": "its confirmation that it has taken over {key}",
 }
 _REACTIONS: dict[Reaction, str] = {
-    "nothing": "It changed nothing when it arrived at tick {tick}.",
+    "nothing": "The message changed nothing when it arrived at tick {tick}.",
     "began-writing": "{who} had a quorum of replies, and began the write round.",
-    "handed-over": "{who} handed over what both member lists agree on.",
-    "lists-differ": "{who} did not reply: their member lists do not agree yet.",
+    "handed-over": "{who} handed over the part of the ring on which both member lists agree.",
+    "lists-differ": "{who} did not reply, because the two peers' member lists do not agree yet.",
     "still-waits": "{who} still waited for a hand-over of that range.",
     "waits-no-more": "{who} no longer waited for a hand-over of that range.",
-    "passed-on": "{who} passed it on to peer {other}.",
-    "unwrapped": "{who} handled it as if peer {other} had sent it directly.",
-    "refused-leaving": "{who} refused them: it was leaving, too.",
-    "later-term": "{who} replied only with its term, which is a later one.",
+    "passed-on": "{who} passed the message on to peer {other}.",
+    "unwrapped": "{who} handled the message as if peer {other} had sent it directly.",
+    "refused-leaving": "{who} refused the copies, because it was also leaving.",
+    "later-term": "{who} replied only with its own term, which is later than the sender's term.",
     "in-term": "{who} was in term {other} afterwards.",
     "replied": "{who} replied.",
-    "goodbye-waits": "{who} still had to wait with its goodbye.",
-    "goodbye-free": "{who} no longer had to wait with its goodbye.",
+    "goodbye-waits": "{who} still had to wait before it could send its goodbye message.",
+    "goodbye-free": "{who} no longer had to wait to send its goodbye message.",
 }
 
 
@@ -102,12 +102,12 @@ class MessageMoved(Fact, frozen=True):
     @property
     def text(self) -> str:
         return {
-            "sent": f"{self.who} sent it.",
-            "arrived": f"It reached {peer_list(self.peers)}.",
-            "missing": f"{self.who} did not get it.",
-            "in-flight": "It is still in flight.",
-            "unhandled": "No handler of its target got it in that tick.",
-            "too-early": "Its target had not started.",
+            "sent": f"{self.who} sent the message.",
+            "arrived": f"The message reached {peer_list(self.peers)}.",
+            "missing": f"{self.who} did not get the message.",
+            "in-flight": "The message is still on its way.",
+            "unhandled": "No handler of the receiver got the message in that tick.",
+            "too-early": "The receiver had not started yet.",
         }[self.stage]
 
 
@@ -124,7 +124,7 @@ class MessageHindered(Fact, frozen=True):
     @property
     def text(self) -> str:
         because = join_words(fault.clause for fault in self.faults)
-        return f"It was {self.fate}{f', because {because}' if because else ''}."
+        return f"The message was {self.fate}{f', because {because}' if because else ''}."
 
 
 class TargetDown(Fact, frozen=True):
@@ -139,7 +139,7 @@ class TargetDown(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        lead = "It never arrived" if self.was_waiting else "Its target was down"
+        lead = "The message never arrived" if self.was_waiting else "The receiver was down"
         return f"{lead}: {self.down.clause}."
 
 
@@ -215,11 +215,11 @@ class MessagesMissed(Fact, frozen=True):
     @property
     def text(self) -> str:
         whose = f" of operation {self.transaction}" if self.transaction else ""
-        whose += " sent meanwhile" if self.meanwhile else ""
+        whose += " sent during that time" if self.meanwhile else ""
         fate = self.fate + in_brackets(self.lines)
         if self.fate == "down":
             had = "{} at tick {}".format(*self.down) if self.down else "not started"
-            fate = f"sent in vain: the receiver had {had}"
+            fate = f"not received, because the receiver had {had}"
         route = f"from {peer_set(self.sources)} to {peer_set(self.peers)}"
         return (
             f"{pluralize(self.count, 'message')}{whose} {route} ({join_words(self.names, NAMED)}) "

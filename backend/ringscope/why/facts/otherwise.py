@@ -12,10 +12,10 @@ _FEW = 4
 
 def _without(lines: Sequence[str], deeds: Deeds) -> str:
     written, done = written_and_done(lines, deeds)
-    not_done = f"you not {done},"
+    not_done = f"you had not {done},"
     if not written:
-        return f"Had {not_done}"
-    return f"Without {written}" + (f", and had {not_done}" if done else "")
+        return f"If {not_done}"
+    return f"Without {written}," + (f" and if {not_done}" if done else "")
 
 
 class OperationOtherwise(Fact, frozen=True):
@@ -43,8 +43,8 @@ class OperationOtherwise(Fact, frozen=True):
         end = f"{done} at tick {self.tick}"
         if self.took is not None:
             end = f"taken {self.took} ticks"
-        rightly = ", and rightly so" if self.is_right else ""
-        return f"{_without(self.lines, self.deeds)} it would have {end}{rightly}."
+        rightly = ", which is correct" if self.is_right else ""
+        return f"{_without(self.lines, self.deeds)} the operation would have {end}{rightly}."
 
 
 class OperationsUnchanged(Fact, frozen=True):
@@ -59,11 +59,14 @@ class OperationsUnchanged(Fact, frozen=True):
     @property
     def text(self) -> str:
         if not self.others:
-            return f"Without that, every operation up to tick {self.tick} has the same outcome."
+            return (
+                f"Without this event, every operation up to tick {self.tick} would have had the "
+                "same outcome."
+            )
         operations = (
             f"{verb(len(self.others), 'operation', 'operations')} {join_words(self.others, NAMED)}"
         )
-        return f"Without that, {operations} would have had another outcome."
+        return f"Without this event, {operations} would have had a different outcome."
 
 
 class PropertyOtherwise(Fact, frozen=True):
@@ -81,7 +84,7 @@ class PropertyOtherwise(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        until = "" if self.is_end else f" until tick {self.tick}"
+        until = "" if self.is_end else f" up to tick {self.tick}"
         without = _without(self.lines, self.deeds)
         return f"{without} the property would not have been violated{until}."
 
@@ -94,7 +97,7 @@ class ViolatedAnyway(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return "It does not hold without the faults, either."
+        return "The property is also violated without the faults."
 
 
 class ListOtherwise(Fact, frozen=True):
@@ -145,9 +148,9 @@ class MaybeLuck(Fact, frozen=True):
     @property
     def text(self) -> str:
         lines, more = " or without ".join(self.lines[:_FEW]), len(self.lines) - _FEW
-        others = f", or without any of {more} more" if more > 0 else ""
+        others = f", or without any one of {more} more" if more > 0 else ""
         also = "also " if self.has_roots else ""
-        return f"It {also}ends better without {lines}{others}, maybe by luck."
+        return f"The result is {also}better without {lines}{others}, but that may be a coincidence."
 
 
 class WithMoreTime(Fact, frozen=True):
@@ -161,8 +164,8 @@ class WithMoreTime(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"Its time was too short: with OPERATION_TIMEOUT: {self.longer} rather than "
-            f"{self.timeout} it gets an answer after {self.took} ticks."
+            f"The timeout was too short. With OPERATION_TIMEOUT: {self.longer} instead of "
+            f"{self.timeout}, the operation gets an answer after {self.took} ticks."
         )
 
 
@@ -179,7 +182,7 @@ class WithDisks(Fact, frozen=True):
     @property
     def text(self) -> str:
         lines, done = join_words(self.lines, NAMED), OUTCOME_WORDS[self.outcome].participle
-        return f"With KEEP in {lines} it would have {done} at tick {self.tick}."
+        return f"With KEEP added to {lines}, the operation would have {done} at tick {self.tick}."
 
 
 class StillInForce(Fact, frozen=True):
@@ -191,7 +194,7 @@ class StillInForce(Fact, frozen=True):
     @property
     def text(self) -> str:
         were = verb(len(self.lines), "was", "were")
-        return f"Of the root causes, {join_words(self.lines, NAMED)} {were} still in force."
+        return f"Among the root causes, {join_words(self.lines, NAMED)} {were} still active."
 
 
 class LongOver(Fact, frozen=True):
@@ -202,8 +205,8 @@ class LongOver(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"But all that had been over since tick {self.tick}: it only left the peers in a "
-            "state from which they had not recovered."
+            f"But these faults had ended by tick {self.tick}. They only left the peers in a bad "
+            "state, and the peers had not recovered from it."
         )
 
 
@@ -215,7 +218,9 @@ class CauseUnknown(Fact, frozen=True):
     @property
     def text(self) -> str:
         among = pluralize(self.most, "action")
-        return f"The cause is not known: it is sought only among up to {among}."
+        return (
+            f"The cause is not known. Ringscope searches for it only if there are at most {among}."
+        )
 
 
 class FailsAnyway(Fact, frozen=True):
@@ -230,5 +235,7 @@ class FailsAnyway(Fact, frozen=True):
     @property
     def text(self) -> str:
         if not self.lines:
-            return "The run has only the faults of the course's test, which it has to withstand."
-        return "It also fails without the scenario's AT lines and the injected actions."
+            return (
+                "No extra faults were added. Your code must handle the faults in the course's test."
+            )
+        return "The check also fails without the scenario's AT lines and the injected actions."

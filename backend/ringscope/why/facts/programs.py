@@ -30,4 +30,7 @@ class SystemObserved(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"Seen at {peer_list(self.peers)} in tick {self.tick}: {self.sentence}"
+        return (
+            f"The simulated system of {peer_list(self.peers)} noticed this in tick {self.tick}: "
+            f"{self.sentence}"
+        )

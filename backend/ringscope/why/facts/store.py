@@ -18,8 +18,8 @@ NextRound: TypeAlias = Literal[
 
 REJECTIONS: dict[Rejection, str] = {
     "newer-copy": "kept a newer copy",
-    "newer-query": "rejected the copy, because a newer write had sent its query there",
-    "replica-gone": "rejected the copy, because a replica that had allowed it was gone",
+    "newer-query": "rejected the copy after receiving the query of a newer write",
+    "replica-gone": "rejected the copy, because a replica that had allowed the write was gone",
 }
 
 
@@ -40,14 +40,18 @@ class RoundBegan(Fact, frozen=True):
             sent = f"so {peer} sent it to all replicas"
             unconfirmed = f"Write round: no quorum had confirmed the newest copy, {sent}."
         return {
-            "replicas": f"The replicas were {peer_list(self.replicas)} now, {again}.",
-            "allowed": f"Write round: the copies allowed it, so {peer} sent the new copy to all "
-            "replicas.",
+            "replicas": f"The replicas had changed to {peer_list(self.replicas)}, {again}.",
+            "allowed": (
+                f"Write round: the replicas' copies allowed the write, so {peer} sent the new "
+                "copy to all replicas."
+            ),
             "unconfirmed": unconfirmed,
-            "declined": f"A replica declined the repair, {again}.",
+            "declined": f"A replica rejected the repair, {again}.",
             "newer-write": f"A replica knew of a newer write, {again}.",
-            "too-few-promises": "The newest copy allowed it, but too few replicas had promised the "
-            f"key to this write, {again}.",
+            "too-few-promises": (
+                "The newest copy allowed the write, but too few replicas had promised the key to "
+                f"this write, {again}."
+            ),
         }[self.reason]
 
 
@@ -89,8 +93,10 @@ class ReplicasDown(Fact, frozen=True):
         why = (
             f"{it} went down before {it} could reply"
             if self.went_later
-            else f"{it} {was} down, but still on its member list, which drops a peer only after "
-            f"more than T_cleanup = {self.t_cleanup} ticks of silence"
+            else (
+                f"{it} {was} down, but still on the member list. A peer is removed only after "
+                f"more than T_cleanup = {self.t_cleanup} ticks of silence"
+            )
         )
         return f"{self.who} got no reply from {peer_list(self.replicas)}: {why}."
 
@@ -110,7 +116,9 @@ class RoundHindered(Fact, frozen=True):
         is_resent = {*self.fates.counts} <= {"lost", "cut off"}
         late = "only when it was sent again" if is_resent else "late"
         if self.what == "reply":
-            got = f"the reply of {replicas} {late}" if self.is_late else f"no reply from {replicas}"
+            got = (
+                f"the reply from {replicas} {late}" if self.is_late else f"no reply from {replicas}"
+            )
             return f"{self.who} got {got}: {self.fates.clause}."
         reached = f"reached {replicas} {late}" if self.is_late else f"did not reach {replicas}"
         return f"The {self.what} {reached}: {self.fates.clause}."
@@ -152,10 +160,14 @@ def _no_reply_clause(reason: NoReplyReason) -> str:
     return {
         "leaving": "leaving the group",
         "outside": "not in the group yet",
-        "not-replica": f"by the member list there the key belongs to {peer_list(reason.named)}",
+        "not-replica": (
+            f"according to the member list there, the key belongs to {peer_list(reason.named)}"
+        ),
         "incomplete": "a copy of the key might still have been missing there",
-        "outage": f"waiting for {peer_set(reason.named)}, which may have served in the meantime",
-        "group": "waiting to meet the group that holds the keys",
+        "outage": (
+            f"waiting for {peer_set(reason.named)}, which may have served clients in the meantime"
+        ),
+        "group": "waiting for contact with the group that holds the keys",
     }.get(reason.why, "")
 
 
@@ -186,8 +198,11 @@ class RepliesUseless(Fact, frozen=True):
     @property
     def text(self) -> str:
         if self.why == "disagreement":
-            return f"{self.who} replied in vain: the replicas disagreed on the replica set."
-        writer = f", of operation {self.writer}" if self.writer else ""
+            return (
+                f"{self.who} replied, but that did not count, because the replicas disagreed on "
+                "the replica set."
+            )
+        writer = f" (from operation {self.writer})" if self.writer else ""
         return f"{self.who} {REJECTIONS[self.why]}{writer}."
 
 
@@ -229,25 +244,31 @@ class RoundTally(Fact, frozen=True):
             did, in_time = "gave a reply that counted", ""
         name = "query" if self.round == "query" else "write"
         yet = "but" if replied == replicas < self.quorum else "and"
-        return f"in the {name} round {share} {did}{in_time}, {yet} a quorum is {self.quorum}"
+        return f"in the {name} round, {share} {did}{in_time}, {yet} the quorum is {self.quorum}"
 
     @property
     def text(self) -> str:
         clause, when = self._clause, f"at tick {self.tick}"
         if self.outcome is None:
-            return f"It is still running: {clause}."
+            return f"The operation is still running: {clause}."
         if self.outcome == "failure":  # Only a buggy store fails without a quorum.
-            return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as failed."
+            return (
+                f"The operation had no quorum by tick {self.tick}: {clause}. But it still counts "
+                "as failed."
+            )
         # Only a buggy store succeeds without a quorum.
         if self.outcome == "success" and len(self.replied) < self.quorum:
-            return f"It had no quorum by tick {self.tick}: {clause}. Yet it counts as a success."
+            return (
+                f"The operation had no quorum by tick {self.tick}: {clause}. But it still counts "
+                "as a success."
+            )
         if self.same:
             same = _share(self.same, len(self.peers))
-            clause = f"{same} replied with the same copy, and a quorum is {self.quorum}"
+            clause = f"{same} replied with the same copy, and the quorum is {self.quorum}"
         if self.outcome == "success":
-            repair = "the newest copy needed a repair; " if self.round == "repair" else ""
-            return f"{capitalize(repair + clause)}: it succeeded {when}."
-        return f"{capitalize(clause)}: it timed out {when}."
+            repair = "the newest copy needed a repair: " if self.round == "repair" else ""
+            return f"{capitalize(repair + clause)}. So the operation succeeded {when}."
+        return f"{capitalize(clause)}. The operation timed out {when}."
 
 
 def _share(replicas: int, of: int) -> str:
@@ -275,8 +296,8 @@ class RefusalDecided(Fact, frozen=True):
         if self.writer and self.state == "absent":
             why = f"operation {self.writer} had deleted key {self.key}"
         if not self.writer:
-            why = f"by a quorum of replies key {self.key} {state[self.state]}"
-        return f"It failed at tick {self.tick}, since {why}."
+            why = f"a quorum of replies showed that key {self.key} {state[self.state]}"
+        return f"The operation failed at tick {self.tick}, because {why}."
 
 
 class NoTimeLeft(Fact, frozen=True):
@@ -292,10 +313,13 @@ class NoTimeLeft(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        late = f"A round had to begin again after {self.took} ticks, too late for OPERATION_TIMEOUT"
+        late = (
+            f"A round had to begin again after {self.took} ticks, too late to finish within "
+            "OPERATION_TIMEOUT"
+        )
         if self.is_first_write:
             late = f"The query round took {self.took} ticks, which left no time for the write round"
-        return f"{late}: it timed out at tick {self.tick}."
+        return f"{late}. The operation timed out at tick {self.tick}."
 
 
 class OperationSlow(Fact, frozen=True):
@@ -307,7 +331,7 @@ class OperationSlow(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"It took {self.took} ticks rather than {self.usual}."
+        return f"The operation took {self.took} ticks instead of the usual {self.usual}."
 
 
 class WriteState(Fact, frozen=True):
@@ -323,11 +347,13 @@ class WriteState(Fact, frozen=True):
     def text(self) -> str:
         return {
             "unsent": "Nothing was written.",
-            "stored": f"{self.who} stored it, so it may still take effect.",
-            "replaced": f"{self.who} stored it, but no peer has it any more.",
-            "in-flight": "No peer had stored it yet, but it was in flight, so it may still take "
-            "effect.",
-            "unstored": "No peer had stored it.",
+            "stored": f"{self.who} stored the write, so it may still take effect.",
+            "replaced": f"{self.who} stored the write, but no peer has it any more.",
+            "in-flight": (
+                "No peer had stored the write yet, but it was on its way, so it may still take "
+                "effect."
+            ),
+            "unstored": "No peer had stored the write.",
         }[self.state]
 
 
@@ -348,7 +374,7 @@ class ReplicasEmpty(Fact, frozen=True):
         if self.holders:
             why = f"{peer_list(self.holders)} had not copied the key there yet"
         if self.started is not None:
-            why = f"memory was empty after the start at tick {self.started}, and {why}"
+            why = f"the memory was empty after the start at tick {self.started}, and {why}"
         return f"{self.who} had no copy: {why}."
 
 
@@ -385,7 +411,9 @@ class WriteStored(Fact, frozen=True):
         text = f"Operation {self.transaction} wrote {name_copy(self.value)} to "
         text += f"{peer_list(self.peers)}."
         if self.quorums:
-            text += f" Quorums of {join_words(self.quorums)} need not share a replica."
+            text += (
+                f" Quorums of {join_words(self.quorums)} do not always have a replica in common."
+            )
         return text
 
 
@@ -408,7 +436,9 @@ class WriteMissed(Fact, frozen=True):
     @property
     def text(self) -> str:
         name = name_copy(self.value)
-        belonged = f"for peer {self.coordinator} the key belonged to {peer_set(self.replicas)}"
+        belonged = (
+            f"according to peer {self.coordinator}, the key belonged to {peer_set(self.replicas)}"
+        )
         did = {
             "not-sent": f"missed {name}: {belonged}",
             "not-yet": f"did not have {name} yet at tick {self.until}",
@@ -434,10 +464,12 @@ class WriteLost(Fact, frozen=True):
     def text(self) -> str:
         name = name_copy(self.value)
         did = {
-            "crashed": f"crashed with {name}",
-            "left": f"lost {name} by leaving",
+            "crashed": f"crashed while holding {name}",
+            "left": f"left the group and so lost {name}",
             "dropped": f"handed the key over and dropped {name}",
-        }.get(self.how, f"replaced {name} by {name_copy(self.by)} of a {self.how} version")
+        }.get(
+            self.how, f"replaced {name} with {name_copy(self.by)}, which had a {self.how} version,"
+        )
         return f"{self.who} {did} at tick {self.tick}."
 
 
@@ -457,9 +489,10 @@ class HoldersUnlisted(Fact, frozen=True):
         disks = verb(len(self.down), " on its disk", " on their disks")
         where = disks if self.down == self.holders else ""
         return (
-            f"{self.who} had gone on without {peer_set(self.holders)}, which alone had "
-            f"{name_copy(self.value)}{where}. The store does not wait for peers that it takes for "
-            "dead, or a last survivor could never serve again."
+            f"{self.who} had continued without {peer_set(self.holders)}, but only "
+            f"{peer_set(self.holders)} had {name_copy(self.value)}{where}. The store does not "
+            "wait for peers that it considers dead. Otherwise, the last surviving peer could "
+            "never serve clients again."
         )
 
 
@@ -482,8 +515,8 @@ class CopyObtained(Fact, frozen=True):
         how = {
             "disk": "from disk",
             "write": f"from operation {self.writer}",
-            "repair": "by a repair",
-            "stabilisation": "by stabilisation",
+            "repair": "through a repair",
+            "stabilisation": "through stabilisation",
         }[self.cause]
         did = f"copied {name} from peer {self.source}" if self.source else f"got {name} {how}"
         return f"{self.who} {did} at tick {self.tick}."
@@ -519,7 +552,7 @@ class CopyRepaired(Fact, frozen=True):
         ends = {"failure": ", refused", "timeout": ", timed out"}
         end = ends.get(self.promised_outcome or "", "")
         return (
-            f"{text} It had to override a promise to operation {self.promised_to} "
+            f"{text} The repair had to override a promise to operation {self.promised_to} "
             f"({self.promised_kind} {self.key}{end})."
         )
 
@@ -534,5 +567,6 @@ class DecidedEarly(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"{self.who} decided with {self.replies} of the {self.quorum} replies that it needed."
+            f"{self.who} decided the outcome with only {self.replies} of the {self.quorum} "
+            "replies that it needed."
         )

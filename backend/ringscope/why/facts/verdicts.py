@@ -23,7 +23,7 @@ OutcomeFact: TypeAlias = (
 )
 
 #: The fallback clause for a failed check when we did not find out how it came to fail.
-OTHER_LINES = "the log has other lines than the test counts on"
+OTHER_LINES = "the log's lines differ from the lines that the test expects"
 
 
 class PropertyViolated(Fact, frozen=True):
@@ -125,17 +125,20 @@ class CheckOutgrown(Fact, frozen=True):
         """Words for why the grading check failed, such as a different number of logged replies."""
         if self.how == "quorum":
             new = f"{peer_list(self.peers)} took over the key, and " if self.peers else ""
-            return f"{new}the {self.operation} that the test needs to fail still had a quorum"
+            return (
+                f"{new}the {self.operation} still had a quorum, although the test expects it to "
+                "fail"
+            )
         if self.how == "count":
             logged = pluralize(len(self.peers), "replica")
-            return f"{logged} logged the {self.operation}, and the test counts on {self.usual}"
+            return f"{logged} logged the {self.operation}, while the test expects {self.usual}"
         if self.how:
-            return f"the peers rightly logged other {self.how} than the test counts on"
+            return f"the peers correctly logged {self.how} that differ from what the test expects"
         return OTHER_LINES
 
     @property
     def text(self) -> str:
-        return f"The protocol did right, but {self.clause}."
+        return f"The protocol behaved correctly, but {self.clause}."
 
 
 class DefectFound(Fact, frozen=True):
@@ -147,4 +150,4 @@ class DefectFound(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{self.title}: {self.advice}" if self.advice else f"What to mend: {self.title}."
+        return f"{self.title}: {self.advice}" if self.advice else f"What to fix: {self.title}."

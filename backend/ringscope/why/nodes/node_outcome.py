@@ -70,7 +70,7 @@ def _no_result(traced: TracedOperation) -> NoResult:
     started, calls = traced.started, traced.lineage.calls
     words = traced.run.rerun.scenario.capabilities.words
     is_unclear = traced.ended is not None and traced.ended.logged
-    no_answer = "No peer logged a result that counts" if is_unclear else words.no_answer
+    no_answer = "No peer logged a valid result" if is_unclear else words.no_answer
     about = started.transaction, no_answer, traced.ended is not None
     if not calls:
         return NoResult(traced.last_tick, (started.coordinator,), *about)
@@ -130,7 +130,9 @@ class NodeOutcome(ExplainedOutcome):
     def _decided(self) -> list[str]:
         peers = [peer for step in self._errors for peer in step.peers]
         return (
-            [f"{capitalize(peer_set(peers))} had crashed by an error in the code."] if peers else []
+            [f"{capitalize(peer_set(peers))} had crashed because of an error in the code."]
+            if peers
+            else []
         )
 
     @cached_property
