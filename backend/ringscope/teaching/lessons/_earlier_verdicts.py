@@ -25,7 +25,7 @@ _PROPERTY_CONDITION = re.compile(rf"(?i)\bproperty\s+({_ANY_PROPERTY_PATTERN})\b
 #: The condition "all list each other" also requires that the completeness property holds.
 _COMPLETE_CONDITION = re.compile(r"(?i)\ball\s+list\s+each\s+other\b")
 _VIOLATION_CAPTION = re.compile(rf"(?i)\b({_ANY_PROPERTY_PATTERN})[*`]* is violated\b")
-_STATUS_WORDS = {"holds": "holds", "open": "is open", "violated": "is violated"}
+_STATUS_WORDS = {"holds": "holds", "open": "is not yet decided", "violated": "is violated"}
 
 
 class _RunningCopiesDurability:
@@ -156,7 +156,9 @@ def describe_verdicts(names: Sequence[str], changes: Sequence[PropertyChange], t
             status = _STATUS_WORDS[change.standing]
             if change.kind == "unchecked":
                 status = "is not checked"
-            sentences.append(f"By today's definition, {name} {status} here. {change.text}")
+            sentences.append(
+                f"With the current definition, the property {name} {status} here. {change.text}"
+            )
     return " ".join(sentences)
 
 

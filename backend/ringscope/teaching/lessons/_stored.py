@@ -12,8 +12,11 @@ from ringscope.teaching.lessons.conditions import LessonError, parse_condition
 from ringscope.teaching.lessons.lesson_file import Lesson, ParsedLesson, ParsedStep
 from ringscope.teaching.lessons.resolve import _NeverTrueError, resolve_lesson
 
-_NO_QUESTION = "Its question is left out, because it no longer has one right answer."
-_NO_CONDITION = "What it describes no longer happens in this run, so it is shown without waiting."
+_NO_QUESTION = "The step's question is left out, because it no longer has exactly one right answer."
+_NO_CONDITION = (
+    "The event that the step describes no longer happens in this run, so the step is shown "
+    "without waiting for it."
+)
 
 
 def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:

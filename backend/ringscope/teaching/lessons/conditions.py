@@ -171,7 +171,7 @@ def _parse_fact(text: str) -> ConditionTest:
             return build(*map(_normalize_group, found.groups(), group_patterns))
     similar_forms = [form for form in FORMS if form.split()[0] == text.lower().partition(" ")[0]]
     raise LessonError(
-        f"{text!r} is not a condition; write it like {' or '.join(similar_forms or FORMS)}"
+        f"{text!r} is not a condition; use a form such as {' or '.join(similar_forms or FORMS)}"
     )
 
 
@@ -402,7 +402,7 @@ def parse_prediction(text: str) -> Prediction:
         try:
             return _after_prediction(text, parse_condition(found[1]), *read_range(found[2]))
         except UnreadableError as error:
-            raise LessonError(f"{text!r} cannot come true: its ticks {error}") from None
+            raise LessonError(f"{text!r} cannot become true: its ticks {error}") from None
     if found := re.fullmatch(r"(?s)(.+)\s(?:before|BEFORE)\s(.+)", text):
         return _before_prediction(text, parse_condition(found[1]), parse_condition(found[2]))
     plain = parse_condition(text)

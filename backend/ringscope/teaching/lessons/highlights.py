@@ -45,7 +45,7 @@ def find_ineffective_highlights(
     """Yield a warning, with the reason, for each highlight that has no visible effect."""
     for highlight in highlights:
         if reason := _find_reason(highlight, highlights, form, facts):
-            yield f"The highlight '{highlight.kind} {highlight.what}' changes nothing: {reason}."
+            yield f"The highlight '{highlight.kind} {highlight.what}' has no effect: {reason}."
 
 
 def _find_reason(
@@ -54,23 +54,26 @@ def _find_reason(
     kind, target = highlight.kind, highlight.what
     first_by_kind = {other.kind: other.what for other in reversed(highlights)}
     if kind in ("view", "observer", "key") and target != first_by_kind[kind]:
-        return f"a step shows only one {kind}. Move it to another step"
+        return f"a step shows only one {kind}. Move the highlight to another step"
     if kind == "property" and target not in facts.properties:
-        return "this run does not check that property. Remove it"
+        return "this run does not check that property. Remove the highlight"
     if kind == "operation" and int(target) > facts.operations:
         return f"the operation has not started yet. Wait for 'operation {target} starts'"
     if kind == "key" and target not in facts.keys:
-        return "no client has used the key yet. Wait for an operation on it"
+        return "no client has used the key yet. Wait for an operation on that key"
     if form == "story":
         # A story shows these two highlights as a count in the middle of the ring.
         is_counted = (kind, target) in (("view", "members"), ("panel", "operations"))
         if kind in ("view", "panel", "observer") and target != "ring" and not is_counted:
-            return 'a story shows only the ring. Remove it, or the line form = "story"'
+            return (
+                "a story shows only the ring. Remove the highlight, or remove the line form = "
+                '"story"'
+            )
         return None
     if kind == "view" and target not in facts.views:
-        return "this run has no such view. Remove it"
+        return "this run does not have that view. Remove the highlight"
     if kind == "observer" and "members" not in facts.views:
-        return "these peers have no member lists. Remove it"
+        return "these peers have no member lists. Remove the highlight"
     if highlight == Highlight("panel", "selected") and not first_by_kind.keys() & {"peer", "key"}:
         return "nothing is selected. Also highlight a peer or a key"
     if kind not in ("peer", "observer", "key", "operation"):
@@ -81,6 +84,6 @@ def _find_reason(
     if view == "ring" and "observer" in first_by_kind and "members" in facts.views:
         view = "observer"
     if kind not in _MARKED_BY_VIEW[view]:
-        shown = "the ring of an observer" if view == "observer" else f"the view '{view}'"
-        return f"{shown} does not mark any {kind}. Remove one of the two"
+        shown = "an observer's view of the ring" if view == "observer" else f"the view '{view}'"
+        return f"{shown} does not mark any {kind}. Remove one of the two highlights"
     return None

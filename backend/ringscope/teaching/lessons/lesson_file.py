@@ -253,7 +253,9 @@ def parse_source(text: str) -> LessonSource:
     except msgspec.ValidationError as error:
         raise _convert_validation_error(text, str(error)) from None
     except (RecursionError, ValueError):
-        raise LessonError(f"it has too many brackets or digits in a row\n{_SYNTAX_HELP}") from None
+        raise LessonError(
+            f"the lesson has too many brackets or digits in a row\n{_SYNTAX_HELP}"
+        ) from None
 
 
 def format_source(source: LessonSource) -> str:
@@ -296,8 +298,9 @@ def step_location(text: str, number: int) -> StepLocation:
 
 
 _SYNTAX_HELP = (
-    'Write texts between " and ", longer ones between """ and """.  Each step begins with '
-    "[[steps]], its question with [steps.question], each choice with [[steps.question.choices]]."
+    'Write a text between " and ", and a longer text between """ and """. Begin each step with '
+    "[[steps]], its question with [steps.question], and each choice with "
+    "[[steps.question.choices]]."
 )
 
 
@@ -313,7 +316,7 @@ def _convert_toml_error(text: str, error: str) -> LessonError:
 _UNKNOWN_FIELD = "Object contains unknown field"
 #: Phrases in msgspec's errors, and the plainer words that lesson authors see instead.
 _PHRASES = {
-    "Object missing required field": "there is no",
+    "Object missing required field": "missing field",
     _UNKNOWN_FIELD: "there is no field",
     "Expected": "expected",
     "got": "found",
@@ -388,7 +391,9 @@ def read_lesson(path: Path) -> ParsedLesson:
     try:
         text = read_file(path, MAX_LESSON_BYTES).log_notes(path.name)
     except OSError as error:
-        raise LessonError(f"{path}: cannot be read ({error.strerror}); name a .toml file") from None
+        raise LessonError(
+            f"{path}: cannot be read ({error.strerror}); pass the path of a .toml file"
+        ) from None
     except IntakeError as error:
         raise LessonError(f"{path.name}: {error}") from None
     return parse_lesson(unwrap(text).log_notes(path.name), path.stem.removesuffix(".toml"))
@@ -405,13 +410,15 @@ def parse_lesson(text: str, name: str) -> ParsedLesson:
 def _parse(name: str, text: str) -> ParsedLesson:
     source = parse_source(text)
     if not source.steps:
-        raise LessonError("there are no steps; write a table [[steps]] with wait and text")
+        raise LessonError(
+            "the lesson has no steps; add a [[steps]] table with the fields wait and text"
+        )
     steps = [
         _parse_step(step_location(text, number), step)
         for number, step in enumerate(source.steps, start=1)
     ]
     if source.form == "story" and any(step.hunt for step in source.steps):
-        raise LessonError("a story cannot hunt for failures; leave out its form")
+        raise LessonError('a story cannot have a step with hunt; remove the line form = "story"')
     scenario = _load_scenario(name, source)
     keys = {vars(action).get("key") for action in scenario.timeline}
     return ParsedLesson(
@@ -436,7 +443,10 @@ def _normalize_highlighted_keys(step: ParsedStep, keys: Container[object]) -> Pa
 def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
     try:
         if bool(source.wait) == bool(source.hunt):
-            raise LessonError("a step needs a condition in wait, or else a store in hunt")
+            raise LessonError(
+                "a step needs exactly one of these fields: wait (a condition) or hunt (the name "
+                "of a store)"
+            )
         wait = parse_condition(source.wait) if source.wait else None
         highlights = [_parse_highlight(text) for text in source.highlight]
         predictions = []
@@ -444,7 +454,7 @@ def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
             _check_hunt(source)
         elif question := source.question:
             if question.rules:
-                raise LessonError("a question can have rules only in a step with a hunt")
+                raise LessonError("a question can have rules only if its step has the field hunt")
             if len(question.choices) < 2:
                 raise LessonError("a question needs at least two choices")
             predictions = [parse_prediction(choice.when) for choice in question.choices]
@@ -461,15 +471,20 @@ def _check_hunt(source: StepSource) -> None:
     """
     if source.hunt not in BUGGY_STORES:
         raise LessonError(
-            f"there is no store {source.hunt!r} to hunt; name one of {_quoted(BUGGY_STORES)}"
+            f"hunt: there is no store {source.hunt!r}; use one of {_quoted(BUGGY_STORES)}"
         )
     if source.question is None or source.question.choices:
-        raise LessonError('a hunt needs a question with rules, such as rules = ["quorum", ...]')
+        raise LessonError(
+            "a step with hunt needs a question with rules instead of choices, such as rules = "
+            '["quorum", ...]'
+        )
     known = [case.rule for case in BUGGY_STORES.values()]
     if unknown := [rule for rule in source.question.rules if rule not in known]:
-        raise LessonError(f"there is no rule {unknown[0]!r}; name some of {_quoted(known)}")
+        raise LessonError(f"there is no rule {unknown[0]!r}; choose from {_quoted(known)}")
     if BUGGY_STORES[source.hunt].rule not in source.question.rules:
-        raise LessonError(f"the rule that {source.hunt} lacks is not among the rules")
+        raise LessonError(
+            f"the question's rules must include the rule that the store {source.hunt} breaks"
+        )
 
 
 def _quoted(names: Iterable[str]) -> str:
@@ -486,8 +501,8 @@ def _parse_highlight(text: str) -> Highlight:
     if (kind in ("peer", "observer", "operation") and name.isdecimal()) or (kind == "key" and name):
         return Highlight(kind, name)  # type: ignore[arg-type]
     raise LessonError(
-        f"{text!r} cannot be highlighted; write peer 3, observer 3, key coffee, operation 3, "
-        f"property accuracy, view {'|'.join(VIEWS)} or panel {'|'.join(PANELS)}"
+        f"{text!r} cannot be highlighted; use one of these forms: peer 3, observer 3, key coffee, "
+        f"operation 3, property accuracy, view {'|'.join(VIEWS)} or panel {'|'.join(PANELS)}"
     )
 
 
@@ -497,8 +512,8 @@ def _load_scenario(name: str, source: LessonSource) -> Scenario:
         files, text = shipped(), text.strip().lower().removesuffix(".conf")
         if text not in files:
             raise LessonError(
-                f"there is no shipped scenario {text!r}; name one of {', '.join(files)}, or write "
-                'its text between """'
+                f"there is no built-in scenario {text!r}; use one of {', '.join(files)}, or write "
+                'the text of your scenario between """ and """'
             )
         name, text = text, files[text].read_text(encoding="utf-8")
     if source.seed is not None:

@@ -92,8 +92,8 @@ def fill_placeholders(text: str, values: TextValues) -> str:
         if step not in values.named:
             steps = "".join(f", {{{name}}}, {{since {name}}}" for name in values.named)
             raise LessonError(
-                f"{{{name}}} cannot be filled in; write {{tick}}, {{replicas of KEY}}{steps}, or "
-                f'give this step or an earlier one name = "{step}"'
+                f"the placeholder {{{name}}} is unknown; use {{tick}}, {{replicas of KEY}}{steps}, "
+                f'or add name = "{step}" to this step or to an earlier step'
             )
         since = values.tick - values.named[step]
         return str(since if name != step else values.named[step] - 1)
@@ -112,8 +112,9 @@ def check_ticks(step: StepSource, scenario: Scenario) -> None:
         for tick in _LITERAL_TICK.findall(text):
             if tick not in written:
                 raise LessonError(
-                    f"'tick {tick}' is not in the scenario; write tick {{tick}}, or the name of a "
-                    "step between { and }, so that the run decides it"
+                    f"the text mentions 'tick {tick}', but the scenario does not; write tick "
+                    f"{{tick}}, or the name of a step between {{ and }}, so that the number comes "
+                    "from the run"
                 )
 
 
@@ -276,7 +277,7 @@ def _step_ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int
         if found is None:
             raise _NeverTrueError(
                 f"{step.wait.text!r} is never true from tick {reached} on (the run has {end} "
-                "ticks); wait for something else, or change the scenario",
+                "ticks); wait for another condition, or change the scenario",
                 step.location,
             )
         reached = found
@@ -372,15 +373,15 @@ def _resolve_question(
     if len(right) != 1:
         found = " and ".join(repr(source.choices[number].text) for number in right) or "none"
         raise LessonError(
-            "exactly one choice must come true between this step and the end of the run (ticks "
-            f"{window.first} to {window.last}), found {found}; "
+            "exactly one choice must become true between this step and the end of the run (ticks "
+            f"{window.first} to {window.last}). Choices that become true: {found}. Conditions: "
             f"{_describe_times(step, times, window)}"
         )
     chosen = step.predictions[right[0]]
     if chosen.text == chosen.conditions[0].text and window.first in times[chosen.text]:
         raise LessonError(
             f"{chosen.text!r} is already true at this step (tick {window.first}), so there is "
-            "nothing to predict; ask earlier, or about something else"
+            "nothing to predict; ask the question in an earlier step, or ask about something else"
         )
     came_true = window.first_of(times[chosen.conditions[0].text])
     after = msgspec.structs.replace(values, tick=window.last if came_true is None else came_true)
@@ -403,7 +404,10 @@ def _rule_choice(store: BuggyStore, missing: str) -> Choice:
     """
     if store.rule == missing:
         return Choice(store.rule_text, right=True, because=f"{store.bug} {store.other_systems}")
-    because = f"This store keeps that rule. Without it you would see something else: {store.bug}"
+    because = (
+        "This store follows that rule. Without the rule, you would see a different problem: "
+        f"{store.bug}"
+    )
     return Choice(store.rule_text, right=False, because=because)
 
 
@@ -412,8 +416,8 @@ def _describe_times(step: ParsedStep, times: ConditionTimes, window: TickWindow)
     conditions = {c.text for prediction in step.predictions for c in prediction.conditions}
     first = {text: window.first_of(times[text]) for text in sorted(conditions)}
     return ", ".join(
-        f"{text!r} never comes true" if tick is None
-        else f"{text!r} comes true after {tick - window.first} ticks"
+        f"{text!r} never becomes true" if tick is None
+        else f"{text!r} becomes true after {tick - window.first} ticks"
         for text, tick in first.items()
     )  # fmt: skip
 
@@ -481,7 +485,7 @@ def _info(name: str, path: Path) -> LessonInfo:
     try:
         lesson = _parsed(path, path.stat().st_mtime_ns)
     except LessonError as error:
-        return LessonInfo(name, name, f"This lesson cannot be taken. {error}", 0, 0)
+        return LessonInfo(name, name, f"This lesson cannot be opened. {error}", 0, 0)
     source = lesson.source
     return LessonInfo(name, source.title, source.summary.strip(), source.minutes, len(lesson.steps))
 

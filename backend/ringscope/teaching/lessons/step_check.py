@@ -24,7 +24,7 @@ _OUTCOMES = {
     "success": ("succeeded", "succeed"),
     "failure": ("was refused", "be refused"),
     "timeout": ("got no answer", "get no answer"),
-    "lost": ("was lost with its peer", "be lost"),
+    "lost": ("was lost because its peer stopped", "be lost"),
 }
 
 
@@ -132,23 +132,29 @@ class _TestRun:
     def _check_end(self, last: int) -> Iterator[_Failure]:
         test, scenario = self._test, self._scenario
         if len(self._state.ended) < len(test.answers):
-            yield _Failure(last, "Not every operation was taken up: is a handler missing?")
+            yield _Failure(last, "The node did not handle every operation. Is a handler missing?")
         verdicts = {
             verdict.name: verdict
             for verdict in summarize_properties(self._state.properties.changes)
         }
         for name in test.properties:
             if (verdict := verdicts.get(name)) is None:
-                yield _Failure(last, f"The node is not checked for {name}; keep the handlers and "
-                               "attributes of the skeleton, and set no `properties`.")  # fmt: skip
+                yield _Failure(
+                    last,
+                    f"The property {name} is not checked for this node. Keep the handlers and "
+                    "attributes of the skeleton, and do not set `properties`.",
+                )
             elif verdict.standing != "holds" and not verdict.unchanged:
                 yield _Failure(
-                    verdict.violated_at or last, f"{name.capitalize()} fails. {verdict.text}"
+                    verdict.violated_at or last,
+                    f"The property {name} does not hold. {verdict.text}",
                 )
         rate = self._sent / scenario.peers / scenario.ticks
         if test.max_messages is not None and rate > test.max_messages:
             most = f"at most {test.max_messages} are allowed"
-            yield _Failure(last, f"A peer sends {rate:.1f} messages in a tick on average; {most}.")
+            yield _Failure(
+                last, f"On average, a peer sends {rate:.1f} messages per tick, but {most}."
+            )
         for section in grade_run(scenario, self._log.lines):
             for check in section.checks:
                 if not check.passed:
@@ -166,7 +172,8 @@ def _check_answer(end: OperationEnded, expected: str) -> Iterator[_Failure]:
             for answer in allowed
         )
         subject = (
-            f"Operation {end.transaction}, the {end.kind} of {end.key} via peer {end.coordinator}"
+            f"Operation {end.transaction}, the {end.kind} of {end.key} through peer "
+            f"{end.coordinator}"
         )
-        reason = f"{subject}, {did}; it should {' or '.join(should)}."
+        reason = f"{subject}, {did}, but it should {' or '.join(should)}."
         yield _Failure(end.tick, reason, end.key, end.transaction)

@@ -164,7 +164,7 @@ def build_log_story(
         if first is None and isinstance(event, TickEnded):
             first = opening_scene(run)
     story = StoryContext(run, t_fail=0, wrong=find_mistakes(run.operations))
-    scenes = _make_scenes(story, first, trace_logged_operation, "It fails.", checks)
+    scenes = _make_scenes(story, first, trace_logged_operation, "The request fails.", checks)
     return _to_lesson(name, "", with_grade(scenes, checks, "log"), trace_logged_operation)
 
 
@@ -172,7 +172,7 @@ def _make_scenes(
     story: StoryContext,
     first: Scene | None,
     trace: TraceOperation,
-    failure: str = "The answer is no.",
+    failure: str = "The request is refused.",
     checks: Sequence[Check] = (),
     claims: Mapping[str, ExplainedViolation] | None = None,
 ) -> list[Scene]:
@@ -298,12 +298,12 @@ def _describe_root_causes(roots: Iterable[Incident]) -> Iterator[str]:
 def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
     yield from _describe_root_causes(outcome.faults)
     if outcome.over is not None:
-        yield f"That was over by tick {outcome.over}, so the peers had time enough to recover."
+        yield f"That was over by tick {outcome.over}, so the peers had enough time to recover."
     yield from outcome.decided
     if outcome.faults and is_wrong:
-        yield "Without that the answer would have been right."
+        yield "Without that cause, the answer would have been right."
     elif outcome.otherwise is not None and outcome.otherwise.outcome == "success":
-        yield "Without that it would have succeeded."
+        yield "Without that cause, the request would have succeeded."
 
 
 def _to_lesson(name: str, conf: str, scenes: Sequence[Scene], trace: TraceOperation) -> Lesson:
@@ -366,7 +366,7 @@ def story_to_toml(lesson: Lesson) -> str:
                 step.suggest,
             )
         )
-    summary = "Made from a run. Change what you like."
+    summary = "This story was made from a run. You can change any part of it."
     return format_source(
         LessonSource(lesson.title, summary, lesson.minutes, lesson.conf, steps, form="story")
     )
@@ -397,10 +397,12 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
         when = "Next" if operation.started >= scene.tick else "Meanwhile"
         ask = f"{when}, a client {describe_request(operation)}. {ask}"
     success = (
-        "That it is done" if operation.writes else f"The value of {quote_names(operation.key)}"
+        "The request succeeded"
+        if operation.writes
+        else f"The value of {quote_names(operation.key)}"
     )
     success = "A result" if operation.request and not operation.writes else success
-    answers = [success, "That it is not possible", "None in time"]
+    answers = [success, "The request failed", "No answer in time"]
     choices = [
         Choice(text, end == operation.outcome, following.title)
         for text, end in zip(answers, _OUTCOME_VERBS, strict=True)

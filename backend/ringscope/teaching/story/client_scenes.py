@@ -163,7 +163,7 @@ class ClientScenes:
             title = f"Clients {do} {number_word(len(crowd))} keys at the same moment."
             note = ""
             if any(op.key == self._story.key for op in timeouts):
-                note = f"The story follows one of them: {quote_names(self._story.key)}."
+                note = f"The story follows one of these keys: {quote_names(self._story.key)}."
             highlights = (("panel", "operations"),)
             yield Scene(tick, tick + 1, title, note, MAJOR, "Many clients", highlights)
 
@@ -202,18 +202,24 @@ class ClientScenes:
             peers = capitalize(name_peers(holders)) if holders else ""
             if holders and kind.deletes and self._run.offered.has_versions:
                 store = verb(len(holders), "stores", "store")
-                note = f"{peers} {store} that it was deleted, so that no old copy comes back."
+                note = (
+                    f"{peers} {store} a record that the key was deleted, so that no old copy "
+                    "comes back."
+                )
             elif holders and kind.stores:
                 title += f" {peers} now {verb(len(holders), 'keeps', 'keep')} it."
             elif not self._run.offered.has_versions:
                 # A user's node, such as a counter, may store a different value than the one sent.
-                title = f"A client {describe_request(operation)}. It is told that this is done."
+                title = (
+                    f"A client {describe_request(operation)}. The client is told that the request "
+                    "succeeded."
+                )
             if not kind.needs_key and story.is_new("create"):
                 weight, chapter = MAJOR, "A key"
                 note = self._explain_replicas(operation, holders) if self._run.has_ring else ""
         if operation.started in story.crowds:
             keys = count(self._starts[operation.started, operation.kind] - 1, "other key")
-            note = f"{note} At the same moment clients {_verb(operation)} {keys}.".strip()
+            note = f"{note} At the same moment, clients {_verb(operation)} {keys}.".strip()
         start, highlights = operation.started + 1, story.highlights()
         return Scene(
             start, end, title, note, weight, chapter, highlights, (operation,), reveals_outcome=True
@@ -235,11 +241,11 @@ class ClientScenes:
         crashed -= {*self._run.members(operation.started + 1)}
         if len(replicas) < 2 or {*replicas} != {*operation.replicas} or not missing <= crashed:
             return ""
-        keep = "keep a copy each"
+        keep = "each keep a copy"
         if missing:
             has = verb(len(missing))
-            keep = f"should keep a copy each, but {name_peers([*missing])} {has} crashed"
-        position = "Its name gives a key its position on the ring."
+            keep = f"should each keep a copy, but {name_peers([*missing])} {has} crashed"
+        position = "A key's name decides its position on the ring."
         return f"{position} The next {number_word(len(replicas))} peers clockwise {keep}."
 
     def _read_scene(self, operation: OperationView, is_repeated: bool) -> Scene:
@@ -272,7 +278,7 @@ class ClientScenes:
             others = [peer for peer in trace.replicas if peer != operation.coordinator]
             has = [f"asked {name_peers(others)}"] if others else []
             has += ["looked at its own copy"] if len(others) < len(trace.replicas) else []
-            why = ": one alone could be out of date" if operation.quorum > 1 else ""
+            why = ", because a single answer could be out of date" if operation.quorum > 1 else ""
             note = f"Peer {operation.coordinator} has {', and '.join(has)}. "
             note += f"It needs {count(operation.quorum, 'answer', 'equal answers')}{why}."
         start, highlights = operation.started + 1, story.highlights()
@@ -345,16 +351,16 @@ class ClientScenes:
         needs = count(operation.quorum, "confirmation" if trace.writes else "answer")
         note = f"Peer {operation.coordinator} needs {needs}"
         if operation.quorum > 1:
-            note += f": one alone could {'crash' if trace.writes else 'be out of date'}"
+            note += f", because a single peer could {'crash' if trace.writes else 'be out of date'}"
         note = f"{note}." if self._run.offered.shows_rounds else ""
         if replied < end - 1 and is_few:
             yield Scene(
                 start, replied, f"{request} {clause}.", note, MAJOR, "", highlights, (operation,)
             )
             start = replied
-            title, note = f"{after} the operation times out: the client gets no answer.", ""
+            title, note = f"{after}, the operation times out: the client gets no answer.", ""
         else:
-            title = f"{request} {after} it has no answer."
+            title = f"{request} {after}, the client still has no answer."
             if is_few:
                 note = f"{clause}, and {_describe_quorum(operation)}."
         yield Scene(
@@ -378,8 +384,11 @@ class ClientScenes:
         ]
         if holders and sum(o.value == operation.value for o in writes) == 1:
             peers = f"{name_peers(holders)} {verb(len(holders))}"
-            title = f"Yet {quote_names(story.key)} was saved: {peers} it."
-            note = "No answer in time is not a no: the client cannot know whether its request was "
+            title = f"But {quote_names(story.key)} was saved anyway: {peers} it."
+            note = (
+                "A timeout does not mean that the request failed. The client cannot know whether "
+                "it was "
+            )
             note += "carried out."
             self._followed_until[operation.started] = time
             yield Scene(time - 1, time, title, note, MAJOR, "", story.highlights())
@@ -425,9 +434,9 @@ class ClientScenes:
         holders = self._story.values(operation.started).keys()
         numbers = [len(holders & {*side}) for side in sides]
         copies = [count(numbers[0], "copy", "copies"), *map(number_word, numbers[1:])]
-        needs = f"Each needs {count(operation.quorum, 'answer')}"
+        needs = f"Each request needs {count(operation.quorum, 'answer')}"
         if len({*numbers}) == 1 and numbers[0]:
-            return f"{needs}, and has {copies[0]} on its side."
+            return f"{needs}, and each side has {copies[0]}."
         have = [f"{name_span(side)} {'have ' * (not i)}{copies[i]}" for i, side in enumerate(sides)]
         return f"{needs}. {capitalize(join_words(have))}."
 

@@ -46,14 +46,14 @@ class FaultScenes:
             yield from self._partition_scenes(change)
             return
         # Some faults' docstrings have a sentence "It stands for ...", which names a real cause.
-        purpose = re.search(r" It (stands[^.;]*)", fault.__doc__ or "")
+        purpose = re.search(r" It stands\s+for\s([^.;]*)", fault.__doc__ or "")
         note = ""
         if purpose and not vars(fault).get("links") and self._story.is_new(fault.name):
-            note = f"It {' '.join(purpose[1].split())}."
+            note = f"This fault simulates {' '.join(purpose[1].split())}."
         effect = fault.format_sentence(fault.says)
         active = [other.format_sentence(other.says) for other in active_faults(self._run, tick)]
         is_new = self._story.is_new(f"fault {effect}") or active.count(effect) > 1
-        title = f"{'From now on' if is_new else 'Again'} {effect}."
+        title = f"{'From now on' if is_new else 'Again'}, {effect}."
         highlights = tuple(("peer", peer) for peer in fault.peers)
         yield Scene(tick, tick + 4, title, note, MAJOR, chapter_title(change), highlights)
         yield from self._suspicions(change)
@@ -92,7 +92,7 @@ class FaultScenes:
         peers = count(number, "live peer is", "live peers are")
         note = "Their heartbeats came too late, or not at all."
         if self._run.keeps_lists:
-            note = "No peer can tell a late or lost message from a crash."
+            note = "To a peer, a late or lost message looks the same as a crash."
         note += self._reactions.explain_suspicion()
         is_new = self._story.is_new("unfounded")
         title = f"{capitalize(peers) if is_new else f'Again {peers}'} suspected."
@@ -117,10 +117,10 @@ class FaultScenes:
         ]
         number, time, peer, others = max(found, default=(0, 0, 0, 0))
         if number:
-            subject = f"{capitalize(number_word(number))} of {count(others, 'other')}"
+            subject = f"{capitalize(number_word(number))} of {count(others, 'other peer')}"
             suspect = verb(number, "suspects", "suspect")
             title = f"{subject} {suspect} peer {peer}, although it is alive."
-            note = "To them, silence looks just like a crash."
+            note = "To the other peers, silence looks just like a crash."
             yield Scene(-time - 3, -time, title, note, NORMAL, "", (("peer", peer),))
 
     def _next_fault_tick(self, change: GroupChange) -> int:
@@ -134,13 +134,16 @@ class FaultScenes:
         sides, tick = change.sides, change.tick
         two = len(sides) == 2
         if two:
-            title = f"The network splits: {name_span(sides[0])} here, {name_span(sides[1])} there."
+            title = (
+                f"The network splits: {name_span(sides[0])} on one side, {name_span(sides[1])} on "
+                "the other."
+            )
             link = "one side to the other"
         else:
             parts = join_words([name_span(side) for side in sides])
             title = f"The network splits into {number_word(len(sides))} parts"
             title += f": {parts}." if len(sides) <= NAMED else "."
-            link = "part to part"
+            link = "one part to another"
         note = "This is not a crash: all peers keep running, but no message gets from "
         yield Scene(tick, tick + 1, title, f"{note}{link}.", MAJOR, "The network splits")
         until = self._next_fault_tick(change)
@@ -150,10 +153,10 @@ class FaultScenes:
         suspected = next((a.snapshot for a in across if a.listed == a.suspected == pairs), None)
         # A peer that started after the split is unknown to the other side, so it is not suspected.
         if suspected and {*self._run.members(suspected)} <= {p for side in sides for p in side}:
-            title = "Each part suspects all others."
+            title = "Each part suspects all peers in the other parts."
             if two:
-                title = "Each side suspects all peers on the other."
-            note = "To them, a broken network looks just like a crash."
+                title = "Each side suspects all peers on the other side."
+            note = "To the peers, a broken network looks just like a crash."
             yield Scene(suspected - 3, suspected, title, note, MAJOR)
         removed = next((counts.snapshot for counts in across if counts.listed == 0), None)
         if removed is None:
@@ -171,7 +174,8 @@ class FaultScenes:
                 copies = count(fewest, "copy", "copies")
                 text = f"Each {'side' if two else 'part'} has {copies} now."
                 scene = scene._replace(
-                    title=text, note=f"{scene.title} No client had to ask for that."
+                    title=text,
+                    note=f"{scene.title} The peers did this without a request from a client.",
                 )
             yield scene
 
@@ -193,7 +197,7 @@ class FaultScenes:
         note = ""
         if complete:
             peers = count(len(self._run.members(complete)), "peer")
-            note = f"{ticks_after(tick, complete)} later all {peers} list each other again."
+            note = f"{ticks_after(tick, complete)} later, all {peers} list each other again."
         if change.sides:
             yield from self._merge_scenes(tick, complete, note)
         else:
@@ -224,7 +228,7 @@ class FaultScenes:
         # Start after the scenes of operations that began during the partition and have ended.
         ends = [(o.ended or 0) + 1 for o in story.operations if o.started < tick]
         since = max([tick, *(end for end in ends if end < time)])
-        title = "The network is whole again."
+        title = "The network is connected again."
         yield Scene(since, time, title, note, MAJOR, "Together again", story.highlights())
         if len(values) > 1 and settled:
             yield from self._winner_scenes(time, settled)
@@ -256,7 +260,7 @@ class FaultScenes:
             note = self._explain_version(winner, last)
         elif saved := [writer.value for writer in writers if writer.outcome == "success"]:
             client = f"The client that wrote {quote_names(saved[-1])}"
-            note = f"{client} had been told that it was saved."
+            note = f"{client} had been told that this value was saved."
         yield Scene(time - 2, time, title, note, MAJOR, "", story.highlights())
 
     def _writer(self, copy: StoredCopy) -> OperationView:
@@ -274,10 +278,13 @@ class FaultScenes:
     def _explain_version(self, winner: StoredCopy, loser: OperationView) -> str:
         """Return a sentence on why `winner` has a higher version than the later write `loser`."""
         if is_repair_version(winner.version):
-            return "A repair has given it a new version since."
+            return "Since then, a repair has given the winning value a new version."
         source = self._run.operation(winner.version[1])
         if source.started >= loser.started:
-            return f"Peer {source.coordinator} has repaired its copies since, with a new version."
+            return (
+                f"Since then, peer {source.coordinator} has repaired the copies of the winning "
+                "value, with a new version."
+            )
         clocks = [
             fault
             for operation, sign in ((source, 1), (loser, -1))
@@ -288,8 +295,11 @@ class FaultScenes:
         ]
         if sum(abs(clock.by) for clock in clocks) > loser.started - source.started:
             wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
-            return f"A value carries the time of a peer's clock, and {wrong}."
-        return "Its version is higher, because it had to exceed that of another write."
+            return f"Each value gets its time from a peer's clock, and {wrong}."
+        return (
+            "The winning value has a higher version, because it had to exceed the version of "
+            "another write."
+        )
 
     def _settled_since(self, tick: int) -> int | None:
         """Return the first time after `tick` at which the copies of the story's key become equal.

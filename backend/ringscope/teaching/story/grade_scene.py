@@ -36,7 +36,7 @@ def with_grade(scenes: Sequence[Scene], checks: Sequence[Check], subject: str) -
     title, notes = f"The {subject} gets {points}.", []
     if lost := [check for check in checks if check.passed is False]:
         costs = (f"{pluralize(c.max - c.points, 'point')} in “{c.title}”" for c in lost)
-        notes.append(f"It loses {join_words(costs)}.")
+        notes.append(f"The {subject} loses {join_words(costs)}.")
     if pending := sum(check.passed is None for check in checks):
         title = f"So far the {subject} has {points}."
         notes.append(f"{capitalize(count(pending, 'check is', 'checks are'))} not decided yet.")

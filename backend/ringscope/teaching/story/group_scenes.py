@@ -23,7 +23,7 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     members = len(run.members(time))
     peers = capitalize(count(members, "peer"))
     if run.complete_since[-1][1] and members >= run.initial_peers:
-        title = f"{peers} have found each other." if members > 1 else "One peer is on its own."
+        title = f"{peers} have found each other." if members > 1 else "One peer is running alone."
     elif (
         run.changes
         or run.operations
@@ -34,11 +34,14 @@ def opening_scene(run: StoryFacts) -> Scene | None:
     else:
         return None
     note = (
-        "A peer is a computer. Each has a list of the peers that are alive, and together they "
-        "store data. Time passes in ticks."
+        "A peer is a computer. Each peer has a list of the peers that are alive, and together "
+        "they store data. Time passes in steps called ticks."
     )
     if run.offered.may_crash:  # This is a user's code, and we know only its name.
-        note = f"A peer is a computer, and each runs `{run.offered.name}`. Time passes in ticks."
+        note = (
+            f"A peer is a computer, and each peer runs `{run.offered.name}`. Time passes in steps "
+            "called ticks."
+        )
     return Scene(time, time, title, note, MAJOR, "The group")
 
 
@@ -84,10 +87,10 @@ def closing_scene(story: StoryContext) -> Scene:
     time = run.tick
     members = len(run.members(time))
     is_complete, complete = run.complete_since[-1][1], run.complete or 0
-    title = f"At the end {count(members, 'peer')} {verb(members, 'is', 'are')} in the group"
-    title += ", and each lists all others." if is_complete and members > 1 else "."
+    title = f"At the end, {count(members, 'peer')} {verb(members, 'is', 'are')} in the group"
+    title += ", and each peer lists all the others." if is_complete and members > 1 else "."
     if not members:
-        title = "At the end nobody is left in the group."
+        title = "At the end, no peer is left in the group."
     copies, missing, lost = run.counts
     notes = [*describe_states(run, run.members(time), time), *describe_failures(run)]
     if run.keeps_lists and (down := run.listed_while_down()):
@@ -126,7 +129,9 @@ def closing_scene(story: StoryContext) -> Scene:
     if run.complete_since[-1][0] <= complete < run.false_suspicions[-1][0] and not has_left:
         notes.append("No live peer was ever removed from a list.")
     if active := active_faults(run, run.changes[-1].tick) if run.changes else []:
-        notes.append(f"Until the end {active[-1].format_sentence(active[-1].says)}.")
+        notes.append(f"Until the end of the run, {active[-1].format_sentence(active[-1].says)}.")
     if not story.operations and not run.changes and not run.offered.may_crash:
-        notes = ["Nothing has happened to them. In the workbench you can change that."]
+        notes = [
+            "Nothing has happened to the peers. You can add faults and requests in the workbench."
+        ]
     return Scene(time, time, title, " ".join(notes), MAJOR, "The end")

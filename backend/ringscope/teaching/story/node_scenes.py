@@ -48,12 +48,15 @@ def _state_change_scene(run: StoryFacts, group: Sequence[StateChange], weight: i
     title = f"{capitalize(name_peers(peers))} now {verb(len(peers))} {assignment}."
     notes = []
     if all(change.before == first.before for change in group):
-        notes.append(f"Before, that was {', then '.join(map(as_code, first.before[-3:]))}.")
+        notes.append(f"Before, the value was {', then '.join(map(as_code, first.before[-3:]))}.")
     along, *others = (run.nodes.changed_with(change).items() for change in group)
     if shared := [
         _format_assignment(*pair) for pair in along if all(pair in other for other in others)
     ]:
-        notes.append(f"With it {verb(len(shared), 'comes', 'come')} {join_words(shared[:3])}.")
+        notes.append(
+            f"{verb(len(shared), 'Another change', 'Other changes')} at the same time: "
+            f"{join_words(shared[:3])}."
+        )
     same = [
         peer
         for peer in run.members(time)

@@ -25,7 +25,7 @@ from ringscope.teaching.story.scene import (
     highlight_peers,
 )
 
-_NOBODY = "Nobody is left in the group."
+_NOBODY = "No peer is left in the group."
 
 
 class PeerScenes:
@@ -65,9 +65,9 @@ class PeerScenes:
         holders = {*peers} & before.keys()
         lost = holders - after.keys()
         is_main = change == self._main_crash
-        note = "Nothing announces a crash. It takes time until the others notice."
+        note = "The other peers are not told about a crash. They need time to notice it."
         if not self._run.has_lists:
-            note = "Nothing announces a crash."
+            note = "The other peers are not told about a crash."
         if lost and len(after) < len(before):
             copies = capitalize(count(len(after), "copy", "copies"))
             note = f"{copies} of {key} {verb(len(after), 'is', 'are')} left. {note}"
@@ -119,7 +119,7 @@ class PeerScenes:
         note = f"It had removed peer {member} at tick {removed}."
         if later := [relisting.tick for relisting in found[1:] if relisting.member == member]:
             times = count(len(later), "more time")
-            note += f" Peer {member} returns to a list {times}, last at tick {later[-1]}."
+            note += f" Peer {member} is added to a list {times}, most recently at tick {later[-1]}."
         shown, chapter = highlight_peers((observer, member)), chapter_title(change)
         yield Scene(
             removed, tick + 1, title, note, MAJOR, "", shown, part_of=chapter, is_wrong=True
@@ -133,12 +133,12 @@ class PeerScenes:
         title = f"{capitalize(name_peers(peers))} {leave}."
         note = ""
         if removed:
-            note = f"{ticks_after(tick, removed)} later no peer lists {pronoun(peers)} any more."
+            note = f"{ticks_after(tick, removed)} later, no peer lists {pronoun(peers)} any more."
         was_holder = bool({*peers} & self._story.values(tick).keys())
         weight = NORMAL if was_holder or self._story.is_new("left") else OMITTED
         if self._ends_group(change):
             note, weight = _NOBODY, MAJOR
-        chapter, highlights = f"Leave of {short_list(peers)}", self._story.highlights(peers)
+        chapter, highlights = f"Departure of {short_list(peers)}", self._story.highlights(peers)
         end = removed or tick + 1
         yield Scene(tick, end, title, note, weight, chapter, highlights, change=change)
         yield from self._reactions.copied(tick, (removed or tick) + AFTERMATH_TICKS)
@@ -148,7 +148,7 @@ class PeerScenes:
         story, peers, tick = self._story, change.peers, change.tick
         does = verb(len(peers), "is new and joins", "are new and join")
         if change.what == "returned":
-            memory = "what was on disk" if change.with_disk else "an empty memory"
+            memory = "the data that was on disk" if change.with_disk else "an empty memory"
             does = f"{verb(len(peers), 'comes', 'come')} back with {memory}"
         next_change = min(
             (later.tick for later in self._run.changes if later.tick > tick), default=self._run.tick
@@ -158,7 +158,7 @@ class PeerScenes:
             known = None
         note = ""
         if known:
-            note = f"{ticks_after(tick, known)} later all others list {pronoun(peers)}."
+            note = f"{ticks_after(tick, known)} later, all other peers list {pronoun(peers)}."
             if all(self._was_always_listed(peer, tick) for peer in peers):
                 note = f"The others had never removed {pronoun(peers)} from their lists."
         restored = {*peers} & story.values(tick + 1).keys() if change.with_disk else ()

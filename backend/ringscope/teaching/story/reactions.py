@@ -94,19 +94,19 @@ class Reactions:
         """Return a captioned step that shows the group suspecting `change.peers` at `time`."""
         counts = self.counts(change, time)
         others = counts[0].others
-        all_ = {1: "the only other one suspects", 2: "both others suspect"}
-        suspect = all_.get(others, f"all {number_word(others)} others suspect")
+        all_ = {1: "the only other peer suspects", 2: "both other peers suspect"}
+        suspect = all_.get(others, f"all {number_word(others)} other peers suspect")
         if any(entry.suspected < others for entry in counts):
             how_many = (
                 f"{number_word(counts[0].suspected)} of {number_word(others)}"
                 if len(counts) == 1
                 else "most"
             )
-            suspect = f"{how_many} others suspect"
+            suspect = f"{how_many} other peers suspect"
         peers = name_peers_again(change.peers)
         if change.fault:
             title = f"{capitalize(suspect)} {peers}, although {_alive(change.peers)}."
-            note = "To them, silence looks just like a crash."
+            note = "To the other peers, silence looks just like a crash."
         else:
             title = f"{ticks_after(change.tick + 1, time)} after the crash, {suspect} {peers}."
             note = "No peer can see a crash. Silence is the only sign of it."
@@ -180,17 +180,19 @@ class Reactions:
             gone = before.keys() - copies.keys() - self._crashed_in(time - 1)
             if gone and last < time <= last + AFTERMATH_TICKS // 2:
                 last, dropped = time, gone & {*self._run.members(time)}
-                drop = verb(len(dropped), "drops its own", "drop theirs")
+                drop = verb(
+                    len(dropped), "drops its copy, which is", "drop their copies, which are"
+                )
                 if dropped:
                     peers = capitalize(name_peers([*dropped]))
-                    note = f"{peers} {drop}, which is no longer needed. "
+                    note = f"{peers} {drop} no longer needed. "
                 break
         key = quote_names(self._story.key)
         title = (
             f"{capitalize(name_peers([*made]))} {verb(len(made), 'gets', 'get')} a copy of {key}."
         )
         holders = capitalize(count(len(self._story.values(last)), "peer has", "peers have"))
-        note += f"{holders} a copy now. No client had to ask for that."
+        note += f"{holders} a copy now. The peers did this without a request from a client."
         highlights = self._story.highlights([*made])
         yield Scene(min(made.values()) - 2, last, title, note, highlights=highlights)
 

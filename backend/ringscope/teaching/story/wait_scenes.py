@@ -25,8 +25,11 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
             yield Scene(change.tick, change.tick, change.brief, change.advice, MAJOR, suggest=fix)
     for tick, forgotten in groupby(run.forgotten, key=lambda entry: entry[0]):
         peers = [peer for _, peer in forgotten]
-        title = f"A person tells the store to go on without {name_peers(peers)}."
-        note = f"The writes that only {verb(len(peers), 'it has', 'they have')} are lost."
+        title = f"A person tells the store to continue without {name_peers(peers)}."
+        note = (
+            f"The writes that only {verb(len(peers), 'this peer has', 'these peers have')} are "
+            "lost."
+        )
         yield Scene(tick, tick + 1, title, note, MAJOR, highlights=highlight_peers(peers))
 
 

@@ -50,7 +50,7 @@ def describe_mistakes(
 
 def _describe_answer(operation: OperationView) -> str:
     if operation.outcome == "failure":
-        return "The answer is no."
+        return "The request is refused."
     if operation.value is None:
-        return "It is told that this is done."
+        return "The client is told that the request succeeded."
     return f"It gets {quote_names(shown_answer(operation.value))}."

@@ -37,8 +37,8 @@ def _describe_answer(call: Call) -> str:
     if call.returns:
         return f"It gets {quote_names(call.value)}."
     if call.outcome == "success":
-        return "It is told that this is done."
-    return f"It is told that the key {OPERATIONS[call.kind].refusal}."
+        return "The client is told that the request succeeded."
+    return f"The client is told that the key {OPERATIONS[call.kind].refusal}."
 
 
 def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
@@ -62,11 +62,13 @@ def find_mistakes(operations: Sequence[OperationView]) -> dict[int, str]:
         yes = len(
             {answer.peer for answer in operation.answers if answer.ok and answer.tick <= last}
         )
-        said = f"{count(yes, 'replica')} said yes, yet the client was told"
+        said = f"{count(yes, 'replica')} reported success, but the client was told that the request"
         if operation.outcome == "failure" and yes >= operation.quorum:
-            found[operation.transaction] = f"{capitalize(said)} no."
+            found[operation.transaction] = f"{capitalize(said)} failed."
         elif operation.outcome == "success" and operation.answers and yes < operation.quorum:
-            found[operation.transaction] = f"{f'Only {said}' if yes else capitalize(said)} yes."
+            found[operation.transaction] = (
+                f"{f'Only {said}' if yes else capitalize(said)} succeeded."
+            )
     return found
 
 
@@ -119,7 +121,7 @@ def _violation_scenes(story: StoryContext) -> Iterator[Scene]:
         rule = story.run.properties.rule_of(first.name)
         key = f" for {quote_names(first.key)}" if first.key else ""
         title = f"Something has gone wrong. The property {first.name} is violated{key}."
-        note = f"It requires that {rule[:1].lower()}{rule[1:]}"
+        note = f"The property says: {rule}"
         if first.name == "eventually":
             title = f"Something has gone wrong. {first.text}"
         elif story.run.offered.needs_calm:
