@@ -68,22 +68,28 @@ class BreachTracker:
                 pass  # Until the fault takes effect, the run is the same as without it.
             case FaultBegan(fault=Fault() as fault) | FaultStruck(fault=Fault() as fault):
                 others = still_delaying(self._faults.items(), now) if assumed.delay else ()
-                does = "begins" if now == fault.tick else "strikes"
+                does = "begins" if now == fault.tick else "takes effect"
                 for name in breached_by(fault, assumed, others):
                     self._breach(name, now, f"{fault.text} {does}")
                 self._faults[fault] = None
             case FaultEnded(fault=Fault() as fault) if fault in self._faults:
                 self._faults[fault] = now
                 if not assumed.reordering and is_steady_delay(fault):
-                    self._breach("reordering", now, f"{fault.text} ends, and messages can overtake")
+                    self._breach(
+                        "reordering",
+                        now,
+                        f"{fault.text} ends, so newer messages can arrive before older ones",
+                    )
             case ActionApplied(action=action) if not assumed.power_cuts and cuts_power(action):
-                self._breach("power_cuts", now, f"{action.text} cuts the power, unlike KILL")
+                self._breach("power_cuts", now, f"{action.text} cuts the power (KILL does not)")
             case NodeFailed(peer_goes_on=False):
                 self._raised.add(event.peer)
             case PeerFailed() if event.peer not in self._raised:
                 self._crash(now, event.peer)
                 if event.within and not assumed.partial_steps:
-                    self._breach("partial_steps", now, f"peer {event.peer} crashes within a step")
+                    self._breach(
+                        "partial_steps", now, f"peer {event.peer} crashes in the middle of a step"
+                    )
             case PeerLeaving():
                 if event.peer in assumed.reliable:
                     self._breach("reliable", now, f"peer {event.peer} leaves")

@@ -88,7 +88,7 @@ class Comparison(msgspec.Struct, frozen=True):
     def __repr__(self) -> str:
         """Format the comparison like a diff: `-` lines are only in run a, `+` lines only in b."""
         rules = ", ".join(f"{rule.name} ({rule.a} and {rule.b})" for rule in self.settings)
-        note = rules and f" The runs are not alike in: {rules}."
+        note = rules and f" These settings differ between the runs: {rules}."
         if self.differ_at is None:
             return f"Runs {self.a} and {self.b} are the same up to tick {self.until}.{note}"
         lines = [f"Run {self.b} differs from run {self.a} from tick {self.differ_at} on.{note}"]

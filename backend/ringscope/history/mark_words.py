@@ -27,15 +27,18 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "restarted-with-disk": ("peer", "Peer {peer} {words.returns_with_disk}."),
     "joined": ("peer", "Peer {peer} is new and {words.joins}."),
     "leaving": ("peer", "Peer {peer} {words.leaves}."),
-    "forgotten": ("peer", "Peer {peer} is forgotten; the writes that only it has are lost."),
+    "forgotten": (
+        "peer",
+        "The store continues without peer {peer}. The writes that only this peer has are lost.",
+    ),
     "suspected": ("detection", "Peer {by} is the first to suspect peer {peer}."),
-    "wrongly-suspected": ("detection", "Peer {by} is the first to suspect peer {peer}, wrongly."),
+    "wrongly-suspected": ("detection", "Peer {by} is the first to wrongly suspect peer {peer}."),
     "removed": ("detection", "All live members have removed peer {peer} from their lists."),
     "wrongly-removed": (
         "detection",
         "All live members have removed peer {peer} from their lists, although it is alive.",
     ),
-    "fault-began": ("network", "From here on {told}."),
+    "fault-began": ("network", "From now on, {told}."),
     "fault-ended": ("network", "{told}"),
     "started": ("operation", "A client asks peer {peer} to {detail} key {key}."),
     "failure": ("unserved", "The {detail} of key {key} through peer {peer} {told}."),
@@ -45,7 +48,10 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "exception": ("error", "{told}"),
     "role": ("role", "Peer {peer} becomes {detail}."),
     "said": ("said", "{told}"),
-    "said-no-more": ("said", "The peers have said {count:,} sentences; later ones are not shown."),
+    "said-no-more": (
+        "said",
+        "The peers have reported {count:,} sentences. Later sentences are not shown.",
+    ),
     "outside": ("network", "{told}"),
     "never-struck": ("network", "{told}"),
     "wait": ("peer", "{told}"),
@@ -63,10 +69,10 @@ OF_REQUESTS: Mapping[MarkKind, str] = {
 #: The templates that are used instead if one mark represents many peers or operations.
 OF_MANY: Mapping[MarkKind, str] = {
     "suspected": "{count} peers are suspected for the first time.",
-    "removed": "{count} peers are now listed by no live member.",
+    "removed": "{count} peers are no longer listed by any live member.",
     "started": "{count} {detail}s start in this tick.",
-    "failure": "{count} {detail}s end in failure in this tick.",
-    "timeout": "{count} {detail}s end in timeout in this tick.",
+    "failure": "{count} {detail}s fail in this tick.",
+    "timeout": "{count} {detail}s time out in this tick.",
     "lost": "{count} {detail}s are lost in this tick.",
     "role": "{count} peers become {detail}.",
 }

@@ -103,7 +103,7 @@ def _lists_another(event: AnyEvent) -> bool:
     return isinstance(event, MembersJoined) and not np.array_equal(event.observers, event.members)
 
 
-_NO_LISTS = "no peer has listed another one"
+_NO_LISTS = "no peer has listed another peer"
 
 
 class detection(Measure):
@@ -117,8 +117,8 @@ class detection(Measure):
     """
 
     why_empty = (
-        _empty_because("no peer has suspected a crashed one", "suspected")
-        + _empty_because("no peer has removed a crashed one", "first_seconds")
+        _empty_because("no peer has suspected a crashed peer", "suspected")
+        + _empty_because("no peer has removed a crashed peer", "first_seconds")
         + _empty_because("no crashed peer was removed from all lists", "removed", "all_seconds")
         + _empty_because(_NO_LISTS, "missed")
     )
@@ -267,8 +267,8 @@ class traffic(Measure):
 
     needs_messages = True
     why_empty = _empty_because(
-        "only the messages of the built-in store, and of a program under rules 10 or later, have a "
-        "known size", "membership_bytes", "store_bytes",
+        "message sizes are known only for the built-in store, and for programs under rules 10 or "
+        "later", "membership_bytes", "store_bytes",
     ) + _empty_because("the run ends before its group has formed", "bytes_per_second")  # fmt: skip
 
     def __init__(self, scenario: Scenario) -> None:
@@ -396,7 +396,7 @@ class hops(Measure):
 
     needs_messages = True
     why_empty = _empty_because(
-        "no operation was answered, or no message belonged to one", "hops", "most_hops"
+        "no operation was answered, or no message belonged to an operation", "hops", "most_hops"
     )
 
     def __init__(self, scenario: Scenario) -> None:

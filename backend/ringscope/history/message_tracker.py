@@ -129,7 +129,7 @@ def parse_id(text: str) -> tuple[int, Layer]:
     """Return the tick and layer of a message id such as `100m5`. Raises `ValueError` if invalid."""
     found = _ID.fullmatch(text)
     if found is None:
-        raise ValueError(f"{text[:40]!r} is not the id of a message; ids look like 100m5 or 100s5")
+        raise ValueError(f"{text[:40]!r} is not a message id; ids look like 100m5 or 100s5")
     return int(found[1]), _LAYERS[found[2]]
 
 

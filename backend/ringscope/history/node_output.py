@@ -54,7 +54,7 @@ class OutputTracker:
                 text = text if len(text) <= MAX_WIDTH else text[: MAX_WIDTH - 1] + "…"
                 self.lines.append(PrintedLine(event.tick, event.peer, text))
             case NodePrinted() if len(self.lines) == MAX_LINES:
-                note = f"The peers have printed {MAX_LINES:,} lines; later ones are not shown."
+                note = f"The peers have printed {MAX_LINES:,} lines. Later lines are not shown."
                 self.lines.append(PrintedLine(event.tick, None, note))
             case TickEnded():
                 for sentence, peers in self._said.items():

@@ -74,13 +74,13 @@ class Wait(NamedTuple):
         why = {
             "outage": ", which may have newer copies",
             "hand-over": " to hand keys over",
-            "quorum": f": too few peers are {'in reach' if self.is_cut else 'left'} for a quorum",
+            "quorum": f": too few peers are {'reachable' if self.is_cut else 'left'} for a quorum",
         }
         text = f"The store waits for {peer_set(self.awaited)}{why[self.reason]}"
         if not self.wiped:
             return f"{text}."
         disks = verb(len(self.wiped), "its disk", "their disks")
-        return f"{text}, since {peer_set(self.wiped)} came back without {disks}."
+        return f"{text}, because {peer_set(self.wiped)} came back without {disks}."
 
     @property
     def cures(self) -> tuple[Cure, ...]:
@@ -97,18 +97,23 @@ class Wait(NamedTuple):
             return (harmless,)
         whom = name_peers(self.down)
         risk = f"The writes that only {whom} {verb(len(self.down), 'has', 'have')} are lost."
-        return harmless, Cure.of(f"Go on without {whom}", lines, risk)
+        return harmless, Cure.of(f"Continue without {whom}", lines, risk)
 
     @property
     def advice(self) -> str:
         """A sentence that tells the user how to end this wait, or that it will end by itself."""
         if self.ends_at is not None:
-            return f"No cure is needed: the store goes on by itself at tick {self.ends_at}."
+            return (
+                "You do not need to do anything: the store continues by itself at tick "
+                f"{self.ends_at}."
+            )
         steps = [f"{words} ({_abridge(lines)})" for words, lines in self._steps(self._refer_to)]
         text = " and ".join(steps)
         if lines := self._forget_lines:
-            lose = f"lose the writes that only {verb(len(lines), 'it has', 'they have')}"
-            text += f", or go on without {pronoun(self.down)} ({_abridge(lines)}) and {lose}"
+            lose = (
+                f"lose the writes that only {verb(len(lines), 'this peer has', 'these peers have')}"
+            )
+            text += f", or continue without {pronoun(self.down)} ({_abridge(lines)}) and {lose}"
         return f"{text[0].upper()}{text[1:]}."
 
     def _steps(self, name: Callable[[Sequence[int]], str]) -> list[tuple[str, list[str]]]:

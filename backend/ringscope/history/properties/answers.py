@@ -181,16 +181,20 @@ class AnswerTracker:
         if workload.judge_cure:
             return unchecked(workload.judge_cure)
         if workload.cls.judge is not Workload.judge:
-            lacking = "Too few clients have got an answer."
+            lacking = "Too few clients have received an answer."
         elif not issubclass(workload.cls, Convergent):
-            lacking = "No client has got an answer that depends on an earlier write."
+            lacking = "No client has received an answer that depends on an earlier write."
         elif checked:
             due = verb(
-                checked, "1 read was due, and it was", f"{checked:,} reads were due, and all were"
+                checked,
+                "1 read was due to show an earlier write, and it was",
+                f"{checked:,} reads were due to show an earlier write, and all were",
             )
             return holds(checked, f"{workload.rule} {due} right.")
         else:
-            lacking = f"No read was due. {self._explain_no_read_due(is_current)}"
+            lacking = (
+                f"No read was due to show an earlier write. {self._explain_no_read_due(is_current)}"
+            )
         if not checked:
             return unchecked(lacking)
         return holds(checked, f"{workload.rule} {were_checked(checked, 'answer')}")
@@ -204,12 +208,15 @@ class AnswerTracker:
         ]
         if is_current and faults:
             are = verb(len(faults), "is", "are")
-            return f"None is due while {join_words(faults, 3)} {are} in force."
+            return f"No read is due while {join_words(faults, 3)} {are} active."
         if is_current and (down := run.too_many_down()):
-            return f"None is due while {down}."
+            return f"No read is due while {down}."
         ticks = self._conditions.patience
         other = " at another peer" if len(run.presence.running) > 1 else ""
-        return f"A read is due if it begins {ticks} calm ticks after a write was confirmed{other}."
+        return (
+            f"A read is due if it begins {ticks} fault-free ticks after a write was "
+            f"confirmed{other}."
+        )
 
     def _on_disturbance(self, event: AnyEvent) -> None:
         run = self._run

@@ -10,7 +10,7 @@ from ringscope.scenario import Scenario
 
 #: The name of the extra verdict that a run gets if it breaks an assumption.
 NAME = "assumptions"
-RULE = "The run stays within what the node assumes."
+RULE = "The run does not break the node's assumptions."
 
 
 class AssumptionWatcher(BreachTracker):
@@ -34,10 +34,13 @@ class AssumptionWatcher(BreachTracker):
         self._reported = len(self.breaches)
         breaches = self.breaches.values()
         assumed = join_words([self.assumed.describe(breach.name) for breach in breaches])
-        moments = dict.fromkeys(f"at tick {breach.tick} {breach.cause}" for breach in breaches)
+        moments = dict.fromkeys(f"at tick {breach.tick}, {breach.cause}" for breach in breaches)
         names = ",".join(filter(None, [self._allowed, *self.breaches]))
-        text = f"This run is outside what {self._name} assumes: that {assumed}. "
-        text += f"But {join_words(moments)}. To judge it all the same, write ALLOW: {names}."
+        text = f"This run breaks the assumptions of {self._name}, which assumes that {assumed}. "
+        text += (
+            f"But {join_words(moments)}. To check the run anyway, add ALLOW: {names} to the "
+            "scenario."
+        )
         return Verdict("open", text, kind="outside")
 
     def exempt_after_breach(self, verdict: Verdict, last: Verdict | None) -> Verdict:
@@ -50,7 +53,7 @@ class AssumptionWatcher(BreachTracker):
         if not (is_new and self.breaches) or verdict.kind == "workload-error":
             return verdict
         first = next(iter(self.breaches.values()))
-        text = f"{verdict.text} But the run has been outside what {self._name} assumes since tick "
+        text = f"{verdict.text} But the run broke the assumptions of {self._name} at tick "
         return verdict._replace(standing="open", text=f"{text}{first.tick}.", kind="outside")
 
     # Its name in release 0.11.

@@ -29,7 +29,7 @@ from ringscope.phrasing import join_words, peer_set, verb, were_checked
 
 
 class Convergence(QuietProperty):
-    """When faults and writes have been over for long enough, all copies of a key are equal.
+    """After enough time without faults and writes, all copies of a key are equal.
 
     If the node uses the ring, the key's replicas are compared. Otherwise we compare the running
     peers that once had the key, or that answered a request for it at once.
@@ -111,13 +111,15 @@ class Convergence(QuietProperty):
             return verdict
         self.open_until = self.context.scenario.ticks
         if (partial := next(iter(self._partial), None)) is not None:
-            text = f"Not all peers have key {partial}, and no client has asked the others for it."
+            text = (
+                f"Some peers do not have key {partial}, and no client has asked those peers for it."
+            )
             return unchecked(text)
         if not self._values:
             return unchecked("No peer has had a key in its store yet.")
         if not (keys := len(self._equal)):
             where = " at its replicas" if self.context.scenario.capabilities.uses_ring else ""
-            return unchecked(f"No key has two copies{where} that could differ.")
+            return unchecked(f"No key has two copies{where}, so there is nothing to compare.")
         return holds(keys, f"All copies of each key are equal. {were_checked(keys, 'key')}")
 
     def cases(self, now: int) -> int:
@@ -176,7 +178,7 @@ class Convergence(QuietProperty):
     def _describe(self, key: str) -> str:
         parts = [
             f"{peer_set(peers)} {verb(len(peers))} "
-            + ("none" if value is None else f"'{shorten(value)}'")
+            + ("no value" if value is None else f"'{shorten(value)}'")
             for value, peers in self._copies(key)
         ]
         return f"The copies of key {key} differ: {join_words(parts, 4)}."

@@ -30,7 +30,7 @@ class _Crash:
 
 
 class Detection(Property):
-    """A crashed peer is gone from one list, and from all, within the stated times.
+    """A crashed peer is removed from one list, and then from all lists, within the time limits.
 
     The user's code declares two time limits. For example, some peer must remove a crashed peer from
     its member list within 10 ticks, and all peers must do so within 30. A missed limit stays a
@@ -107,9 +107,17 @@ class Detection(Property):
     def _verdict_on(self, crash: _Crash, is_missed: bool) -> Verdict:
         observer = self._observers_listing(crash)[0]
         bound = self._seconds(self._deadline(crash) - crash.tick)
-        state = f"peer {observer} still lists it" if crash.removals else "no list has dropped it"
+        state = (
+            f"peer {observer} still lists it"
+            if crash.removals
+            else "no peer has removed it from its list"
+        )
         text = f"Peer {crash.peer} crashed at tick {crash.tick}, and {state}. "
-        text += f"The bound for {'all lists' if crash.removals else 'the first one'} is {bound}."
+        text += (
+            "The time limit for "
+            f"{'removing it from all lists' if crash.removals else 'the first removal'} is "
+            f"{bound}."
+        )
         peers = observer, crash.peer
         return Verdict("violated" if is_missed else "open", text, None, "still-listed", peers)
 
@@ -118,5 +126,8 @@ class Detection(Property):
         if not (times := [pending.removals for pending in every if pending.removals]):
             return unchecked("No listed peer has crashed and stayed down.")
         first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
-        text = f"A first list dropped a crashed peer within {first}, and all within {last}."
+        text = (
+            f"Crashed peers were removed from the first list within {first}, and from all lists "
+            f"within {last}."
+        )
         return holds(len(times), f"{text} {were_checked(len(times), self.unit)}")

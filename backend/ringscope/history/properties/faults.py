@@ -39,12 +39,12 @@ def judge_faults(
         return None
     parts = [f"{_name(actions)}. {why}" for why, actions in by_reason.items()]
     if more := sum(map(len, [*by_reason.values()][_MAX_LISTED:])):
-        parts[_MAX_LISTED:] = [f"{pluralize(more, 'more fault')} never struck."]
+        parts[_MAX_LISTED:] = [f"{pluralize(more, 'more fault')} never took effect."]
     return unchecked(" ".join(parts))
 
 
 def _name(actions: Sequence[Action]) -> str:
-    never = "never struck" if isinstance(actions[0], Fault) else "never began"
+    never = "never took effect" if isinstance(actions[0], Fault) else "never began"
     return f"{join_words(actions, _MAX_LISTED)} {never}"
 
 
@@ -54,27 +54,39 @@ def _misses(
     """Yield each fault or operation that had no effect, with a sentence that gives the reason."""
     for fault in run.unstruck:
         if isinstance(fault, MessageFault):
-            yield fault, "It met no such message; check tick, kind and direction."
+            yield fault, "No message matched the fault. Check its tick, message kind and direction."
         elif isinstance(fault, StepCrash):
-            yield fault, "The peer did not get that far; check tick, kind and receivers."
+            yield (
+                fault,
+                (
+                    "The peer never reached that point. Check the fault's tick, message kind and "
+                    "receivers."
+                ),
+            )
         elif isinstance(fault, Skew):
-            yield fault, "Nothing read that clock meanwhile."
+            yield fault, "No code read that clock while the fault was active."
         else:
-            yield fault, "It met no message; check ticks, peers and probability."
+            yield fault, "The fault affected no message. Check its ticks, peers and probability."
     yield from (
         (event.action, event.reason) for event in rejected if isinstance(event.action, Fault)
     )
     causes = {incident.action for incident in run.incidents.all if incident.kind == "crashed"}
     for incident in run.incidents.faults:
         if isinstance(incident.fault, SpeedFault) and incident.ended == incident.began:
-            yield incident.fault, "It was ended in its first tick."
+            yield incident.fault, "The fault was ended in its first tick."
         elif isinstance(incident.fault, Churn) and incident.fault not in causes:
-            yield incident.fault, "There were no two live members."
+            yield incident.fault, "There were fewer than two live members."
     scenario = run.scenario
     of_course = course_timeline(scenario, seed) if scenario.has_course_schedule else []
     for action in of_course:
         if isinstance(action, Fault) and action.tick >= scenario.ticks:
-            yield action, "The course's test has that fault after the last tick; raise TICKS."
+            yield (
+                action,
+                (
+                    "In the course's test, that fault comes after the last tick of this run. "
+                    "Increase TICKS."
+                ),
+            )
     written = [*scenario.timeline, *(line for line in of_course if line.tick < scenario.ticks)]
     yield from _idle_lines(run, written)
     lines = {*scenario.timeline} if rejected else ()
@@ -97,7 +109,13 @@ def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[
     has_churn = any(isinstance(incident.fault, Churn) for incident in faults)
     for action in (line for line in written if line.tick not in cut_short):
         if isinstance(action, Heal | HealOnly) and not has_churn:
-            yield action, "No fault that it ends was in force; a crashed peer needs RESTART."
+            yield (
+                action,
+                (
+                    "No fault that this line can end was active. To bring back a crashed peer, use "
+                    "RESTART."
+                ),
+            )
         elif 0 in (getattr(action, "probability", 1), getattr(action, "chance", 1)):
-            setting = "" if action in run.scenario.timeline else "; set MSG_DROP_PROB"
+            setting = "" if action in run.scenario.timeline else ". Set MSG_DROP_PROB"
             yield action, f"Its probability is 0{setting}."

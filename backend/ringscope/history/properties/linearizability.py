@@ -58,7 +58,9 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
     reason: str = ""
 
 
-_LINEARIZABLE = "A single copy could have given all these results, one operation after the other."
+_LINEARIZABLE = (
+    "A single copy could have given all these results by running the operations one at a time."
+)
 
 
 # --- histories ------------------------------------------------------------------------------------
@@ -252,7 +254,9 @@ def smallest_contradiction(calls: tuple[Call, ...], failed: Call, tick: int) -> 
                 return found
     few = sorted(_shrink_calls(calls), key=lambda call: call.ended or 0)
     return Contradiction(
-        tuple(few), f"No order explains that {phrasing.join_words([*map(_describe, few)])}."
+        tuple(few),
+        "No order of the operations can explain these results: "
+        f"{phrasing.join_words([*map(_describe, few)])}.",
     )
 
 
@@ -267,12 +271,15 @@ def _find_lone_contradiction(calls: Sequence[Call], call: Call) -> Contradiction
         return None
     result = phrasing.capitalize(_describe(call))
     if required.value is None:
-        return Contradiction((call,), f"{result}, though no client had created the key.")
+        return Contradiction((call,), f"{result}, although no client had created the key.")
     for other in calls:
         if other.outcome == "failure" and required.made_by(replace(other, outcome=None)):
-            text = f"{result}, though the {other.kind} that wrote it failed at {other.ended}."
+            text = (
+                f"{result}, although the {other.kind} that wrote this value failed at tick "
+                f"{other.ended}."
+            )
             return Contradiction((other, call), text)
-    return Contradiction((call,), f"{result}, though no client had written that.")
+    return Contradiction((call,), f"{result}, although no client had written this value.")
 
 
 def _find_pair_contradiction(calls: Sequence[Call], call: Call) -> Contradiction | None:
@@ -284,12 +291,12 @@ def _find_pair_contradiction(calls: Sequence[Call], call: Call) -> Contradiction
             required = _before(then)
             since = ""
             if not required.exists:
-                since = " and no client deleted the key since"
+                since = " and no client deleted the key after that"
             elif required.value is None:
-                since = " and no client created the key since"
+                since = " and no client created the key after that"
             elif first.observes:
-                since = f" and no client wrote '{required.value}' since"
-            text = f"{phrasing.capitalize(_describe(then))}, though {_describe(first)}{since}."
+                since = f" and no client wrote '{required.value}' after that"
+            text = f"{phrasing.capitalize(_describe(then))}, although {_describe(first)}{since}."
             return Contradiction((first, then), text)
     return None
 
@@ -340,7 +347,7 @@ def _shrink_calls(calls: Sequence[Call]) -> list[Call]:
 
 def _describe(call: Call) -> str:
     """Return a clause about the result of a call, such as "peer 2 read 'a' at 40"."""
-    rule, client, when = call.rule, f"peer {call.client}", f"at {call.ended}"
+    rule, client, when = call.rule, f"peer {call.client}", f"at tick {call.ended}"
     if call.returns:
         return f"{client} read '{call.value}' {when}"
     if call.outcome == "failure":

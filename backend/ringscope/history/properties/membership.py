@@ -49,7 +49,7 @@ class _ListProperty(LivenessProperty):
 
 
 class Completeness(_ListProperty):
-    """Running peers form one group, in which each lists all others and no other peer."""
+    """The running peers form one group, and each peer lists exactly the other running peers."""
 
     def judge(self, now: int) -> Verdict:
         fix = self.context.scenario.capabilities.flawed_claims.get(self.name)
@@ -60,11 +60,11 @@ class Completeness(_ListProperty):
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         if count > 1:
-            lists = f"lists the other {count - 1} and no other peer"
+            lists = f"lists the other {count - 1}, and no other peer"
             return holds(count, f"Each of the {count} live members {lists}.")
         if count and self.context.presence.down:
             return holds(1, "The only live member lists no other peer.")
-        return unchecked("There is only one peer." if count else "There is no member.")
+        return unchecked("There is only one peer." if count else "The group has no members.")
 
     def _compare(self, rings: RingViews) -> Verdict | None:
         pairs = zip(rings.members, rings.numbers, strict=True)
@@ -106,7 +106,9 @@ class Agreement(_ListProperty):
     def judge_sound(self) -> Verdict:
         count = len(self.context.membership.rings().members)
         if count < 2:
-            return unchecked(f"There are no two live members whose {self._noun}s could differ.")
+            return unchecked(
+                f"There are fewer than two live members, so there are no {self._noun}s to compare."
+            )
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         return holds(count, f"All {count} live members have the same {self._noun}.")
@@ -125,8 +127,8 @@ class Agreement(_ListProperty):
         size, other_size = (int(np.count_nonzero(listed[peer])) + 1 for peer in pair)
         text = (
             f"There are {len(different)} different {self._noun}s among {len(members)} live "
-            f"members: that of peer {pair[0] + 1} has {size} members, "
-            f"that of peer {pair[1] + 1} has {other_size}."
+            f"members. Peer {pair[0] + 1}'s {self._noun} has {size} members, and peer "
+            f"{pair[1] + 1}'s has {other_size}."
         )
         return Verdict("open", text, None, "different-lists", (int(pair[0]) + 1, int(pair[1]) + 1))
 
@@ -166,10 +168,15 @@ class Accuracy(Property):
             return self._violation
         self._lists = max(self._lists, len(self.context.membership.rings().members))
         if not self._has_entries or self._lists < 2:
-            return unchecked("No live member has listed another one, so none could be removed.")
+            return unchecked(
+                "No live member has listed another member, so no member could be removed."
+            )
         if self.context.lists_are_idle and not self._has_removals:
             return unchecked(IDLE)
-        return holds(self._lists, f"No live member was ever removed from the {self._lists} lists.")
+        return holds(
+            self._lists,
+            f"No live member was ever removed from any of the {self._lists} member lists.",
+        )
 
     def cases(self, now: int) -> int:
         return max(self._lists, len(self.context.membership.rings().members))
@@ -184,7 +191,10 @@ class Accuracy(Property):
         ]
         if pairs:
             observer, member = pairs[0]
-            text = f"Peer {observer} removed peer {member} at tick {event.tick} though it is alive"
+            text = (
+                f"Peer {observer} removed peer {member} at tick {event.tick}, although peer "
+                f"{member} was alive"
+            )
             more = f" There were {len(pairs)} such removals in that tick." if len(pairs) > 1 else ""
             why = self._reason(observer, member, event.tick)
             self._violation = Verdict(
@@ -198,6 +208,6 @@ class Accuracy(Property):
             if isinstance(incident.action, NetworkFault) and all(
                 incident.action.can_explain(CUT, *link, tick, incident.live) for link in links
             ):
-                return ": they were cut off from each other"
+                return ". The two peers were cut off from each other"
         faults = " and ".join(incident.action.text for incident in active if incident.action)
-        return f", while {faults} was active" if faults else ""
+        return f". At that time, {faults} was active" if faults else ""

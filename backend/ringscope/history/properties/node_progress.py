@@ -89,7 +89,7 @@ class _Refusals:
 
 
 class Progress(CalmProperty):
-    """When faults have been over for long enough, clients get answers."""
+    """After enough time without faults, clients get answers."""
 
     events = (OperationStarted, OperationEnded, OperationAnsweredLate, *DISTURBANCES)
     unit, needs_sense = "operation", True
@@ -172,12 +172,17 @@ class Progress(CalmProperty):
         pending = [*self._pending.values()] if now == last else []
         if op := next(filterfalse(self._has_to_wait, timed_out), None):
             if self._logged.get(op.transaction) == "unclear":
-                text = f"Whether the {_name(op)} got the right result cannot be told from the log."
+                text = f"The log does not show whether the {_name(op)} got the right result."
                 return _verdict_about(op, "open", "timeout", text)
-            text = f"The {self._describe_end(op)}, and none on this key has been answered since."
+            text = (
+                f"The {self._describe_end(op)}, and no operation on this key has been answered "
+                "since then."
+            )
             return _verdict_about(op, "open", "timeout", f"{text} {self._describe_when_due()}")
         if op := next(filterfalse(self._has_to_wait, pending), None):
-            return _verdict_about(op, "open", "waiting-client", f"The {_name(op)} still waits.")
+            return _verdict_about(
+                op, "open", "waiting-client", f"The {_name(op)} is still waiting for an answer."
+            )
         for (scope, kind), silence in self._silences.items():
             if scope == "kind":
                 ending = self._describe_end(silence.overdue[0])
@@ -185,16 +190,16 @@ class Progress(CalmProperty):
                 return _verdict_about(silence.overdue[0], "open", "timeout", text)
         if self._last_answer < self.calm_since():
             since = f" since tick {self.calm_since()}" if self._last_answer >= 0 else " yet"
-            text = f"No client has got an answer{since}. {self._describe_when_due()}"
+            text = f"No client has received an answer{since}. {self._describe_when_due()}"
             return unchecked(text)
         if not self._has_succeeded:
             return unchecked("Every answer so far was a refusal.")
         if self.context.answers_are_empty:
-            return unchecked(f"Clients have got answers, but {EMPTY_ANSWERS}.")
-        text = "Clients have got answers since the last change of faults or peers"
-        text = f"{text}, and {self._answers:,} in all."
+            return unchecked(f"Clients have received answers, but {EMPTY_ANSWERS}.")
+        text = "Clients have received answers since the last change of faults or peers"
+        text = f"{text}. In total, they have received {self._answers:,}."
         for op in islice(chain(*self._unanswered.values(), pending), 1):
-            text += f" The {_name(op)} is not due, since it has to wait."
+            text += f" The {_name(op)} has a valid reason to wait, so its answer is not due."
         return holds(self._answers, text)
 
     def cases(self, now: int) -> int:
@@ -206,7 +211,10 @@ class Progress(CalmProperty):
 
     def _describe_when_due(self) -> str:
         due = self.calm_since() + self.patience
-        return self.why_not_due() or f"Answers are due for operations from tick {due} on."
+        return (
+            self.why_not_due()
+            or f"Operations that begin at tick {due} or later must get an answer."
+        )
 
     def _got_answer(self, now: int, op: OperationStarted) -> None:
         self._last_answer = now
@@ -251,8 +259,8 @@ class Progress(CalmProperty):
         if refusals.peers and refusals.peers >= self.context.presence.running and not self._final:
             text = (
                 f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
-                "Every running peer has refused such a write since the last change of faults or "
-                f"peers, at tick {self.calm_since()}."
+                "Every running peer has refused a write to an unused key since tick "
+                f"{self.calm_since()}, when faults or peers last changed."
             )
             self._final = _verdict_about(write, "violated", "wrong-answer", text)
 
@@ -303,7 +311,10 @@ class Progress(CalmProperty):
             else:
                 self.open_until = min(self.open_until, deadline - 1)
                 ending = self._describe_end(op)
-                text = f"The {ending}, though the model could grant it from tick {since}."
+                text = (
+                    f"The {ending}, although the workload's model could have granted it from tick "
+                    f"{since} on."
+                )
                 verdict = verdict or _verdict_about(op, "open", "timeout", text).with_deadline(
                     now, deadline
                 )
@@ -327,8 +338,9 @@ class Progress(CalmProperty):
             return
         if self._waiters[op.key].could_be_granted(op.transaction, since, now):
             text = (
-                f"The {_name(op)} has waited from tick {op.tick} to {now}, though the model "
-                f"could grant it in each tick from {since} on, and no fault was in the way."
+                f"The {_name(op)} has waited from tick {op.tick} to {now}. But the workload's "
+                f"model could have granted it in every tick from {since} on, and no fault "
+                "prevented that."
             )
             self._unserved = _verdict_about(op, "violated", "waiting-client", text)
 
@@ -363,14 +375,14 @@ class Progress(CalmProperty):
             "kind": op.kind,
         }[group[0]]
         timeout = self.context.scenario.operation_timeout
-        had = "" if op.transaction in self._logged else f" and OPERATION_TIMEOUT is {timeout}"
+        had = "" if op.transaction in self._logged else f", and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._describe_end(op)} at tick {now}, though it began "
+            f"The {self._describe_end(op)} at tick {now}, although it began "
             f"{pluralize(op.tick - calm, 'tick')} after the last change of faults or peers{had}. "
         )
         if self._last_answer < 0:
             return _verdict_about(
-                op, "violated", "never-answered", f"{text}No client had ever got an answer."
+                op, "violated", "never-answered", f"{text}No client had ever received an answer."
             )
         since = f" since tick {self._answered[group]}" if group in self._answered else ""
         return _verdict_about(

@@ -28,8 +28,8 @@ from ringscope.phrasing import quoted, verb, were_checked
 
 #: The advice for a plain `eventually` condition that becomes false again without a fault.
 FORMS_ADVICE = (
-    "If it has to stay true, name the method eventually_always. If it may come and go, name it "
-    "always_eventually."
+    "If the condition must stay true, name the method eventually_always. If it may switch between "
+    "true and false, name the method always_eventually."
 )
 
 
@@ -85,7 +85,7 @@ class Code(_EachTick):
 
 
 class Invariant(_EachTick):
-    """What the author of a node states about all nodes is true after every tick.
+    """The invariants in the node's code are true after every tick.
 
     This checks the invariants in the user's code, such as "at most one peer is leader".
     """
@@ -134,13 +134,13 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
         for forms in (("was", "were"), ("it reads", "they read"), ("it says", "they say"))
     )
     return (
-        f"{quoted(claims)} {were} never at stake{where}: nothing that {they_read} of a peer has "
-        f"changed. That is as it should be only if {they_say} that something never happens."
+        f"{quoted(claims)} {were} never exercised{where}: the peers' values that {they_read} "
+        f"never changed. This is fine only if {they_say} that something never happens."
     )
 
 
 class Eventually(QuietProperty):
-    """What the author of a node expects becomes true when faults and operations are over.
+    """The node's liveness conditions become true after faults and operations have ended.
 
     This checks the user's liveness conditions, such as "a leader is elected". Each must become true
     by a deadline. Its form decides what happens if it becomes false again after that:
@@ -215,7 +215,7 @@ class Eventually(QuietProperty):
             self._violations[change.number] = verdict
         elif all(map(self._is_allowed_relapse, self._false.values())):
             self.looks_again = True  # Check again at the deadline.
-            text = f"{_sentences(self._claims)} That has been true again and again."
+            text = f"{_sentences(self._claims)} This has become true repeatedly."
             return holds(len(self._claims), text)
         return verdict
 
@@ -244,8 +244,8 @@ class Eventually(QuietProperty):
         claim = self._claims[change.number].removesuffix(".")
         error = f" ({change.error})" if change.error else ""
         return (
-            f"“{claim}” became false again at tick {change.tick}{error}, without a fault or an "
-            f"operation since tick {max(self.calm_since(), self.last_operation)}."
+            f"“{claim}” became false again at tick {change.tick}{error}, although there has been "
+            f"no fault or operation since tick {max(self.calm_since(), self.last_operation)}."
         )
 
     def cases(self, now: int) -> int:

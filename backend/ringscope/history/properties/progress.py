@@ -40,7 +40,7 @@ _MAX_RELAY_GROUP_SIZE = 50
 
 
 class Progress(Property):
-    """An operation whose quorum can be reached gets an answer in time.
+    """An operation gets an answer in time if a quorum of its replicas can be reached.
 
     An operation is allowed to time out in these cases:
 
@@ -155,14 +155,15 @@ class Progress(Property):
         return self._answers + self._timeouts
 
     def _judge_sound(self) -> Verdict:
-        excused = f"{self._timeouts:,} timed out, with a reason"
+        excused = f"{self._timeouts:,} timed out for a valid reason"
         if not self._answers:
             return unchecked(
-                f"No operation has got an answer{f'; {excused}' if self._timeouts else ''}."
+                "No operation has received an "
+                f"answer{f', and {excused}' if self._timeouts else ''}."
             )
         answered = f"{self._answers:,} {phrasing.verb(self._answers, 'was', 'were')} answered"
         counts = f"{answered}, and {excused}" if self._timeouts else answered
-        return holds(self._answers, f"No operation has timed out without a reason. {counts}.")
+        return holds(self._answers, f"No operation has timed out without a valid reason. {counts}.")
 
     def _with_needed_timeout(self, verdict: Verdict) -> Verdict:
         if not (advice := self._short.advice):
@@ -183,9 +184,9 @@ class Progress(Property):
     def _describe(self, operation: OperationStarted, now: int) -> str:
         return (
             f"The {operation.kind} of key {operation.key} (operation {operation.transaction}) "
-            f"timed out at tick {now}, though peer {operation.coordinator} could reach a quorum "
-            f"({phrasing.peer_list(self._reachable(operation), 6)}) and no writer of the key "
-            "was served meanwhile."
+            f"timed out at tick {now}. But peer {operation.coordinator} could reach a quorum "
+            f"({phrasing.peer_list(self._reachable(operation), 6)}), and no other write to the "
+            "key was answered during that time."
         )
 
     def _may_time_out(self, operation: OperationStarted, now: int) -> bool:

@@ -109,9 +109,9 @@ class Verdict(NamedTuple):
         A sentence about the deadline is appended to its text.
         """
         if now <= deadline:
-            text = f"{self.text} Recovery has time until tick {deadline}."
+            text = f"{self.text} The peers have until tick {deadline} to recover."
             return self._replace(standing="open", text=text, deadline=deadline)
-        text = f"{self.text} Recovery had time until tick {deadline}."
+        text = f"{self.text} The peers had to recover by tick {deadline}."
         return self._replace(standing="violated", text=text)
 
 
@@ -143,7 +143,7 @@ def unchecked(text: str) -> Verdict:
 #: The reason why a property is unchecked while the user's code has done nothing.
 IDLE = "No peer has sent a message, answered a client or changed a variable since its start."
 #: The reason why a property is unchecked while `answers_are_empty` is true.
-EMPTY_ANSWERS = "no right answer has shown anything that a client wrote"
+EMPTY_ANSWERS = "no correct answer contained data that a client had written"
 
 
 class RecoveryLimits(NamedTuple):
@@ -241,7 +241,7 @@ class Disturbances:
         text = f"{phrasing.peer_list(down, 6)} {phrasing.verb(len(down), 'is', 'are')} down"
         if recovery.tolerates or not presence.up:
             return text
-        return f"{text}, unless the class sets tolerates = {len(down)}"
+        return f"{text}, unless the node's class sets tolerates = {len(down)}"
 
 
 class PropertyContext(Disturbances):

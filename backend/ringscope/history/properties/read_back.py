@@ -130,8 +130,8 @@ class Durability(store.Durability, CalmProperty):
         if key.lacking >= {*self.context.presence.up} and not self._writes.has_unread_disks:
             text = (
                 f"The write to key {event.key} that was acknowledged at tick {newest.ended} is "
-                "lost: every running peer has answered a read without it, although there has been "
-                f"no fault since tick {self.calm_since()}."
+                "lost. Every running peer has answered a read without this write, although there "
+                f"has been no fault since tick {self.calm_since()}."
             )
             self._lost = self._lost or Verdict(
                 "violated", text, event.key, "wrong-answer", (event.coordinator,), event.transaction
@@ -139,7 +139,7 @@ class Durability(store.Durability, CalmProperty):
 
 
 class Convergence(convergence.Convergence):
-    """When faults and writes have been over for long enough, all copies of a key are equal.
+    """After enough time without faults and writes, all copies of a key are equal.
 
     If the node has never put a key into its `store`, the answers to reads are compared instead.
     """

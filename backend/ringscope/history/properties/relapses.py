@@ -38,7 +38,7 @@ def describe_relapse(now: int, since: int) -> str:
     `since` is the tick of the last fault or other possible cause.
     """
     return (
-        f"This went wrong again at tick {now}, although there has been no fault or other cause "
+        f"This problem came back at tick {now}, although there has been no fault or other cause "
         f"since tick {since}."
     )
 
@@ -129,7 +129,7 @@ class _StaysTrue(LivenessProperty):
         self._subject = subject
         if fault := self._find_blocking_fault(problem):
             self.open_until = self.context.scenario.ticks
-            text = f"{problem.text} That is not due while {fault.action} is active."
+            text = f"{problem.text} The property is not due while {fault.action} is active."
             return problem._replace(text=text)
         if self._is_relapse(now, problem):
             text = f"{problem.text} {describe_relapse(now, self.quiet_since(problem))}"
@@ -188,7 +188,7 @@ class _ListsStayTrue(_StaysTrue):
 
 
 class Completeness(membership.Completeness, _ListsStayTrue):
-    """Running peers form one group, in which each lists all others and no other peer."""
+    """The running peers form one group, and each peer lists exactly the other running peers."""
 
 
 class Agreement(membership.Agreement, _ListsStayTrue):
@@ -196,7 +196,7 @@ class Agreement(membership.Agreement, _ListsStayTrue):
 
 
 class Replicas(store.Replicas, _StaysTrue):
-    """Every key has its newest version at exactly its replica set."""
+    """The newest version of each key is stored on all its replicas, and on no other peer."""
 
     events = (OperationStarted, MembersRemoved, *store.Replicas.events)
 

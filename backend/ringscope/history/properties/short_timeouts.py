@@ -72,10 +72,11 @@ class ShortTimeouts:
         if self.needed is None:
             return ""
         timeout = self._context.scenario.operation_timeout
-        more = ", and leave more time between the writes of a key" if self._has_rivals else ""
+        more = ", and leave more time between writes to the same key" if self._has_rivals else ""
         return (
-            f"The rounds of {pluralize(self._count, 'operation')} can take {self.needed} ticks, "
-            f"but had only {timeout}; write OPERATION_TIMEOUT: {self.needed}{more}."
+            f"{pluralize(self._count, 'operation')} can need {self.needed} ticks to exchange all "
+            f"messages, but the timeout is only {timeout}. Set OPERATION_TIMEOUT: "
+            f"{self.needed}{more}."
         )
 
     def _decide(self, operation: OperationStarted, now: int) -> int | None:

@@ -43,8 +43,8 @@ class _CallRules(dict[str, CallRule]):
     def __missing__(self, kind: str) -> CallRule:
         if (found := STORE_MODEL.operations.get(kind)) is None:
             raise ValueError(
-                f"the checker of linearizability does not know the operation {kind!r}; "
-                "add it to Store in workloads/shipped.py"
+                f"the linearizability checker does not know the operation {kind!r}; add it to "
+                "Store in workloads/shipped.py"
             )
         if kind not in _PLAIN_KINDS:
             return CallRule(exists=True, reads=found.reads)

@@ -37,7 +37,7 @@ _PLACEMENT_EVENTS: tuple[type[Any], ...] = (CopyStored, CopyDropped, MembersJoin
 
 
 class Replicas(LivenessProperty):
-    """Every key has its newest version at exactly its replica set."""
+    """The newest version of each key is stored on all its replicas, and on no other peer."""
 
     events = (OperationEnded, *_PLACEMENT_EVENTS)
     unit = "key"
@@ -70,8 +70,8 @@ class Replicas(LivenessProperty):
         if not copies.stored() and (copies.lost() or not keys):
             return unchecked("No running peer has a key.")
         if not (keys and self.context.membership.rings().members):
-            return unchecked("There is no member, so no key has a replica set.")
-        text = "Every key has its newest version at exactly its replica set."
+            return unchecked("The group has no members, so no key has a replica set.")
+        text = "The newest version of each key is stored on all its replicas, and on no other peer."
         return holds(keys, f"{text} {phrasing.were_checked(keys, 'key')}")
 
     def find_problem(self, now: int) -> Verdict | None:
@@ -156,10 +156,12 @@ class Durability(Property):
             return self._judge_on_disks(next(iter(writes.on_disks.values())))
         if early := writes.unstored:
             write = f"A write to key {early.key} was acknowledged at tick {early.tick}"
-            return unchecked(f"{write}, when no peer had it in its store, so it may be lost.")
+            return unchecked(
+                f"{write}, but no peer had it in its store at that time, so it may be lost."
+            )
         if not writes.count:
             return unchecked("No write has been stored and acknowledged.")
-        text = "A running peer has every acknowledged write."
+        text = "Each acknowledged write is stored on a running peer."
         return holds(writes.count, f"{text} {phrasing.were_checked(writes.count, 'write')}")
 
     def cases(self, now: int) -> int:
@@ -168,7 +170,7 @@ class Durability(Property):
     def _judge_lost(self, lost: MissingWrite) -> Verdict:
         keys = len(self._writes.lost)
         text = f"The {_name(lost)} is lost: no peer has had it since tick {lost.gone}."
-        more = f" {keys} keys lost one." if keys > 1 else ""
+        more = f" In total, {keys} keys have lost a write." if keys > 1 else ""
         return Verdict("violated", f"{text}{more}", lost.key, "lost-write")
 
     def _judge_in_doubt(self, missing: MissingWrite) -> Verdict:
@@ -177,7 +179,10 @@ class Durability(Property):
             hope = "a peer may have it elsewhere, such as in a log"
         elif self._writes.next_loss == inf:
             hope += " when the faults are over"
-        text = f"The {_name(missing)} has been in no store since tick {missing.gone}, but {hope}."
+        text = (
+            f"The {_name(missing)} has not been in any peer's store since tick {missing.gone}, "
+            f"but {hope}."
+        )
         return Verdict("open", text, missing.key, "missing-write")
 
     def _judge_on_disks(self, missing: MissingWrite) -> Verdict:
@@ -186,7 +191,7 @@ class Durability(Property):
         disks = phrasing.verb(len(peers), "disk", "disks")
         owners = phrasing.peer_list(peers, _MAX_LISTED)
         brief = f"Only the {disks} of crashed {owners} can bring back the "
-        brief += f"{_name(missing)}{f' ({keys} keys lack one)' if keys > 1 else ''}."
+        brief += f"{_name(missing)}{f' ({keys} keys are missing a write)' if keys > 1 else ''}."
         whom = phrasing.verb(len(peers), "that peer", "one of them")
         advice = f"Restart {whom} with its disk ({self.cures[0].line})."
         text = f"{brief} {advice}"
@@ -205,8 +210,8 @@ def describe_quorum_gap(scenario: Scenario) -> str:
     if read + write > replicas and 2 * write > replicas:
         return ""
     return (
-        "Quorums overlap only if R + W > N and 2 W > N, "
-        f"but R = {read}, W = {write} and N = {replicas}."
+        "Quorums are sure to overlap only if R + W > N and 2 W > N. Here the read quorum is R = "
+        f"{read}, the write quorum is W = {write}, and the number of replicas is N = {replicas}."
     )
 
 
@@ -217,12 +222,12 @@ def consistent(checked: int, text: str) -> Verdict:
     untested. Otherwise it holds, with `text` as the reason.
     """
     if not checked:
-        return unchecked("No client has got an answer about a key that was written before.")
+        return unchecked("No client has received an answer about a key that was written before.")
     return holds(checked, f"{text} {phrasing.were_checked(checked, 'answer')}")
 
 
 class Consistency(Property):
-    """Operations on a key end as if executed one by one on a single copy.
+    """Operations on a key give the same results as if they ran one at a time on a single copy.
 
     The check uses the results that clients got, not the stored copies (see `linearizability`). No
     store can guarantee this if both sides of a partition accept writes, or if quorums do not
@@ -316,4 +321,4 @@ class Consistency(Property):
         if not faults:
             return ""
         were = phrasing.verb(len(faults), "was", "were")
-        return f" {phrasing.join_words(faults, _MAX_LISTED)} {were} active meanwhile."
+        return f" {phrasing.join_words(faults, _MAX_LISTED)} {were} active during that time."

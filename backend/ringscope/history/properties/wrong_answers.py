@@ -41,8 +41,8 @@ class WrongAnswer(NamedTuple):
             return self.reason[0].lower() + self.reason[1:]
         clauses = [self._describe_other(other, quote) for other in self.others]
         if not self.call.rule.exists and self.call.outcome == "success":
-            return f"the key existed, as {join_words(clauses)}."
-        never = "written that" if self.call.returns else "created the key"
+            return f"the key existed, because {join_words(clauses)}."
+        never = "written that value" if self.call.returns else "created the key"
         return f"{join_words(clauses) or f'no client had {never}'}."
 
     def _describe_other(self, other: Call, quote: str) -> str:
