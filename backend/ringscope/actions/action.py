@@ -81,7 +81,9 @@ class FrozenValue:
             raise TypeError(f"{type(self).__name__} takes {', '.join(names)}")
 
     def __setattr__(self, name: str, value: object) -> None:
-        raise AttributeError(f"{type(self).__name__} cannot be changed; make another one")
+        raise AttributeError(
+            f"{type(self).__name__} cannot be changed; create a new object instead"
+        )
 
     def __eq__(self, other: object) -> bool:
         return type(self) is type(other) and vars(self) == vars(other)
@@ -212,7 +214,7 @@ def _field(cls: type[Action], name: str, hint: Any) -> Parameter:
     extras = list(_extras(hint))
     kind = next((extra for extra in extras if isinstance(extra, ParamType)), None)
     if kind is None:
-        raise TypeError(f"{cls.__name__}.{name} needs a kind of value, as in actions.param_types")
+        raise TypeError(f"{cls.__name__}.{name} needs a parameter type from actions.param_types")
     meaning = next((extra for extra in extras if isinstance(extra, str)), kind.meaning)
     keyword = kind.keyword_for(name)
     return Parameter(name, kind, cls._defaults.get(name, _REQUIRED), keyword, meaning)

@@ -187,7 +187,8 @@ class LineParser:
                 )
         if len(word.text) > MAX_TEXT:
             raise ScenarioError(
-                f"{what} of {self.verb} has {len(word.text)} characters; {MAX_TEXT} is the most"
+                f"{what} of {self.verb} has {len(word.text)} characters, but at most {MAX_TEXT} "
+                "are allowed"
             )
         return word.text
 
@@ -195,7 +196,7 @@ class LineParser:
         """Raise `ScenarioError` if any words are left on the line."""
         if self.words:
             raise ScenarioError(
-                f"{self.verb} is complete before {shown(self.words[0].text)}; "
+                f"{self.verb} has unexpected extra text, starting at {shown(self.words[0].text)}; "
                 f"write {self._usage_of(self.verb)}"
             )
 
@@ -208,8 +209,8 @@ def tokenize(line: str) -> list[Token]:
         found = _WORD.match(text, position)
         if found is None:
             raise ScenarioError(
-                f"a double quote is not closed or stands inside a word in {text[:80]!r}; "
-                'write keys and values with blanks as "my key"'
+                f"a double quote in {text[:80]!r} is not closed or is inside a word; if a key or "
+                'value contains spaces, put all of it in quotes, as in "my key"'
             )
         comment, quoted, bare = found.groups()
         if comment is not None:

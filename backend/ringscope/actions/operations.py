@@ -41,7 +41,10 @@ class ClientOperation(Action):
 
     key: Key
     value: Text | None = None
-    via: Annotated[Via | None, "Whom the client asks; without it, a random live member."] = None
+    via: Annotated[
+        Via | None,
+        "The peer that receives the client's request. The default is a random live member.",
+    ] = None
 
     #: Whether the key must exist. If False, the key must be absent.
     needs_key: ClassVar[bool] = True
@@ -82,7 +85,7 @@ class ClientOperation(Action):
             return
         cls.kind = cls.verb().lower()
         if cls.kind not in get_args(OperationKind) or " " in cls.kind:
-            raise TypeError(f"{cls.__name__} needs a name of one word that is in OperationKind")
+            raise TypeError(f"{cls.__name__} needs a one-word name that is listed in OperationKind")
         cls.stores = cls.writes and not cls.deletes
         cls.compares = cls.compares or "allows" in vars(cls)
         cls.is_exclusive = cls.writes and (cls.compares or not cls.is_blind)
@@ -143,7 +146,7 @@ class Read(ClientOperation):
 
 
 class Update(ClientOperation):
-    """A client gives a key another value."""
+    """A client changes the value of a key."""
 
     is_blind = True
     phrase, participle = "change {key} to {value}", "updated"

@@ -142,7 +142,7 @@ class PeerType(ParamType):
 
 
 class SenderType(PeerType):
-    word, meaning = "FROM", "The peer that sends."
+    word, meaning = "FROM", "The peer that sends the message."
 
     def __init__(self) -> None:
         super().__init__(keyword=True)
@@ -175,13 +175,13 @@ class ProbabilityType(ParamType):
 
 class ChanceType(ProbabilityType):
     keyword = True
-    meaning = "Each message with this probability; without it, all."
+    meaning = "The probability that a message is affected. By default, all messages are affected."
 
 
 class TicksType(ParamType):
     input_kind, example, expected, keyword = "ticks", "4", "a number of ticks", True
     label = "{name} (ticks)"
-    meaning = "So many ticks."
+    meaning = "The number of ticks."
 
     def __init__(self, least: int = 1) -> None:
         self.least = least
@@ -197,7 +197,7 @@ class OffsetType(ParamType):
     input_kind, example, expected, keyword = (
         "offset",
         "-20",
-        "a number of ticks, negative if behind",
+        "a number of ticks (negative if the clock is behind)",
         True,
     )
     label = "{name} (ticks)"
@@ -220,11 +220,13 @@ class OffsetType(ParamType):
 class UntilType(ParamType):
     input_kind, example, expected, keyword = "until", "200", "a tick", True
     label = "Until tick"
-    meaning = "First tick in which it is over; without it, to the end."
+    meaning = (
+        "The first tick in which the fault is over. By default, it lasts to the end of the run."
+    )
 
     def parse(self, line: LineParser) -> int:
         word = line.take_token("a tick after UNTIL").text
-        later = f"an UNTIL later than its own tick {line.tick}"
+        later = f"an UNTIL tick that is later than its start at tick {line.tick}"
         until = line.read(word, later, read_whole, line.tick + 1)
         if line.ticks is not None and until > line.ticks:
             raise line.error(f"an UNTIL of at most {line.ticks}, the end of the run", word)
@@ -235,7 +237,7 @@ class SpanType(ParamType):
     input_kind, example, expected = (
         "range",
         "1-4",
-        f"ticks from 1 to {MAX_TICKS} or a range of them",
+        f"a number of ticks from 1 to {MAX_TICKS}, or a range such as 1-4",
     )
     label = "Ticks longer"
 
@@ -264,7 +266,9 @@ class LatenessType(SpanType):
 
 class OrdinalType(ParamType):
     input_kind, example, expected, keyword = "count", "2", "the number of a message", True
-    meaning = "Which of these messages, counted from this tick on; without it, the first."
+    meaning = (
+        "Which matching message is affected, counted from this tick. The default is the first."
+    )
 
     def parse(self, line: LineParser) -> int:
         return line.take_int(1, MAX_TICKS, self.expected)
@@ -381,8 +385,8 @@ class LinksType(ParamType):
     words: ClassVar[Mapping[str, str]] = {
         "FROM": "Links in one direction: from these peers.",
         "TO": "Links in one direction: to these peers.",
-        "BETWEEN": "Links in both directions: one side.",
-        "AND": "Links in both directions: the other side.",
+        "BETWEEN": "Links in both directions: the peers on one side.",
+        "AND": "Links in both directions: the peers on the other side.",
         "ALL": "All peers.",
         "OTHERS": "All peers that are not on the other side.",
     }
@@ -416,20 +420,20 @@ class LinksType(ParamType):
     ) -> None:
         if here == there == "OTHERS":
             raise ScenarioError(
-                f"{line.verb} has OTHERS on both sides; name peers on one of them, as in "
-                "FROM 1 TO OTHERS"
+                f"{line.verb} has OTHERS on both sides; specify peers on one side, as in FROM 1 "
+                "TO OTHERS"
             )
         if "OTHERS" in (here, there):
             named = there if here == "OTHERS" else here
             if named == "ALL" or len(named) == line.peers:
                 raise ScenarioError(
-                    f"{line.verb} names all peers on one side, so OTHERS is empty; "
-                    "write ALL on both sides or name fewer peers"
+                    f"{line.verb} has all peers on one side, so OTHERS is empty; write ALL on "
+                    "both sides, or list fewer peers"
                 )
         if here == there and len(here) == 1:
             raise ScenarioError(
-                f"{line.verb} has peer {here[0]} on both sides, and no peer has a link to itself; "
-                "name another peer on one of them"
+                f"{line.verb} has peer {here[0]} on both sides, but a peer has no link to itself; "
+                "use a different peer on one side"
             )
 
     def describe(self, value: LinkSet | None) -> str:
@@ -458,8 +462,13 @@ class LinksType(ParamType):
 
 
 class ReceiversType(ParamType):
-    input_kind, example, expected, keyword = "receivers", "1,2", "the peers that are told", True
-    meaning = "The peers that are told before the crash."
+    input_kind, example, expected, keyword = (
+        "receivers",
+        "1,2",
+        "the peers that receive the message",
+        True,
+    )
+    meaning = "The peers that the message is sent to before the crash."
 
     def parse(self, line: LineParser) -> tuple[int, ...]:
         expected = f"peers from 1 to {line.peers} after TO"
@@ -513,7 +522,9 @@ def parse_peers(line: LineParser, text: str, expected: str, named: set[int]) -> 
     peers: list[int] = []
     for span in line.read(text, expected, read_peers, line.peers):
         if twice := named.intersection(span):
-            raise ScenarioError(f"{line.verb} names peer {min(twice)} twice; remove one")
+            raise ScenarioError(
+                f"{line.verb} lists peer {min(twice)} twice; list each peer only once"
+            )
         named.update(span)
         peers.extend(span)
     return tuple(peers)

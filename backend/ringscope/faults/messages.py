@@ -19,8 +19,8 @@ from ringscope.faults.validation import TimelineValidator
 from ringscope.intake.values import shown, suggest
 from ringscope.phrasing import as_sentence
 
-By = Annotated[Lateness, "So many ticks later than usual, or a range of them."]
-After = Annotated[Lateness, "The copy arrives so many ticks after the original."]
+By = Annotated[Lateness, "The extra delay in ticks, as a number or a range."]
+After = Annotated[Lateness, "The number of ticks between the original message and its copy."]
 
 
 def unknown_kind(kind: str, kinds: Sequence[str] | None) -> str | None:
@@ -72,8 +72,8 @@ class MessageFault(NetworkFault):
 
 
 class DropMessage(MessageFault):
-    """The next message of this kind is lost, and no other. It stands for one unlucky packet. Watch
-    whether anybody repeats it.
+    """Only the next message of this kind is lost. It stands for a single lost packet. Watch whether
+    the message is sent again.
     """
 
     number: Ordinal = 1
@@ -81,17 +81,17 @@ class DropMessage(MessageFault):
 
     title = "Lose one message"
     deed = "dropped one message"
-    says = "the {number} '{message}'{links} is lost"
-    ended = "No further '{message}'{links} is lost."
+    says = "the {number} '{message}' message{links} is lost"
+    ended = "No further '{message}' message{links} is lost."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(fate=LOST))
 
 
 class DelayMessage(MessageFault):
-    """The next message of this kind takes some ticks longer, and no other. It stands for a packet
-    in a long queue. Watch it arrive when all have moved on: an old reply must not count for a new
-    request.
+    """Only the next message of this kind is delayed by some ticks. It stands for a packet that
+    waits in a long queue. Watch what happens when the message arrives late: an old reply must not
+    count for a new request.
     """
 
     by: By
@@ -100,16 +100,17 @@ class DelayMessage(MessageFault):
 
     title = "Delay one message"
     deed = "delayed one message"
-    says = "the {number} '{message}'{links} takes {by} longer"
-    ended = "No further '{message}'{links} takes longer."
+    says = "the {number} '{message}' message{links} takes {by} longer"
+    ended = "No further '{message}' message{links} is delayed."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(late=self.by))
 
 
 class DuplicateMessage(MessageFault):
-    """The next message of this kind arrives twice, the copy right behind it or some ticks later. It
-    stands for a needless retransmission. Watch whether it counts twice, or undoes newer work.
+    """The next message of this kind arrives twice; the copy arrives immediately or some ticks
+    later. It stands for an unnecessary retransmission. Watch whether the message counts twice, or
+    undoes newer work.
     """
 
     after: After = (0, 0)
@@ -118,17 +119,17 @@ class DuplicateMessage(MessageFault):
 
     title = "Duplicate one message"
     deed = "duplicated one message"
-    says = "the {number} '{message}'{links} arrives twice"
-    ended = "No further '{message}'{links} arrives twice."
+    says = "the {number} '{message}' message{links} arrives twice"
+    ended = "No further '{message}' message{links} arrives twice."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(copies=1, late=self.after))
 
 
 class DropMessages(MessageFault):
-    """The messages of this kind are lost, all or each by chance. It stands for a full queue of one
-    service, or packets too large for the route. Watch a protocol get stuck in one phase while its
-    heartbeats go on.
+    """Messages of this kind are lost, either all of them or each with a given
+    probability. It stands for a service whose queue is full, or packets that are too large for the
+    route. Watch how a protocol gets stuck in one phase while its heartbeats continue.
     """
 
     chance: Chance = 1.0
@@ -137,16 +138,17 @@ class DropMessages(MessageFault):
 
     title = "Lose one kind"
     deed = "dropped messages of one kind"
-    says = "{chance} of the messages '{message}'{links} are lost"
-    ended = "No more messages '{message}'{links} are lost."
+    says = "{chance} of the '{message}' messages{links} are lost"
+    ended = "No more '{message}' messages{links} are lost."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(fate=LOST))
 
 
 class DelayMessages(MessageFault):
-    """The messages of this kind take some ticks longer, all or each by chance. It stands for a
-    handler that waits for its disk. Watch all other kinds overtake them.
+    """Messages of this kind are delayed by some ticks, either all of them or each with a given
+    probability. It stands for a handler that waits for its disk. Watch how messages of all other
+    kinds overtake the delayed messages.
     """
 
     by: By
@@ -156,16 +158,17 @@ class DelayMessages(MessageFault):
 
     title = "Delay one kind"
     deed = "delayed messages of one kind"
-    says = "{chance} of the messages '{message}'{links} take {by} longer"
-    ended = "Messages '{message}'{links} take no longer than usual again."
+    says = "{chance} of the '{message}' messages{links} take {by} longer"
+    ended = "The '{message}' messages{links} are no longer delayed."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(late=self.by))
 
 
 class DuplicateMessages(MessageFault):
-    """The messages of this kind arrive twice, all or each by chance; the copy may come some ticks
-    later. It stands for a proxy that retries. Watch whether their handler is idempotent.
+    """Messages of this kind arrive twice, either all of them or each with a given probability. The
+    copy may arrive some ticks later. It stands for a proxy that retries requests. Watch whether the
+    handler is idempotent: handling a message twice should have the same effect as handling it once.
     """
 
     after: After = (0, 0)
@@ -175,8 +178,8 @@ class DuplicateMessages(MessageFault):
 
     title = "Duplicate one kind"
     deed = "duplicated messages of one kind"
-    says = "{chance} of the messages '{message}'{links} arrive twice"
-    ended = "No more messages '{message}'{links} arrive twice."
+    says = "{chance} of the '{message}' messages{links} arrive twice"
+    ended = "No more '{message}' messages{links} arrive twice."
 
     def effect(self, peers: Peers) -> Effect:
         return self._restrict(Effect(copies=1, late=self.after))

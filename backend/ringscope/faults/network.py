@@ -22,9 +22,9 @@ from ringscope.faults.validation import TimelineValidator
 
 
 class Drop(NetworkFault):
-    """Each message is lost with this probability. It stands for congestion or bad wireless; UDP
-    guarantees no more. Watch gossip cope, because heartbeats also arrive by other routes, and
-    coordinators repeat unanswered messages.
+    """Each message is lost with this probability. It stands for a congested network or a bad
+    wireless connection. UDP does not guarantee delivery either. Watch how gossip keeps working,
+    because heartbeats also arrive by other routes. Coordinators resend messages that get no answer.
     """
 
     probability: Probability
@@ -38,15 +38,15 @@ class Drop(NetworkFault):
     variants = (
         FaultVariant(
             "Loss on a link", "DROP 0.3 BETWEEN 3 AND OTHERS", "lossy-link",
-            "Messages between these peers are lost with this probability, in both directions. "
-            "It stands for one bad cable or port. Watch gossip find its way around the link, while"
-            " operations that need it time out.",
+            "Messages between these peers are lost with this probability, in both directions. It "
+            "stands for one bad cable or port. Watch how gossip uses other routes, while "
+            "operations that need this link time out.",
         ),
         FaultVariant(
             "Loss one way", "DROP 0.3 FROM 3 TO OTHERS", "one-way-loss",
-            "Messages are lost in one direction only. It stands for a full send queue, or a fibre "
-            "with one dirty strand. Watch that no peer is suspected as long as some messages get "
-            "through.",
+            "Messages are lost in one direction only. It stands for a full send queue, or a "
+            "fibre-optic cable that is dirty in one direction. Watch how no peer is suspected as "
+            "long as some messages get through.",
         ),
     )  # fmt: skip
 
@@ -68,8 +68,8 @@ class Drop(NetworkFault):
 
 class Cut(NetworkFault):
     """No message gets through in one direction; the other direction works. It stands for a firewall
-    rule or a broken route. Watch the two sides disagree: a peer that no other peer hears is removed
-    by all, but keeps listing them.
+    rule or a broken route. Watch how the two sides disagree. If a peer's messages reach nobody, all
+    other peers remove it, but it keeps them in its own member list.
     """
 
     links: Links
@@ -81,9 +81,10 @@ class Cut(NetworkFault):
     variants = (
         FaultVariant(
             "Cut link", "CUT BETWEEN 3 AND OTHERS", "cut-link",
-            "No message gets through between these peers, in either direction. It stands for a "
-            "pulled cable; with OTHERS on one side, for an isolated peer. Watch whether the two "
-            "still list each other: heartbeats travel through the rest of the group.",
+            "No message gets through between these peers, in either direction. It stands for an "
+            "unplugged cable, or for an isolated peer if one side is OTHERS. Watch whether the "
+            "two sides still list each other: heartbeats can travel through the rest of the "
+            "group.",
         ),
     )  # fmt: skip
 
@@ -115,9 +116,9 @@ class Split(NetworkFault):
 
 
 class Partition(Split):
-    """The network splits into groups that cannot reach each other; peers that are not named form
-    one more. It stands for a lost line between data centres. Watch each side continue with its own
-    ring. When they meet again, the newest versions win.
+    """The network splits into groups that cannot reach each other, and the peers that you do not
+    list form one more group. It stands for a broken connection between data centres. Watch how each
+    side continues with its own ring. When the sides reconnect, the newest versions win.
     """
 
     groups: Groups
@@ -134,9 +135,9 @@ class Partition(Split):
 
 
 class PartitionHalves(Split):
-    """The live members split into two halves, by number. It is the partition in which neither side
-    can know that it has a majority. Watch both halves accept writes: this store prefers
-    availability to consistency.
+    """The live members are split into two halves by peer number. In this partition, neither side
+    can be sure that it has a majority. Watch how both halves accept writes, because this store
+    prefers availability to consistency.
     """
 
     until: Until = None
@@ -149,9 +150,9 @@ class PartitionHalves(Split):
 
 
 class PartitionMajority(Split):
-    """The live members split, by number, into one more than half and the rest. It is the case for
-    which consensus protocols exist. Watch the minority continue too, because a quorum of this store
-    counts the replicas of a key, not the members.
+    """The live members are split by peer number into a majority (one more than half) and a
+    minority. Consensus protocols are designed for this case. Watch how the minority also keeps
+    working, because this store's quorums count the replicas of a key, not the members of the group.
     """
 
     until: Until = None
@@ -164,9 +165,9 @@ class PartitionMajority(Split):
 
 
 class PartitionBridge(Split):
-    """Two halves cannot reach each other, but one peer reaches both. It stands for a machine in two
-    networks. Watch it carry all heartbeats across, so that each half keeps listing peers that it
-    cannot reach.
+    """Two halves cannot reach each other, but one peer reaches both. It stands for a machine that
+    is connected to two networks. Watch how this peer passes heartbeats between the halves, so each
+    half keeps listing peers that it cannot reach.
     """
 
     until: Until = None
@@ -180,9 +181,9 @@ class PartitionBridge(Split):
 
 
 class PartitionRing(Split):
-    """Each peer reaches only a majority of the group, its nearest neighbours by number, and each a
-    different one. It is a classic of fault testing. Watch gossip hold the group together, while
-    operations succeed or fail depending on the coordinator.
+    """Each peer reaches only its nearest neighbours by number, so each peer sees a different
+    majority of the group. This is a well-known test for distributed systems. Watch how gossip keeps
+    the group together, while operations succeed or fail depending on the coordinator.
     """
 
     until: Until = None
@@ -198,9 +199,9 @@ class PartitionRing(Split):
 
 
 class Delay(NetworkFault):
-    """Each message takes some ticks longer. It stands for distance. Watch every round take twice as
-    much longer, there and back. If heartbeats are older than T_FAIL when they arrive, live peers
-    are suspected.
+    """Each message takes some ticks longer. It stands for a long distance between peers. Watch how
+    each round is delayed twice: once for the request and once for the reply. If heartbeats are
+    older than T_FAIL when they arrive, live peers are suspected.
     """
 
     ticks: Span
@@ -210,13 +211,13 @@ class Delay(NetworkFault):
     title, demo, example = "Delay", "delay", "DELAY 3"
     deed = "delayed messages"
     says = "messages{links} take {ticks} longer"
-    ended = "Messages{links} take no longer than usual again."
+    ended = "Messages{links} are no longer delayed."
     variants = (
         FaultVariant(
             "Jitter", "DELAY 1-4", "jitter",
-            "Each message takes a different number of ticks longer, drawn from a range, so "
-            "messages overtake each other. It stands for queues along the route. Watch replies "
-            "arrive in different ticks: a quorum of two is as fast as the second fastest replica.",
+            "Each message gets a random delay from a range of ticks, so messages overtake each "
+            "other. It stands for queues along the route. Watch how replies arrive in different "
+            "ticks: a quorum of two has to wait for the second fastest replica.",
         ),
     )  # fmt: skip
 
@@ -225,9 +226,9 @@ class Delay(NetworkFault):
 
 
 class Duplicate(NetworkFault):
-    """With this probability a second copy of a message arrives right behind the first, or after a
-    delay of its own under DELAY. It stands for a retransmission after a lost acknowledgement. Watch
-    nothing change: no heartbeat, write or reply counts twice.
+    """Each message arrives twice with this probability. The copy arrives right after the original,
+    or with its own delay if DELAY is active. It stands for a retransmission after a lost
+    acknowledgement. Watch how nothing changes: no heartbeat, write or reply counts twice.
     """
 
     probability: Probability
@@ -244,9 +245,10 @@ class Duplicate(NetworkFault):
 
 
 class Reorder(NetworkFault):
-    """With this probability a message is overtaken by all others that reach its target in the same
-    tick. It stands for parallel routes. Watch several writers query the replicas in different
-    orders: versions decide which writer is first.
+    """With this probability, a message is delivered after all other messages that reach the same
+    peer in the same tick. It stands for packets that take different routes. Watch how the queries
+    of several writers reach the replicas in different orders. The versions decide which writer is
+    first.
     """
 
     probability: Probability
@@ -255,7 +257,7 @@ class Reorder(NetworkFault):
 
     title, demo = "Reordering", "reordering"
     deed = "reordered messages"
-    says = "{probability} of the messages{links} are overtaken by all that arrive with them"
+    says = "{probability} of the messages{links} are delivered last in their tick"
     ended = "Messages{links} arrive in order again."
 
     def effect(self, peers: Peers) -> Effect:
@@ -263,9 +265,10 @@ class Reorder(NetworkFault):
 
 
 class Clog(NetworkFault):
-    """Messages are held back and all arrive, in order, when the link is free again. It stands for a
-    stalled TCP connection. Watch the flood at the end: old heartbeats must not revive removed
-    peers, and writes are stored although their coordinator has timed out.
+    """Messages are held back, and they all arrive in order when the link is free again. It stands
+    for a stalled TCP connection. Watch what happens when all the messages arrive at once. Old
+    heartbeats must not bring back removed peers. Writes are stored although their coordinator has
+    timed out.
     """
 
     links: Links
@@ -281,20 +284,21 @@ class Clog(NetworkFault):
 
 
 class Flap(NetworkFault):
-    """A peer is unreachable in both directions for some ticks, then reachable for some, and so on.
-    It stands for a loose cable. Watch how the length matters: below T_FAIL no peer notices. Above
-    it both sides stop sending, until each has removed the other and found it again.
+    """A peer is unreachable in both directions for some ticks, then reachable for some ticks, and
+    so on. It stands for a loose cable. Watch how the length of each outage matters. If the outage
+    is shorter than T_FAIL, no peer notices. If it is longer, both sides stop sending until each has
+    removed the other and found it again.
     """
 
     peer: Peer
-    down: Annotated[Ticks, "Ticks in which it cannot be reached."]
-    up: Annotated[Ticks, "Ticks in which it can be reached."]
+    down: Annotated[Ticks, "The number of ticks for which the peer is unreachable."]
+    up: Annotated[Ticks, "The number of ticks for which the peer is reachable."]
     until: Until = None
 
     title, demo, example = "Flapping peer", "flapping-peer", "FLAP 3 DOWN 12 UP 8"
     deed = "kept disconnecting"
-    says = "peer {peer} cannot be reached for {down}, then it can for {up}, and so on"
-    ended = "Peer {peer} no longer flaps."
+    says = "peer {peer} is unreachable for {down}, then reachable for {up}, and so on"
+    ended = "Peer {peer} no longer keeps disconnecting."
 
     @property
     def exclusion_key(self) -> Hashable:
@@ -306,9 +310,9 @@ class Flap(NetworkFault):
 
 
 class Heal(Fault):
-    """All active faults end, also pauses, slow peers, flapping and churn; crashed peers stay down.
-    It stands for the end of an outage. Watch what follows, where most bugs are: removed members
-    return, and copies that differ are reconciled.
+    """All active faults end, including pauses, slow peers, flapping and churn, but crashed peers
+    stay down. It stands for the end of an outage. Watch the recovery, because most bugs appear
+    there: removed members return, and copies that differ are made equal again.
     """
 
     title, demo, on, does = "Heal", "split-halves", "network", "ends"
@@ -341,16 +345,18 @@ class HealOnly(Fault):
 
 
 class HealPartition(HealOnly):
-    """The partition ends, whatever its shape, and other faults go on. It stands for one repair
-    among several. Watch the two sides find each other over a network that is still bad.
+    """Any kind of partition ends, but other faults continue. It stands for fixing only one of
+    several problems. Watch how the two sides find each other while the network still has other
+    faults.
     """
 
     heals, title, deed = Split, "Heal the partition", "healed the split"
 
 
 class HealDrop(HealOnly):
-    """The loss that DROP began ends on all links, and other faults go on. It stands for congestion
-    that passes. Watch which of the troubles remain: those have another cause.
+    """The message loss caused by DROP ends on all links, but other faults continue. It stands for
+    the end of network congestion. Watch which problems remain, because these problems have another
+    cause.
     """
 
     heals, title, deed = Drop, "Stop the loss", "stopped the loss"

@@ -52,8 +52,8 @@ class Crash(Fault):
 
 class Fail(Fault):
     """The peer stops and loses its memory; no other peer is notified. It stands for a power cut.
-    Watch the others suspect it after T_FAIL ticks, remove it after T_CLEANUP, and copy its keys to
-    the next peer on the ring.
+    Watch how the other peers suspect it after T_FAIL ticks, remove it after T_CLEANUP ticks, and
+    copy its keys to the next peer on the ring.
     """
 
     peer: Peer
@@ -72,9 +72,10 @@ class Fail(Fault):
 
 
 class Kill(Fail):
-    """The process of a peer ends at once, but its machine stays up, closes its connections and
-    refuses new ones. It stands for kill -9, or a Ctrl-C that is not handled. Watch a program's
-    peers get an end of file or a reset; for peers without sockets it is the same as FAIL.
+    """The peer's process ends immediately, but its machine stays up, closes the open connections
+    and refuses new connections. It stands for kill -9, or a Ctrl-C that is not handled. Watch how
+    the other peers of a program get an end of file or a connection reset. For peers without
+    sockets, KILL is the same as FAIL.
     """
 
     title, demo = "Kill", ""
@@ -93,7 +94,7 @@ def cuts_power(action: Action) -> bool:
 
 class FailRandom(Crash):
     """A random live member crashes. It stands for an unplanned failure. Watch whether the result
-    depends on the peer: try other seeds.
+    depends on which peer crashes, by trying other seeds.
     """
 
     title, demo = "Crash at random", "singlefailure"
@@ -104,9 +105,9 @@ class FailRandom(Crash):
 
 
 class FailHalf(Crash):
-    """Half of the live members, with consecutive numbers and never the last one, crash together.
-    It stands for a lost rack or data centre. Watch the keys whose replicas were all in that half:
-    they are lost.
+    """Half of the live members crash at the same time. They have consecutive numbers, and the last
+    member is never among them. It stands for the failure of a rack or a data centre. Watch the keys
+    whose replicas were all in that half: they are lost.
     """
 
     title, demo = "Crash of half the group", "multifailure"
@@ -118,9 +119,10 @@ class FailHalf(Crash):
 
 
 class FailReplicas(Crash):
-    """Some live replicas of a key crash together, the last ones first, but never the last live
-    peer. It is the worst case that three copies survive. Watch operations on the key time out until
-    the crashed peers are removed and the last copy is replicated.
+    """Some live replicas of a key crash at the same time. They are chosen from the end of the key's
+    replica set, and the last live peer never crashes. Losing two replicas is the worst case that a
+    key with three copies can survive. Watch how operations on the key time out until the crashed
+    peers are removed and the last copy is replicated.
     """
 
     count: Count
@@ -138,14 +140,15 @@ class FailReplicas(Crash):
 
 
 class FailBystander(Crash):
-    """The live peer with the lowest number that is no replica of a key crashes. It is the control
-    of an experiment. Watch operations on the key continue.
+    """A live peer that is not a replica of the key crashes. The peer with the lowest number is
+    chosen. Use this fault as a comparison for a crash of replicas. Watch how operations on the key
+    continue.
     """
 
     key: Key
 
     title, demo = "Crash of a bystander", "read"
-    deed = "crashed a peer that is no replica of {key}"
+    deed = "crashed a peer that is not a replica of {key}"
 
     def victims(self, live: Sequence[int], cluster: FaultContext) -> Sequence[int]:
         replicas = cluster.replicas(self.key)
@@ -154,21 +157,21 @@ class FailBystander(Crash):
 
 class Restart(Fault):
     """A crashed peer starts again with an empty store, and has to join. It stands for a process
-    that keeps data in memory, or a replaced machine. Watch its keys being copied back, if another
-    peer still has them.
+    that keeps its data only in memory, or a replaced machine. Watch how its keys are copied back,
+    if another peer still has them.
     """
 
     peer: Peer
-    keep: Annotated[Flag, "The store of the crashed peer survived."] = False
+    keep: Annotated[Flag, "The crashed peer keeps its stored data."] = False
 
     title, demo, does = "Restart without disk", "amnesia", "starts"
     deed = "restarted"
     variants = (
         FaultVariant(
             "Restart", "RESTART 3 KEEP", "kept-disk",
-            "A crashed peer starts again with the store that it had, and has to join. It stands "
-            "for a process whose disk survived. Watch stale copies being replaced by newer "
-            "versions, and keys that only this peer still had coming back.",
+            "A crashed peer starts again with the data that it had stored, and has to join. It "
+            "stands for a process whose disk survived. Watch how its outdated copies are replaced "
+            "by newer versions. Keys that only this peer still had become available again.",
         ),
     )  # fmt: skip
 
@@ -183,8 +186,9 @@ class Restart(Fault):
 
 
 class Leave(Fault):
-    """The peer passes on its copies, says goodbye and stops. It stands for a planned shutdown.
-    Watch the others close the ring without suspecting it. Any number of peers may leave together.
+    """The peer hands over its copies, tells the others that it is leaving, and stops. It stands for
+    a planned shutdown. Watch how the other peers remove it from the ring without suspecting it. Any
+    number of peers may leave together.
     """
 
     peer: Peer
@@ -203,9 +207,9 @@ class Leave(Fault):
 
 
 class Join(Fault):
-    """A new peer joins, with the next free number, or one that has left comes back. It stands for a
-    growing cluster. Watch it take over its part of the ring: no other keys move, which is the
-    purpose of consistent hashing.
+    """A new peer joins with the next free number, or a peer that has left comes back. It stands for
+    a growing cluster. Watch how the peer takes over its part of the ring. No other keys move, which
+    is the purpose of consistent hashing.
     """
 
     peer: Newcomer
@@ -221,9 +225,10 @@ class Join(Fault):
 
 
 class Forget(Fault):
-    """The store stops waiting for a crashed peer, and loses the writes that no other peer has. It
-    stands for an operator who gives up a machine, as with Cassandra's removenode. Watch the store
-    answer again after an outage, or a last peer serve alone.
+    """The store stops waiting for a crashed peer, and loses the writes that no other peer
+    has. It stands for an operator who removes a machine permanently, as with Cassandra's
+    removenode. Watch how the store answers again after an outage, or how the last remaining peer
+    serves clients alone.
     """
 
     peer: Peer
@@ -242,24 +247,28 @@ class Forget(Fault):
 
 class Pause(SpeedFault):
     """The process stops but keeps its memory, and handles all waiting messages in order when it
-    resumes. It stands for a long garbage collection or a suspended virtual machine. Watch the
-    others, which cannot tell it from a crash, remove it without its knowledge.
+    resumes. It stands for a long garbage collection or a suspended virtual machine. Watch how the
+    other peers remove the paused peer, because a pause looks like a crash to them. The paused peer
+    does not know that it was removed.
     """
 
     until: Until = None
 
     title, demo, does = "Pause", "paused-peer", "stops"
     deed, offer = "paused", "Pause peer {peer}"
-    says, ended = "peer {peer} stands still, and messages to it wait", "Peer {peer} goes on."
+    says, ended = "peer {peer} is paused, and its incoming messages wait", "Peer {peer} resumes."
 
 
 class Slow(SpeedFault):
-    """The peer takes a turn only every few ticks, and messages wait for it. It stands for an
-    overloaded machine. Watch its heartbeat fall behind and its replies come too late: at the right
-    speed it is suspected again and again, and never removed.
+    """The peer takes a turn only every few ticks, and its incoming messages wait until
+    then. It stands for an overloaded machine. Watch how its heartbeat falls behind and its replies
+    come too late. At certain speeds, the peer is suspected again and again, but never removed.
     """
 
-    every: Annotated[TicksFromTwo, "Ticks between two turns of a slow peer, or two crashes."]
+    every: Annotated[
+        TicksFromTwo,
+        "The number of ticks between a slow peer's turns (SLOW), or between crashes (CHURN).",
+    ]
     until: Until = None
 
     title, demo, does = "Slow peer", "slow-peer", "slows"
@@ -278,8 +287,8 @@ class Slow(SpeedFault):
 
 class Resume(Fault):
     """A paused or slow peer takes a turn every tick again, and handles all waiting messages at
-    once, oldest first. It is the moment when a process meets a world that has moved on. Watch it
-    receive heartbeats so old that all other peers seem dead.
+    once, oldest first. The rest of the group may have changed in the meantime. Watch how the peer
+    receives heartbeats that are so old that all other peers seem dead.
     """
 
     peer: Peer
@@ -296,8 +305,8 @@ class Resume(Fault):
         timeline.require_running(self.peer)
         if not timeline.end_faults(self._slows_peer):
             raise ScenarioError(
-                f"peer {self.peer} is neither paused nor slow at tick {self.tick}, so it cannot go "
-                f"on; write AT <tick> PAUSE {self.peer} before"
+                f"peer {self.peer} is neither paused nor slow at tick {self.tick}, so it cannot "
+                f"resume; add AT <tick> PAUSE {self.peer} before this line"
             )
 
     def _slows_peer(self, fault: Action) -> bool:
@@ -306,17 +315,19 @@ class Resume(Fault):
 
 class Skew(LastingFault):
     """The clock of a peer is ahead by some ticks, or behind if the number is negative. It stands
-    for a machine without time synchronisation. Watch its writes: their versions are still newer
-    than the copies found. After a partition, though, the clock that is ahead wins, not the last
-    write.
+    for a machine without time synchronisation. Watch the peer's writes: they still get newer
+    versions than the copies that they replace. But after a partition, the write from the clock that
+    is ahead wins, even if it was not the last write.
     """
 
     peer: Peer
-    by: Annotated[Offset, "So many ticks ahead; behind if negative."]
+    by: Annotated[
+        Offset, "How many ticks the clock is ahead. A negative number means that it is behind."
+    ]
     until: Until = None
 
     title, demo, does, may_miss = "Wrong clock", "wrong-clock", "skews", True
-    deed = "set a wrong clock at"
+    deed = "set a wrong clock on"
     says, ended = "the clock of peer {peer} is {by}", "The clock of peer {peer} is right again."
 
     @property
@@ -325,9 +336,10 @@ class Skew(LastingFault):
 
 
 class Churn(LastingFault):
-    """At regular intervals a random live member crashes, but never the last one, and restarts with
-    empty memory one interval later, unless HEAL has ended the churn. It stands for a large cluster,
-    in which something always fails. Watch whether repair keeps up.
+    """At regular intervals, a random live member crashes and restarts with empty memory one
+    interval later. The last live member never crashes. If HEAL ends the churn first, the crashed
+    member does not restart. It stands for a large cluster, in which something always fails. Watch
+    whether the store repairs lost copies fast enough.
     """
 
     every: Ticks

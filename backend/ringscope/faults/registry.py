@@ -124,12 +124,14 @@ def split_tick(line: str) -> tuple[int, list[Token]]:
     """Split a line `AT <tick> ...` into the tick and the remaining tokens."""
     words = tokenize(line)
     if not words or not words[0].is_keyword("AT"):
-        raise ScenarioError(f"expected AT <tick> VERB ..., found {line[:80]!r}; see AT 120 FAIL 3")
+        raise ScenarioError(
+            f"expected AT <tick> VERB ..., found {line[:80]!r}; write for example AT 120 FAIL 3"
+        )
     try:
         return read_whole(words[1].text if words[1:] else "", 0), words[2:]
     except UnreadableError as error:
         found = shown(error.text) if words[1:] else "nothing"
-        advice = error.advice or "see AT 120 FAIL 3"
+        advice = error.advice or "write for example AT 120 FAIL 3"
         raise ScenarioError(f"AT needs a whole number of ticks, found {found}; {advice}") from None
 
 
@@ -206,7 +208,9 @@ def parse_tokens(
             "choose an earlier tick or raise TICKS"
         )
     if not words:
-        raise ScenarioError(f"expected what to do at tick {tick}; write AT {tick} FAIL 3")
+        raise ScenarioError(
+            f"the action is missing after AT {tick}; write for example AT {tick} FAIL 3"
+        )
     verb = "" if words[0].quoted else words[0].text.upper()
     if workload and verb.lower() in workload.operations:
         return workload.parse(LineParser(verb, workload.usage, words[1:], tick, peers, ticks))
@@ -240,7 +244,8 @@ def check_verbs(workload: "DeclaredWorkload", needs_kill: bool = False) -> None:
     faults = {*_fault_words()} - (frozenset() if needs_kill else SHARED_VERBS)
     if taken := [kind for kind in workload.operations if kind.upper() in faults]:
         raise ScenarioError(
-            f"{workload.name}.{taken[0]}: {taken[0].upper()} is a fault; rename the operation"
+            f"{workload.name}.{taken[0]}: {taken[0].upper()} is already the name of a fault; "
+            "rename the operation"
         )
 
 
@@ -248,7 +253,11 @@ def _unknown_operation(word: str, workload: "DeclaredWorkload") -> ScenarioError
     faults = {other: verb for other, verb in _SYNONYMS.items() if verb in _fault_words()}
     meant = suggest(word, [*map(str.upper, workload.operations), *_fault_words()], faults)
     forms = join_words(map(workload.usage, workload.operations))
-    advice = f"did you mean {meant}?" if meant else f"the workload {workload.name} has {forms}"
+    advice = (
+        f"did you mean {meant}?"
+        if meant
+        else f"the operations of the workload {workload.name} are {forms}"
+    )
     return ScenarioError(f"unknown verb {shown(word)}; {advice}")
 
 

@@ -201,7 +201,10 @@ def _respell_word(word: re.Match[str], is_key: bool, style: FileStyle) -> str:
         return word[0]
     seen = normalize(word[0])
     if seen[:1] in ("“", "„") and not re.search("[”“]", word.string[word.start() + 1 :]):
-        raise ScenarioError(f"the quote of {shown(seen)} is not closed; close it, or leave it out")
+        raise ScenarioError(
+            f"the quotation mark in {shown(seen)} is not closed; add a closing mark, or remove "
+            "the opening mark"
+        )
     if not seen:
         return ""
     meant = style.key(seen) if is_key else seen.rstrip(style.line_end) or seen

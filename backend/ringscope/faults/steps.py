@@ -18,7 +18,10 @@ NO_STEPS = (
     "lose the last messages of the peer with DROP MESSAGE, and then FAIL it"
 )
 
-Number = Annotated[Ordinal, "Which of these, counted from this tick on; without it, the first."]
+Number = Annotated[
+    Ordinal,
+    "Which matching send triggers the crash, counted from this tick. The default is the first.",
+]
 
 
 class StepCrash(LastingFault):
@@ -72,10 +75,11 @@ class StepCrash(LastingFault):
 
 
 class FailAfterSending(StepCrash):
-    """The peer crashes right after its next send of this kind, in the middle of its handler; with
-    TO, once it has told these peers, and the rest of that send is not made. It stands for a crash
-    during a broadcast, or before a write to disk. Watch what only some peers know, or what the
-    peer has promised and forgets.
+    """The peer crashes in the middle of a handler, right after it next sends a message of this
+    kind. With TO, the peer crashes as soon as it has sent the message to these peers, and the
+    remaining peers do not get it. It stands for a crash during a broadcast, or before a write to
+    disk. Watch for information that only some peers have, and for promises that the crashed peer
+    forgets.
     """
 
     message: MessageKind
@@ -84,13 +88,13 @@ class FailAfterSending(StepCrash):
     number: Number = 1
 
     title, example = "Crash after a send", "FAIL AFTER SENDING vote FROM 3"
-    says = "peer {peer} is going to crash after sending its {number} '{message}'{to}"
+    says = "peer {peer} is going to crash after sending its {number} '{message}' message{to}"
 
 
 class FailBeforeSending(StepCrash):
-    """The peer crashes just before its next send of this kind, in the middle of its handler. It
-    stands for a crash between a decision and its announcement. Watch what the peer has done and
-    nobody learns.
+    """The peer crashes in the middle of a handler, just before it next sends a message of this
+    kind. It stands for a crash after a peer makes a decision but before it tells the others. Watch
+    for changes that the peer has made but that no other peer knows about.
     """
 
     message: MessageKind
@@ -99,13 +103,13 @@ class FailBeforeSending(StepCrash):
 
     title, example = "Crash before a send", "FAIL BEFORE SENDING vote FROM 3"
     is_before = True
-    says = "peer {peer} is going to crash before sending its {number} '{message}'"
+    says = "peer {peer} is going to crash before sending its {number} '{message}' message"
 
 
 class FailAfterReply(StepCrash):
-    """The peer crashes right after its next answer to a client, in the middle of its handler. It
-    stands for a crash between a confirmation and the write to disk. Watch whether the confirmed
-    write survives.
+    """The peer crashes in the middle of a handler, right after its next answer to a
+    client. It stands for a crash after a write is confirmed but before it is saved to disk. Watch
+    whether the confirmed write survives.
     """
 
     peer: Sender

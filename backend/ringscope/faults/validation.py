@@ -101,8 +101,8 @@ class TimelineValidator:
             state, since = self._down[peer]
             back = "RESTART" if state == "failed" else "JOIN"
             raise ScenarioError(
-                f"peer {peer} {state} at {since} and is not back at tick {self._tick}; "
-                f"add AT <tick> {back} {peer} before or choose another peer"
+                f"peer {peer} {state} at {since} and is still down at tick {self._tick}; add AT "
+                f"<tick> {back} {peer} before this line, or choose another peer"
             )
 
     def mark_down(self, peer: int, state: Literal["failed", "left"]) -> None:
@@ -118,20 +118,22 @@ class TimelineValidator:
         state = self._down.pop(peer, (None, ""))[0]
         if state == "left":
             raise ScenarioError(
-                f"peer {peer} left and did not fail; write AT {self._tick} JOIN {peer}"
+                f"peer {peer} cannot restart, because it left the group and did not fail; write "
+                f"AT {self._tick} JOIN {peer} instead"
             )
         if state is None and not self.random_failures:
             raise ScenarioError(
-                f"peer {peer} has not failed by tick {self._tick}, so it cannot restart; "
-                f"write AT <tick> FAIL {peer} before"
+                f"peer {peer} has not failed by tick {self._tick}, so it cannot restart; add AT "
+                f"<tick> FAIL {peer} before this line"
             )
 
     def require_failed(self, peer: int) -> None:
         """Raise `ScenarioError` unless `peer` has crashed, or may have crashed at random."""
         if self._down.get(peer, (None, ""))[0] != "failed" and not self.random_failures:
             raise ScenarioError(
-                f"peer {peer} has not failed by tick {self._tick}, so it cannot be forgotten; "
-                f"write AT <tick> FAIL {peer} before, or LEAVE {peer} for a peer that runs"
+                f"peer {peer} has not failed by tick {self._tick}, so it cannot be forgotten; add "
+                f"AT <tick> FAIL {peer} before this line, or use LEAVE {peer} if the peer is "
+                "running"
             )
 
     def mark_joined(self, peer: int) -> None:
@@ -142,12 +144,13 @@ class TimelineValidator:
         state = self._down.pop(peer, (None, ""))[0]
         if state == "failed":
             raise ScenarioError(
-                f"peer {peer} failed and did not leave; write AT {self._tick} RESTART {peer}"
+                f"peer {peer} cannot join, because it failed and did not leave; write AT "
+                f"{self._tick} RESTART {peer} instead"
             )
         if state is None and peer != self.peers + 1:
             raise ScenarioError(
-                f"peer {peer} is already there at tick {self._tick}; a new one would be "
-                f"AT {self._tick} JOIN {self.peers + 1}"
+                f"peer {peer} is already in the group at tick {self._tick}; to add a new peer, "
+                f"write AT {self._tick} JOIN {self.peers + 1}"
             )
         self.peers = max(self.peers, peer)
 
@@ -168,11 +171,11 @@ class TimelineValidator:
         """
         window = self._windows.get(slot)
         if window is not None and window.is_fixed and window.end > self._tick:
-            last = "to the end" if window.end == inf else f"until tick {window.end}"
+            last = "to the end of the run" if window.end == inf else f"until tick {window.end}"
             raise ScenarioError(
                 f"the {window.fault.verb()} ({window.origin}) lasts {last}, so {fault.verb()} "
-                f"cannot begin at tick {self._tick}; end it by UNTIL {self._tick} or "
-                f"AT {self._tick} {window.ended_by} before"
+                f"cannot begin at tick {self._tick}; end the earlier fault with UNTIL "
+                f"{self._tick}, or add AT {self._tick} {window.ended_by} before this line"
             )
         key = object() if slot is None else slot
         self._windows[key] = _Window(fault, self._origin, inf if end is None else end, ended_by)

@@ -175,7 +175,7 @@ def parse_entries(
             position = end
         elif course_style and "CRUD_TEST" in first_lines and _is_remark(text, position):
             remark = text[position : position + 41].partition("\n")[0]
-            complaints.note(f"{shown(remark)} is taken for a remark", line)
+            complaints.note(f"{shown(remark)} is treated as a comment", line)
             position = _end_of_word(text, position)
         else:
             complaints.add(_stray_text_error(text, position, known), line)
@@ -200,7 +200,9 @@ def unknown_key(name: str, settings: Mapping[str, Setting] = SETTINGS) -> Scenar
     meant = suggest_key(name, settings)
     advice = f"did you mean {meant}?" if meant else f"the keys are {', '.join(settings)}"
     if not meant and _KEY.fullmatch(f"{name}:"):
-        advice = f"remove it, or play a node (--node) whose class has this constant; {advice}"
+        advice = (
+            f"remove it, or use --node to run a node whose class defines this constant; {advice}"
+        )
     return ScenarioError(f"unknown key {shown(name)}; {advice}", keys=_meant_keys(name, settings))
 
 
@@ -252,7 +254,8 @@ def _is_remark(text: str, position: int) -> bool:
 
 def _given_twice(name: str, first_line: int) -> ScenarioError:
     return ScenarioError(
-        f"{name} was already given on line {first_line}; every key may appear once, remove one",
+        f"{name} was already given on line {first_line}; each key may appear only once, so remove "
+        "one of the two",
         keys=[name],
     )
 
@@ -276,16 +279,19 @@ def _stray_text_error(text: str, position: int, settings: Mapping[str, Setting])
         )
     if keylike is None:
         return ScenarioError(
-            f"expected KEY: value or AT <tick> ..., found {shown(word)}; a remark must begin with #"
+            f"expected KEY: value or AT <tick> ..., found {shown(word)}; a comment must begin "
+            "with #"
         )
     name = keylike[1]
     if name not in settings and len(name.split()) > 1 and name.split()[-1] in settings:
         return ScenarioError(
-            f"expected a key, found {shown(word)} before {name.split()[-1]}; "
-            "give each key one value and begin remarks with #"
+            f"expected a key, found {shown(word)} before {name.split()[-1]}; give each key one "
+            "value and begin comments with #"
         )
     if name.upper() in settings:
-        return ScenarioError(f"{name} needs one value; a remark must begin with #", keys=[name])
+        return ScenarioError(
+            f"{name} needs exactly one value; a comment must begin with #", keys=[name]
+        )
     return unknown_key(name, settings)
 
 

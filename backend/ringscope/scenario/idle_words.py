@@ -79,21 +79,27 @@ class IdleWords(NamedTuple):
     def _describe_action(self, action: Action, is_noted: bool) -> str:
         offered, replicas = self.offered, self.settings.replicas
         if isinstance(action, Restart) and action.keep and "KEEP" in offered.unread:
-            return f"KEEP keeps nothing, since {offered.name} {offered.unread['KEEP']}"
+            return f"KEEP has no effect, because {offered.name} {offered.unread['KEEP']}"
         if isinstance(action, ClientOperation) and not offered.handles(action.kind):
             kind = action.kind
-            return f"{offered.name} has no handler {kind}, so no {kind.upper()} takes place"
+            return f"{offered.name} has no {kind} handler, so {kind.upper()} lines have no effect"
         if isinstance(action, FailReplicas) and action.count > replicas:
-            return f"a key has only {replicas} REPLICAS, so fewer than {action.count} crash"
+            return (
+                f"a key has only {replicas} replicas (REPLICAS), so fewer than {action.count} "
+                "peers crash"
+            )
         if not isinstance(action, Read | Delete) or not action.value:
             return ""
-        logged = f"{shown(action.value)} after the key of a {action.kind} is only logged"
+        logged = (
+            f"{shown(action.value)} after the key of a {action.kind} is only written to the log "
+            "and has no other effect"
+        )
         if not is_level(action.value):
             return "" if is_noted or _DRIVER_VALUE.fullmatch(action.value) else logged
         quorum = "WRITE_QUORUM" if action.writes else "READ_QUORUM"
         if quorum in offered.unread:
-            return f"{logged}; the code of {offered.name} decides how many replicas it needs"
-        return f"{logged}; the setting {quorum} decides how many replicas it needs"
+            return f"{logged}; the code of {offered.name} decides how many replicas must answer"
+        return f"{logged}; the setting {quorum} decides how many replicas must answer"
 
     def _is_chosen(self, name: str, given: Collection[str]) -> bool:
         """Return whether the setting `name` seems chosen on purpose, and is not just a default.
@@ -128,7 +134,8 @@ class IdleWords(NamedTuple):
         for name, constant in offered.constants.items():
             if location := constant.bypass:
                 unread[name] = (
-                    f"but {location} keeps the value of the class; read it as self.{name}"
+                    f"but {location} still uses the value defined in the class; write self.{name} "
+                    "there to get the scenario's value"
                 )
             elif not constant.is_read and name not in SETTINGS:
                 unread[name] = f"which {offered.name} never reads"
@@ -139,18 +146,22 @@ class IdleWords(NamedTuple):
             for name in "REPLICAS", "VIRTUAL_NODES", "KEYS":
                 unread.pop(name, None)
         if self.settings.membership == "ALL_TO_ALL":
-            unread["FANOUT"] = "which only gossip reads, and not MEMBERSHIP: ALL_TO_ALL"
+            unread["FANOUT"] = (
+                "which only affects gossip and has no effect with MEMBERSHIP: ALL_TO_ALL"
+            )
         if self.settings.crud_test is None:
-            unread["KEYS"] = "which counts only with a CRUD_TEST"
+            unread["KEYS"] = "which has no effect without CRUD_TEST"
         if not self.settings.drop_messages:
-            unread["MSG_DROP_PROB"] = "which counts only with DROP_MSG: 1"
+            unread["MSG_DROP_PROB"] = "which has no effect without DROP_MSG: 1"
         allowed, declared = (self.settings.allow or "").split(","), offered.assumptions.declared
         others = [name for name in allowed if name and name not in declared]
         if not declared:
-            unread["ALLOW"] = f"but {offered.name} has no assumptions to drop"
+            unread["ALLOW"] = f"but {offered.name} declares no assumptions, so ALLOW has no effect"
         # `ALLOW: ALL` is stored as the list of all names, and needs no note.
         elif others and len(allowed) < len(ASSUMPTION_NAMES):
-            unread["ALLOW"] = f"but {offered.name} assumes nothing about {join_words(others)}"
+            unread["ALLOW"] = (
+                f"but {offered.name} declares no assumption about {join_words(others)}"
+            )
         return unread
 
 
@@ -170,5 +181,5 @@ def find_constant(code: "NodeCode | None", names: tuple[str, ...]) -> str:
         for path, text in getattr(code, "texts", {}).items():
             if name in text and (found := re.search(definition, text, re.MULTILINE)):
                 line = text.count("\n", 0, found.end()) + 1
-                return f"{basename(path)}:{line} has its own {name}"
+                return f"{basename(path)}:{line} defines its own {name}"
     return ""

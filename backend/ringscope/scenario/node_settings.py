@@ -131,10 +131,12 @@ def _refuse(definition: str, is_constant: bool, _: str) -> NoReturn:
     """
     if is_constant:
         raise ScenarioError(
-            f"{definition}, but a scenario sets that only from RULES: {NODE_SETTINGS} on"
+            f"{definition}, but a scenario can only set this constant with RULES: {NODE_SETTINGS} "
+            "or later"
         )
     raise ScenarioError(
-        f"{definition}, but a scenario sets only a number, a flag or a word in the class of a Node"
+        f"{definition}, but a scenario can only set a constant that is defined in a Node class "
+        "and is a number, a flag or a word"
     )
 
 

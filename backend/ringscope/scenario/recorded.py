@@ -50,7 +50,7 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         injected = [action["line"] for action in actions if action.get("injected")]
         conf = run_to_conf(start["scenario"], int(start["seed"]), rules, injected)
     except ScenarioError as error:
-        raise ScenarioError(f"has a scenario that was changed: {error.reason}") from None
+        raise ScenarioError(f"contains a scenario that was modified: {error.reason}") from None
     except (
         AttributeError,
         KeyError,
@@ -60,11 +60,11 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
         ValueError,
     ) as error:
         raise ScenarioError(
-            "is no complete recording: it must begin with RunStarted, and have one event per line; "
-            "record the run again"
+            "is not a complete recording: it must begin with RunStarted, and have one event per "
+            "line; record the run again"
         ) from error
     if rules > NEWEST_RULES:
-        raise ScenarioError("was recorded by a newer release of Ringscope; install that one")
+        raise ScenarioError("was recorded by a newer release of Ringscope; install that release")
     return name, as_stored(conf)
 
 

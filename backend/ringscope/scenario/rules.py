@@ -10,26 +10,41 @@ If a change can alter runs, add a number to `RULES` and keep the old behaviour, 
 #: Maps each version of the rules to what changed since the previous version.
 RULES: dict[int, str] = {
     6: "The rules of release 0.6.",
-    7: "Replicas hand over before new ones answer, and updates share their turn (`store.rules6` "
-    "has the store before).  A peer that starts late seeks the group and founds none (`Cluster`).",
-    8: "The store has a roster, which sets its quorums and tells whom to wait for after an outage; "
-    "it relays hand-overs and repairs contested copies (`store.rules7` has the store before).",
-    9: "A peer of the store knows only the roster, its disk and its messages.  Peers that go on "
-    "without a missing one begin a new term, and a repair lets a write arrive that is on its way "
-    "(`store.rules8` has the store before).  The clocks of C++ advance within a tick.",
-    10: "One peer of the store that knows the group admits a newcomer or an empty disk, and a "
-    "copy is dropped only on the word of its present replicas (`store.rules9` has the store "
-    "before).  The code of an assignment is stopped when it runs away (`nodes.runaway`).  A "
-    "message of C++ waits for a peer that has not started yet, and those of a tick come in the "
-    "course's order.  The sockets of a program obey their options, and learn of closed ports; the "
-    "machine of one that has ended or left still answers.  A scenario sets the constants of a "
-    "node's class.  A `Literal` in a workload takes its words in any case, and the ring of a node "
-    "without member lists keeps the peers that are down.",
-    11: "Users' nodes and programs are checked more strictly.  Member lists and copies have to "
-    "stay right, a missed `recovers_within` stays a violation, and reads can show that a write is "
-    "lost.  Refusing every write is no progress, and a relapse of a plain `eventually` gets a "
-    "warning.  In the store, a refused write gets no promise, and a repair takes its version from "
-    "the promise that it overrides, not from a clock (`store.rules10` has the store before).",
+    7: (
+        "The old replicas hand over their copies before the new replicas answer, and updates "
+        "share their turn (the previous store is in `store.rules6`).  A peer that starts late "
+        "looks for the existing group and does not create a new group (`Cluster`)."
+    ),
+    8: (
+        "The store has a roster, which determines its quorums and the peers to wait for after an "
+        "outage.  The store forwards hand-overs and repairs contested copies (the previous store "
+        "is in `store.rules7`)."
+    ),
+    9: (
+        "A peer of the store knows only the roster, its disk and its messages.  Peers that "
+        "continue without a missing peer begin a new term.  A repair allows a write that is still "
+        "in transit to arrive (the previous store is in `store.rules8`).  In C++ code, clocks "
+        "advance within a tick."
+    ),
+    10: (
+        "In the store, one peer that knows the group is enough to admit a new peer or a peer with "
+        "an empty disk.  A copy is dropped only after the key's current replicas confirm that "
+        "they have it (the previous store is in `store.rules9`).  The code of an assignment is "
+        "stopped if it gets out of control (`nodes.runaway`).  In C++, a message waits for a peer "
+        "that has not started yet, and the messages of a tick arrive in the same order as in the "
+        "course.  A program's sockets obey their options and detect closed ports.  If a program "
+        "has ended or left, its machine still answers.  A scenario can set the constants of a "
+        "node's class.  A `Literal` in a workload accepts its words in upper or lower case.  If a "
+        "node has no member lists, its ring keeps the peers that are down."
+    ),
+    11: (
+        "Users' nodes and programs are checked more strictly.  Member lists and copies must stay "
+        "correct.  A missed `recovers_within` deadline remains a violation, and reads can show "
+        "that a write is lost.  Refusing every write does not count as progress.  A plain "
+        "`eventually` condition that becomes false again gets a warning.  In the store, a refused "
+        "write gets no promise.  A repair takes its version from the promise that it overrides, "
+        "not from a clock (the previous store is in `store.rules10`)."
+    ),
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on, the features that a user's node uses are detected instead of assumed, and a

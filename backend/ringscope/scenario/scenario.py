@@ -129,8 +129,10 @@ class Scenario(ScenarioSettings):
         for field_name, value in values.items():
             if field_name not in known:
                 meant = field_name.lower()
-                advice = f"write {meant}" if meant in known else f"it has {', '.join(known)}"
-                raise TypeError(f"a scenario has no {field_name}; {advice}")
+                advice = (
+                    f"write {meant}" if meant in known else f"the settings are {', '.join(known)}"
+                )
+                raise TypeError(f"a scenario has no setting {field_name}; {advice}")
             text = with_value(text, known[field_name], None if value is None else word_of(value))
         if timeline is not None:
             text = with_timeline(text, map(str, timeline))
@@ -326,7 +328,10 @@ class Scenario(ScenarioSettings):
         if "peers" not in lines and not any("MAX_NNB" in error.keys for error in complaints.errors):
             advice = "add a line such as MAX_NNB: 10"
             if values.get("node", "").isdecimal():
-                advice = f"NODE names a program; did you mean MAX_NNB: {values['node']}?"
+                advice = (
+                    "NODE selects the code that the peers run; did you mean MAX_NNB: "
+                    f"{values['node']}?"
+                )
             complaints.add(ScenarioError(f"MAX_NNB is missing; {advice}"))
         if "peers" not in values:
             for entry in found:  # Check each line as far as that is possible on its own.
@@ -471,10 +476,13 @@ def read_conf(path: Path) -> str:
     except (OSError, ValueError) as error:
         if os.path.isdir(path):  # Windows only reports that access is denied.
             raise ScenarioError(
-                f"{path}: is a directory without MP1Node.cpp; name a .conf file in it"
+                f"{path}: is a directory without MP1Node.cpp; specify a .conf file in this "
+                "directory"
             ) from None
         reason = getattr(error, "strerror", None) or str(error)
-        raise ScenarioError(f"{path}: cannot be read ({reason}); name a readable .conf") from None
+        raise ScenarioError(
+            f"{path}: cannot be read ({reason}); specify a readable .conf file"
+        ) from None
 
 
 def _missing(path: Path) -> ScenarioError:
@@ -531,17 +539,25 @@ def _node_settings(
     keeps_members = features_under(code, scenario.rules).keeps_members
     if keeps_members and membership != "NODE" and not offered.may_borrow_lists:
         keeps = offered.words.keeps_members
-        raise ScenarioError(f"{code.name} {keeps} itself, so it takes no MEMBERSHIP")
+        raise ScenarioError(
+            f"{code.name} {keeps} itself, so MEMBERSHIP cannot be used with it; remove that setting"
+        )
     if scenario.has_course_schedule and not offered.has_course_points:
         raise ScenarioError(
-            f"the course's scenarios and points do not apply to {code.name}, which has its own "
-            "pace; play its file alone, or with a scenario of AT lines"
+            f"the course's scenarios and points do not apply to {code.name}, because it has its "
+            "own timing; run its file without a scenario, or with a scenario that consists of AT "
+            "lines"
         )
     fixed = dict(offered.fixed_settings)
     if any(getattr(scenario, SETTINGS[key].field) != value for key, value in fixed.items()):
-        raise ScenarioError(f"{code.name} has the course's ring; remove {' and '.join(fixed)}")
+        raise ScenarioError(
+            f"{code.name} uses the course's fixed ring, so {' and '.join(fixed)} cannot be "
+            "changed; remove these settings"
+        )
     if scenario.store != Scenario.store:
-        raise ScenarioError(f"{code.name} takes the place of the store; remove the line STORE")
+        raise ScenarioError(
+            f"{code.name} runs instead of the built-in store; remove the STORE line"
+        )
     if scenario.peers > MAX_NODE_PEERS:
         raise ScenarioError(f"at most {MAX_NODE_PEERS} peers can run a node; lower MAX_NNB")
     return {"code": code, "node": code.reference, "membership": membership}
@@ -591,9 +607,10 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
     if scenario.schedule_delay and scenario.has_course_schedule and scenario.ticks <= first:
         complaints.add(
             ScenarioError(
-                f"TICKS must be more than {first}, found {scenario.ticks}: only then have "
-                f"{scenario.peers} peers settled and the course's schedule begins; leave it out "
-                "or let more peers start at once, as in STARTS_PER_TICK: 100"
+                f"TICKS must be more than {first}, found {scenario.ticks}. The course's test only "
+                f"begins at that tick, because {scenario.peers} peers need that long to form a "
+                "stable group. Remove TICKS, or let more peers start at once, as in "
+                "STARTS_PER_TICK: 100"
             ),
             lines.get("ticks", 0),
         )
@@ -617,10 +634,16 @@ def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCo
     for action, line in placed:
         key = vars(action).get("key")
         if key and key not in exact and (other := similar.get(letters(key))):
-            complaints.note(f"the key {shown(key)} is never created; {shown(other)} is", line)
+            complaints.note(
+                f"the key {shown(key)} is never created, but the similar key {shown(other)} is "
+                "created",
+                line,
+            )
         elif key not in exact and isinstance(action, Read | Delete) and _may_be_key(action.value):
             complaints.note(
-                f'the key is {shown(action.key)}; write one with blanks as "my key"', line
+                f"only {shown(action.key)} is read as the key; put a key that contains spaces in "
+                'quotes, as in "my key"',
+                line,
             )
 
 

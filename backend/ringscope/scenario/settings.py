@@ -117,30 +117,33 @@ class ScenarioSettings:
 
     peers: int = setting(0, _whole(1, MAX_PEERS), "10", "Number of peers.", "MAX_NNB")
     single_failure: bool | None = setting(
-        None, read_flag, "1", "At tick 100 one random peer crashes (1), or half of the group (0)."
+        None, read_flag, "1", "Crashes one random peer (1) or half of the group (0) at tick 100."
     )
     drop_messages: bool = setting(
         False,
         read_flag,
         "1",
-        "Messages are lost in ticks 51 to 300 (1), or are not (0).",
+        "Turns message loss in ticks 51 to 300 on (1) or off (0).",
         "DROP_MSG",
     )
     drop_probability: float = setting(
         0.0,
         read_probability,
         "0.1",
-        "How likely a message is lost under DROP_MSG, from 0 to 1.",
+        "Probability, from 0 to 1, that a message is lost when DROP_MSG is 1.",
         "MSG_DROP_PROB",
     )
     crud_test: str | None = setting(
         None, _one_of(lambda: ("CREATE", "READ", "UPDATE", "DELETE")), "READ",
-        "What the course's driver does with the store: CREATE, READ, UPDATE or DELETE.",
+        "Which of the course's store tests to run: CREATE, READ, UPDATE or DELETE.",
     )  # fmt: skip
-    seed: int = setting(425, _whole(0, MAX_SEED), "425", "Decides all chance in the run.")
+    seed: int = setting(
+        425, _whole(0, MAX_SEED), "425", "Determines all random choices in the run."
+    )
     ticks: int = setting(
         700, _whole(1, MAX_TICKS), "700",
-        "Length of the run; without it 700, or as much longer as a large group takes to settle.",
+        "Length of the run in ticks. The default is 700, plus the extra "
+        "time that a large group needs to become stable.",
     )  # fmt: skip
     starts_per_tick: int = setting(
         4, _whole(1, MAX_PEERS), "4",
@@ -148,21 +151,22 @@ class ScenarioSettings:
     )  # fmt: skip
     membership: str = setting(
         "GOSSIP", _one_of(_protocols), "ALL_TO_ALL",
-        "How peers learn who is there: by GOSSIP, by heartbeats ALL_TO_ALL, or as the NODE does.",
+        "The membership protocol: GOSSIP, ALL_TO_ALL heartbeats, or the NODE's own code.",
     )  # fmt: skip
     store: str = setting(
         "SOUND", _one_of(_stores), "CASE-1",
-        "Which store the peers run: the SOUND one, or one of the cases that lack a rule.",
+        "Which store the peers run: the correct store (SOUND), or a "
+        "buggy store such as CASE-1, which omits one rule.",
     )  # fmt: skip
     node: str | None = setting(
         None, str, "raft", "A node written in Python, which all peers run instead of the store."
     )
     allow: str | None = setting(
         None, read_assumption_names, "loss",
-        "Assumptions of the node that are dropped, with commas between them, or ALL.",
+        "Which of the node's assumptions the run may break, separated by commas, or ALL.",
     )  # fmt: skip
     fanout: int = setting(
-        3, _whole(1, MAX_PEERS), "3", "Members that a peer gossips to in each tick."
+        3, _whole(1, MAX_PEERS), "3", "Number of members that a peer gossips to in each tick."
     )
     t_fail: int = setting(
         10, _whole(1, MAX_TICKS), "10",
@@ -170,27 +174,35 @@ class ScenarioSettings:
     )  # fmt: skip
     t_cleanup: int = setting(
         20, _whole(2, MAX_TICKS), "20",
-        "Ticks without a new heartbeat after which a member is removed; more than T_FAIL.",
+        "Ticks without a new heartbeat after which a member is removed. Must be more than T_FAIL.",
     )  # fmt: skip
-    replicas: int = setting(3, _whole(1, MAX_REPLICAS), "3", "Copies of each key.")
+    replicas: int = setting(3, _whole(1, MAX_REPLICAS), "3", "Number of copies of each key.")
     virtual_nodes: int = setting(
         1, _whole(1, MAX_VIRTUAL_NODES), "8",
-        "Positions of each peer on the ring; the more, the more evenly keys are spread.",
+        "Number of positions that each peer has on the ring. More "
+        "positions spread the keys more evenly.",
     )  # fmt: skip
     read_quorum: int = setting(
-        2, _whole(1, MAX_REPLICAS), "2", "Answers that make a read succeed; at most REPLICAS."
+        2,
+        _whole(1, MAX_REPLICAS),
+        "2",
+        "Number of replicas that must answer for a read to succeed. Must be at most REPLICAS.",
     )
     write_quorum: int = setting(
         2, _whole(1, MAX_REPLICAS), "2",
-        "Answers that make a create, update or delete succeed; at most REPLICAS.",
+        "Number of replicas that must answer for a create, update or "
+        "delete to succeed. Must be at most REPLICAS.",
     )  # fmt: skip
-    keys: int = setting(100, _whole(1, MAX_KEYS), "100", "Keys that a CRUD test creates.")
+    keys: int = setting(100, _whole(1, MAX_KEYS), "100", "Number of keys that a CRUD test creates.")
     operation_timeout: int = setting(
-        10, _whole(2, MAX_TICKS), "10", "Ticks after which a coordinator gives up."
+        10,
+        _whole(2, MAX_TICKS),
+        "10",
+        "Ticks after which a coordinator stops waiting and the operation times out.",
     )
     rules: int = setting(
         NEWEST_RULES, _whole(OLDEST_RULES, NEWEST_RULES), str(NEWEST_RULES),
-        "Number of the rules that the run is played by; without it the newest.",
+        "Version of the simulation rules that the run uses. The default is the newest version.",
     )  # fmt: skip
 
 

@@ -116,7 +116,7 @@ def respell(
     if speller.has_begun and len(speller.title) <= MAX_TITLE:
         for number in speller.title:
             plain[number - 1] = f"# {lines[number - 1]}"
-            complaints.note(f"{shown(lines[number - 1].strip())} is taken for a title", number)
+            complaints.note(f"{shown(lines[number - 1].strip())} is treated as a title", number)
     return text if plain == lines else "\n".join(plain)
 
 
@@ -155,7 +155,7 @@ class _Speller:
             self._in_comment = not closing and number < self._last_closing
             if rest.strip():
                 raise ScenarioError(
-                    f"{shown(rest.strip())} follows a comment; give it its own line"
+                    f"{shown(rest.strip())} follows a comment; move it to a separate line"
                 )
             return f"# {line}"
         if self._needs_value and not self._keys.typed.match(text):
@@ -226,7 +226,8 @@ class _Speller:
             return plain
         if re.match(rf";\s*({_NAME}\s*[:=]|AT\s+\d)", rest):
             raise ScenarioError(
-                f"{shown(rest)} can be a comment or count; begin it with #, or on a new line"
+                f"it is unclear whether {shown(rest)} is a comment; begin it with # if it is a "
+                "comment, or else move it to a new line"
             )
         if rest.startswith("#") or _NO_CONTENT.match(rest):
             blank = "" if plain[-1].isspace() else " "
@@ -272,7 +273,8 @@ class _Speller:
             head = f"AT {_one_word(tick['tick'])} "
             if not tick["at"] and _is_operation(action) and not action[:4].isupper():
                 raise ScenarioError(
-                    f"{shown(text)} can be an operation or a remark; begin it with AT or with #"
+                    f"{shown(text)} could be an operation or a comment; begin an operation with "
+                    "AT, and a comment with #"
                 )
         elif (last := _TICK_LAST.search(text)) and _is_action(
             action := text[: last.start()] + text[last.end() :]
@@ -287,7 +289,10 @@ class _Speller:
         if has_texts and respelled.replace('"', "") != action.replace('"', ""):
             self._complaints.note(f"read as {shown(respelled)}", self._number)
         if _is_operation(action) and (peer := _LIKE_A_PEER.match(respelled)):
-            note = f"{shown(peer[1])} is taken for a value; to ask that peer, write VIA {peer[2]}"
+            note = (
+                f"{shown(peer[1])} is treated as a value; to send the request to that peer, write "
+                f"VIA {peer[2]}"
+            )
             self._complaints.note(note, self._number)
         return head + respelled
 
@@ -300,8 +305,8 @@ class _Speller:
         is_verb = re.split(r"[\s(]", text, maxsplit=1)[0].upper() in VERBS
         if not is_prose and (is_verb or is_short) and _is_action(text):
             raise ScenarioError(
-                f"{shown(text.strip())} has no tick; write AT and a tick before it, as in "
-                "AT 120 FAIL 3, or # for a remark"
+                f"{shown(text.strip())} has no tick; write AT and a tick before it, as in AT 120 "
+                "FAIL 3, or begin the line with # if it is a comment"
             )
         if self._keys.plain.search(text):
             return
@@ -313,7 +318,8 @@ class _Speller:
                 raise unknown_key(pair[1], self._known)
         if inner := re.search(rf"\b({_NAMES}|^{_NAME}) ?=", text):
             raise ScenarioError(
-                f"{inner[1]} stands within other text; give it its own line, or begin that with #",
+                f"{inner[1]} appears in the middle of other text; move the setting to a separate "
+                "line, or begin the line with # if it is a comment",
                 keys=[inner[1]],
             )
 

@@ -59,7 +59,10 @@ def as_saved(text: str) -> NotedText:
     is_saved = _SAVED.search(plain) and re.search(r"\bSEED\s*:", plain)
     if not is_saved or (stored := as_stored(text)) == text:
         return NotedText(text)
-    note = "is a saved run, so its keys and remarks count as written; remove RULES to read it anew"
+    note = (
+        "is a run saved by an older release, so its keys and comments are read exactly as "
+        "written; remove the RULES line to read it with the current syntax"
+    )
     return NotedText(stored, (note,))
 
 

@@ -41,7 +41,9 @@ def node_code(node: NodeSource | Named | NodeCode) -> NodeCode:
     if is_node_file(path):
         return load_node(path)
     if word != path.name:
-        raise ScenarioError(f"{word}: is no node; name a .py file, or a folder with {CPP_MAIN}")
+        raise ScenarioError(
+            f"{word}: is not a node; specify a .py file, or a folder that contains {CPP_MAIN}"
+        )
     return find_node(word)
 
 
@@ -73,7 +75,7 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
     fitting = [test for test in tests if (is_store if test.single_failure is None else is_mp1)]
     if not fitting:
         raise ScenarioError(
-            f"the course's rules have nothing to grade in {code.name}; set self.members for MP1, "
+            f"the course's tests have nothing to grade in {code.name}; set self.members for MP1, "
             "or handle create, read, update and delete for MP2"
         )
     return fitting

@@ -51,7 +51,7 @@ class Caller(NamedTuple):
         """
         if not (self.trusted or open_to == "anyone" or (self.is_guest and open_to != "nobody")):
             how = "auth: {token}" if self.client else "'Authorization: Bearer <token>'"
-            raise unauthorized(f"this needs the server's token, as {how}")
+            raise unauthorized(f"this request needs the server's token; send it as {how}")
 
 
 def check_code(scenario: Scenario, trusted: bool) -> None:
@@ -60,4 +60,6 @@ def check_code(scenario: Scenario, trusted: bool) -> None:
     User code runs with the permissions of the server, so it requires the token.
     """
     if scenario.code and not trusted:
-        raise unauthorized("a run of a node executes its code, which needs the server's token")
+        raise unauthorized(
+            "you need the server's token to run a node, because the server executes the node's code"
+        )

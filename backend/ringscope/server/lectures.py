@@ -165,11 +165,11 @@ class Lectures:
         if poll != lecture.shown or lecture.polls[poll].revealed:
             raise conflict("this question is closed, so the answer was not counted", "ended")
         if choice >= (choices := len(lecture.polls[poll].question.choices)):
-            raise invalid(f"the question has the choices 0 to {choices - 1}, not {choice}")
+            raise invalid(f"the choice must be between 0 and {choices - 1}, not {choice}")
         is_new = not self._storage.votes_of(lecture.code, phone)
         if is_new and self._storage.voters(lecture.code) >= max_phones:
             raise too_many(
-                f"{max_phones} phones have voted already, which is the most", "too-large"
+                f"{max_phones} phones have already voted, which is this server's limit", "too-large"
             )
         self._storage.save_vote(lecture.code, phone, poll, choice)
         return self.ballot(code, phone)
@@ -182,7 +182,10 @@ class Lectures:
 
     def _find(self, code: str) -> StoredLecture:
         if (lecture := self._storage.find(code)) is None:
-            detail = f"there is no lecture {code[:64]!r}; compare the address with that on the wall"
+            detail = (
+                f"there is no lecture {code[:64]!r}; check that the address matches the one on "
+                "the lecturer's screen"
+            )
             raise not_found(detail, "unknown-lecture")
         return lecture
 
@@ -193,7 +196,9 @@ class Lectures:
         if sum(choice.right for choice in question.choices) != 1:
             raise invalid("exactly one choice of a question must be right")
         if len(lecture.polls) >= self._limits.polls:
-            raise too_many(f"a lecture has at most {self._limits.polls} questions", "too-large")
+            raise too_many(
+                f"a lecture can have at most {self._limits.polls} questions", "too-large"
+            )
         lecture.polls.append(StoredPoll(scene, question))
         return len(lecture.polls) - 1
 

@@ -152,12 +152,12 @@ class ServerLimits:
         named = sum(map(_estimate_peer_count, timeline))
         for found, template, limit in (
             (len(timeline), "has {} lines", self.timeline),
-            (named, "names {} peers", self.named),
+            (named, "mentions {} peers", self.named),
         ):
             if found > limit:
                 raise invalid(
-                    f"{name}.conf: the timeline {template.format(found)}, but this server takes at "
-                    f"most {limit}; `ringscope run` takes more",
+                    f"{name}.conf: the timeline {template.format(found)}, but this server allows "
+                    f"at most {limit}; use `ringscope run` for larger scenarios",
                     "too-large",
                 )
 
@@ -171,16 +171,16 @@ class ServerLimits:
         ):
             if value > limit:
                 raise invalid(
-                    f"{scenario.name}.conf: {setting} is {value}, but this server takes at most "
-                    f"{limit}; `ringscope run` takes more",
+                    f"{scenario.name}.conf: {setting} is {value}, but this server allows at most "
+                    f"{limit}; use `ringscope run` for larger values",
                     "too-large",
                 )
         fanout = min(scenario.fanout, scenario.peers)
         if scenario.peers**2 * fanout > self.gossip:
             max_fanout = self.gossip // scenario.peers**2
             raise invalid(
-                f"{scenario.name}.conf: with {scenario.peers} peers this server takes a FANOUT of "
-                f"at most {max_fanout}, not {fanout}; `ringscope run` takes more",
+                f"{scenario.name}.conf: with {scenario.peers} peers, this server allows a FANOUT "
+                f"of at most {max_fanout}, not {fanout}; use `ringscope run` for larger values",
                 "too-large",
             )
 
@@ -192,7 +192,7 @@ class ServerLimits:
         """
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:
-            raise too_many(f"a run takes at most {self.actions} injected actions", "too-large")
+            raise too_many(f"a run can have at most {self.actions} injected actions", "too-large")
         try:
             actions = [*parse_all_injected(lines, tick, inputs.scenario, inputs.actions)]
             # In a file, an argument outside the allowed choices only causes a warning. A client
@@ -202,8 +202,11 @@ class ServerLimits:
         except ScenarioError as error:
             raise invalid(str(error), "invalid-action") from None
         if any(isinstance(action, Join) and action.peer > self.peers for action in actions):
-            raise too_many(f"a run on this server takes at most {self.peers} peers", "too-large")
+            raise too_many(f"a run on this server can have at most {self.peers} peers", "too-large")
         size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())
         if size + _COMMENT_BYTES > MAX_FILE:
-            raise too_many(f"the run would take more than {MAX_FILE} bytes as a .conf", "too-large")
+            raise too_many(
+                f"the run's .conf file would be larger than the limit of {MAX_FILE} bytes",
+                "too-large",
+            )
         return actions

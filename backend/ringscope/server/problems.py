@@ -87,8 +87,8 @@ def invalid(
 def no_code() -> ProblemError:
     """Return a 422 error, for a client that sent Python code instead of a scenario or a log."""
     return invalid(
-        "a server never takes code from a text or an upload; play a node on your own machine, "
-        "as in `ringscope serve store.py`",
+        "the server never accepts code as text or as an upload; run your node on your own "
+        "machine, as in `ringscope serve store.py`",
         "no-code",
     )
 
@@ -127,4 +127,6 @@ def sentence(text: str) -> str:
 
 
 #: The response to a request that caused an unexpected exception.
-INTERNAL_ERROR = internal_error("The server made a mistake; its log says more.").problem
+INTERNAL_ERROR = internal_error(
+    "The server had an internal error. See the server's log for details."
+).problem

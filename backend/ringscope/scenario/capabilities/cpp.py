@@ -12,8 +12,9 @@ if TYPE_CHECKING:
 #: The course's driver starts the store this many ticks after it has started the last peer.
 _STORE_DELAY = 51
 _NO_MP1 = (
-    "{}/ has MP2Node.cpp, but no MP1Node.cpp; copy your MP1Node files beside it, or play it on a "
-    "built-in membership: add --membership gossip, or the line MEMBERSHIP: GOSSIP to the scenario"
+    "{}/ has MP2Node.cpp, but no MP1Node.cpp. Copy your MP1Node files into that folder, or use a "
+    "built-in membership protocol: pass --membership gossip, or add the line MEMBERSHIP: GOSSIP "
+    "to the scenario"
 )
 
 
@@ -30,7 +31,9 @@ def cpp_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilit
         no_error="The code has not crashed.",
         keeps_members="keeps its member lists",
         replay=REPLAY_WITH_CODE,
-        official_grade="The official grade, with your own Application.cpp: ringscope grade-program",
+        official_grade=(
+            "To get the official grade, with your own Application.cpp, run: ringscope grade-program"
+        ),
         source=f"{code.name}/",
         title=f"C++ in {code.name}/",
     )

@@ -11,7 +11,10 @@ if TYPE_CHECKING:
     from ringscope.nodes.programs.code import ProgramCode
 
 _MEMBERSHIP_PROPERTIES = ("completeness", "accuracy", "agreement")
-_POWER_CUT = "{line} was a power cut, which closes no connection; KILL ends only the process."
+_POWER_CUT = (
+    "{line} simulates a power cut, so the peer's connections were not closed. Use KILL to end "
+    "only the process."
+)
 
 
 def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabilities:
@@ -27,10 +30,13 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
     # `KEEP` always has an effect, because it keeps the program's files.
     unread = {word: text for word, text in offered.unread.items() if word != "KEEP"}
     if unread.get("T_CLEANUP"):
-        unread["T_CLEANUP"] += "; detects_within in its class states a bound"
+        unread["T_CLEANUP"] += (
+            "; to set a time limit for detecting crashes, define detects_within in the program's "
+            "class"
+        )
     words = offered.words._replace(
-        no_answer="The method for it has not returned",
-        no_error="No exception or storm counts against it.",
+        no_answer="The method that sends the request has not returned",
+        no_error="The program has no exception or message storm that counts as a violation.",
         returns_with_disk="starts again, with its files",
         returns_without_disk="starts again, without the files that it has written",
         keeps_members="keeps its member list",

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
 #: A finding does not record where the code is. The command line prints the full command next to it.
-REPLAY_WITH_CODE = "To see it, run this file with --properties, and name your code with --node."
+REPLAY_WITH_CODE = "To see it, run this file with --properties, and pass your code with --node."
 #: The built-in settings that also set a node's constant of the same name. Other names, such as
 #: `TICKS` or `KEYS`, rarely mean the same in a class as in a scenario.
 _MEMBERSHIP_SETTINGS = ("FANOUT", "T_FAIL", "T_CLEANUP")
@@ -137,7 +137,7 @@ def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[s
         "KEYS": "create" in code.operations,
         "KEEP": features.uses_disk,
     }
-    deadlines = "it only sets the deadlines of the properties and of LEAVE"
+    deadlines = "this setting only changes the deadlines of the properties and of LEAVE"
     clauses = {
         "T_CLEANUP": deadlines if features.keeps_members else "",
         "KEEP": "never uses self.disk",

@@ -20,7 +20,10 @@ _WORDS = PeerWords(
     returns_without_disk="starts again, with empty memory, and joins",
     no_error="The store has not failed.",
     keeps_members="keeps its member lists",
-    replay="To see it, run this file with --properties, or play it and go to that tick.",
+    replay=(
+        "To see it, run this file with --properties, or open it in the dashboard and go to that "
+        "tick."
+    ),
 )
 
 STORE_CAPABILITIES = Capabilities(

@@ -13,7 +13,7 @@ from ringscope.server.services import Services
 from ringscope.server.storage.lecture_storage import StoredPoll
 from ringscope.teaching.lessons.lesson_file import QuizQuestion
 
-ShortCode = Annotated[str, Meta(description="end of the short address")]
+ShortCode = Annotated[str, Meta(description="code at the end of the short address")]
 LectureTitle = Annotated[str, Meta(max_length=1000)]
 ListIndex = Annotated[int, Meta(ge=0, le=2**31, description="counted from 0")]
 
@@ -52,7 +52,16 @@ def show_question(
 def read_ballot(
     server: Services,
     code: ShortCode,
-    version: Annotated[int, Meta(description="wait up to 25 s for another one")] | None = None,
+    version: Annotated[
+        int,
+        Meta(
+            description=(
+                "version that you already have; the request waits up to 25 s for a different "
+                "version"
+            )
+        ),
+    ]
+    | None = None,
 ) -> Ballot:
     """Get the current question, vote and score for the calling phone.
 
@@ -65,7 +74,10 @@ def read_ballot(
 def vote(server: Services, code: ShortCode, poll: ListIndex, choice: ListIndex) -> Ballot:
     """Vote on the current question. A second vote with the same guest key replaces the first."""
     if not server.caller.key:
-        raise invalid("a vote needs a random key, as 'Ringscope-Guest: <16 or more characters>'")
+        raise invalid(
+            "a vote needs a random key; send it in the header 'Ringscope-Guest: <16 or more "
+            "characters>'"
+        )
     return server.lectures.vote(code, server.caller.key, poll, choice)
 
 

@@ -22,13 +22,16 @@ _KEPT_CONFS = 20
 def read_variables(
     server: Services,
     run: RunId,
-    peer: Annotated[int, Meta(ge=1, description="its number")],
+    peer: Annotated[int, Meta(ge=1, description="number of the peer")],
     after: Annotated[int, Meta(ge=0, description="the number of ticks that have passed")],
 ) -> Variables:
     """Get `memberList` and the hash table of a peer that runs C++, after `after` ticks."""
     session = server.runs.find(run)
     if after > session.tick:
-        raise invalid(f"only {session.tick} ticks have been computed yet, not {after}")
+        raise invalid(
+            f"cannot show the state after {after} ticks, because only {session.tick} ticks have "
+            "been computed so far"
+        )
     [variables] = session.run_query(
         read_peer_variables(session.inputs, peer, after), server.caller.is_connected
     )

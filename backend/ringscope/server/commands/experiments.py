@@ -31,8 +31,10 @@ _json = msgspec.json.Encoder().encode
 @rest("POST /api/experiments", media="application/jsonl", upload=ONE_CONF, open_to="guests")
 def run_experiment(
     server: Services,
-    vary: Annotated[Mapping[str, SettingValues], Meta(description="values by setting")],
-    seeds: Annotated[int, Meta(ge=1, description="seeds 1 to this one")] = 20,
+    vary: Annotated[
+        Mapping[str, SettingValues], Meta(description="values to try for each setting")
+    ],
+    seeds: Annotated[int, Meta(ge=1, description="run every seed from 1 to this number")] = 20,
     scenario: StoredName = None,
     text: ConfText = None,
     name: ConfName = None,
@@ -46,8 +48,8 @@ def run_experiment(
     limits = server.limits
     if (runs := seeds * prod(map(len, vary.values()))) > limits.experiment_runs:
         raise invalid(
-            f"these are {runs:,} runs, but an experiment has at most {limits.experiment_runs:,}; "
-            "`ringscope sweep` takes more",
+            f"this experiment needs {runs:,} runs, but this server allows at most "
+            f"{limits.experiment_runs:,}; use `ringscope sweep` for larger experiments",
             "too-large",
         )
     conf = choose_scenario(server, scenario, text, name, node, membership)

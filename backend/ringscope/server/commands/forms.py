@@ -23,7 +23,8 @@ from ringscope.server.problems import ProblemError, bad_request
 MULTIPART = "multipart/form-data"
 _CHUNK_BYTES = 1 << 16
 _HOW_TO_SEND = (
-    "let your client write both the form and its Content-Type, as curl does with -F file=@NAME"
+    "let your HTTP client create both the form and its Content-Type header, as curl does with -F "
+    "file=@NAME"
 )
 
 
@@ -74,15 +75,19 @@ class _Decoder(multipart.MultipartDecoder):
             event = self.next_event()
         except ValueError:
             if self.state is multipart.State.PREAMBLE:
-                raise _unreadable("the boundary of its Content-Type is not in the body") from None
+                raise _unreadable(
+                    "the body does not contain the boundary that the Content-Type header specifies"
+                ) from None
             if self.complete:
                 raise _unreadable("it ends before its last boundary") from None
-            raise _unreadable("a part has no Content-Disposition") from None
+            raise _unreadable("one of its parts has no Content-Disposition header") from None
         if isinstance(event, multipart.Field | multipart.File) and not event.name:
-            raise _unreadable("a part has no name")
+            raise _unreadable("one of its parts has no name")
         ignored = event.data if isinstance(event, multipart.Preamble | multipart.Epilogue) else b""
         if b"content-disposition:" in ignored.lower():
-            raise _unreadable("a part is before the first boundary or after the last")
+            raise _unreadable(
+                "one of its parts comes before the first boundary or after the last boundary"
+            )
         return event
 
 
@@ -107,7 +112,7 @@ class _StrictParser(FormDataParser):
         self, stream: IO[bytes], boundary: str
     ) -> tuple[MultiDict[str, str], MultiDict[str, FileStorage]]:
         if not boundary and stream.read(1):
-            raise _unreadable("its Content-Type names no boundary")
+            raise _unreadable("its Content-Type header does not specify a boundary")
         texts, files = MultiDict[str, str](), MultiDict[str, FileStorage]()
         decoder = _Decoder(boundary, self)
         with ExitStack() as open_files:

@@ -38,20 +38,44 @@ from ringscope.server.wire import Grading, LogGrading, LogLines
 LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 #: The longest time that a request may wait for a grading, in seconds.
 MAX_WAIT = 3600.0
-Seeds = Annotated[str, Meta(max_length=64, description="for example 1-200")] | None
-Wait = Annotated[float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the end")] | None
+Seeds = Annotated[str, Meta(max_length=64, description="range of seeds, for example 1-200")] | None
+Wait = (
+    Annotated[
+        float, Meta(ge=0, le=MAX_WAIT, description="seconds to wait for the grading to finish")
+    ]
+    | None
+)
 Scenarios = (
-    Annotated[Sequence[Conf | str], Meta(description="texts with names, or stored names")]
+    Annotated[
+        Sequence[Conf | str],
+        Meta(
+            description=(
+                "scenarios to grade; each is a name with a text, or the name of a stored scenario"
+            )
+        ),
+    ]
     | UnsetType
 )
 StoredNames = (
     Annotated[Sequence[str] | str, Meta(description="names of stored scenarios")] | UnsetType
 )
 GradingId = Annotated[str, Meta(description="id of the grading")]
-Column = Annotated[NotEmpty, Meta(max_length=300, description="of Canvas: TITLE, or mp2=TITLE")]
-Exported = Annotated[Literal["mp1", "mp2", "both"], Meta(description="for a platform's table")]
+Column = Annotated[
+    NotEmpty,
+    Meta(
+        max_length=300, description="column of the Canvas grade book, written as TITLE or mp2=TITLE"
+    ),
+]
+Exported = Annotated[
+    Literal["mp1", "mp2", "both"],
+    Meta(description="assignment to export in the table for a learning platform"),
+]
 ConfOfLogs = (
-    Annotated[NotEmpty, Meta(description="scenario of logs whose names do not tell it")] | None
+    Annotated[
+        NotEmpty,
+        Meta(description="scenario to assume for logs whose file names do not identify one"),
+    ]
+    | None
 )
 
 
@@ -99,11 +123,14 @@ def grade_scenarios(
     if text is not None:
         given.append(Conf("unnamed" if name is None else name, text))
     elif name is not None:
-        raise invalid("name is what to call one text or file; choose a stored one with scenario")
+        raise invalid(
+            "`name` only gives a name to a single text or file; to choose a stored scenario, use "
+            "`scenario`"
+        )
     if not given and (scenario, scenarios) != (UNSET, UNSET):
         raise invalid(
-            "the list of scenarios is empty; name at least one, or leave the list out to grade "
-            "those of the course"
+            "the list of scenarios is empty; specify at least one scenario, or omit the list to "
+            "grade the course's scenarios"
         )
     server.gradings.check_count(len(given))
     if membership and not (given or node):
@@ -268,7 +295,7 @@ def delete_log_grading(server: Services, grading: GradingId) -> None:
 @rest("GET /api/logs/<log>/lines")
 def read_lines(
     server: Services,
-    log: Annotated[str, Meta(description="id of its replay")],
+    log: Annotated[str, Meta(description="id of the log's replay")],
     to: LineNumber,
     from_: LineNumber = 1,
 ) -> LogLines:

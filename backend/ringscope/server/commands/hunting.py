@@ -31,19 +31,26 @@ def start_hunt(
     text: ConfText = None,
     name: ConfName = None,
     seed: Seed = 1,
-    faults: Annotated[Sequence[NotEmpty], Meta(description="classes of faults; none: all")] = (),
+    faults: Annotated[
+        Sequence[NotEmpty], Meta(description="classes of faults to inject; default: all")
+    ] = (),
     promise: Annotated[
         Sequence[str],
-        Meta(description="properties that must hold; none: what the store guarantees"),
+        Meta(description="properties that must hold; default: the store's guarantees"),
     ] = (),
-    seconds: Annotated[float, Meta(gt=0, description="how long to search at most")] = 120.0,
+    seconds: Annotated[float, Meta(gt=0, description="maximum search time in seconds")] = 120.0,
     rules: Annotated[
-        int | None, Meta(description="to play by instead of those of the text")
+        int | None,
+        Meta(description="version of the rules to use instead of the scenario's version"),
     ] = None,
     node: NodeName = None,
     allow: Annotated[
         Sequence[str] | None,
-        Meta(description="assumptions of the node to drop, instead of those of ALLOW"),
+        Meta(
+            description=(
+                "node's assumptions that the search may break; replaces the scenario's ALLOW"
+            )
+        ),
     ] = None,
     membership: Membership = None,
 ) -> Hunt:

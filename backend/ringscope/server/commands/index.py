@@ -13,7 +13,7 @@ _EXAMPLES = {
     "Upload it under another name": "curl -F file=@mine.conf -F name=other $api/scenarios",
     "Grade stored scenarios, and read `verdict`": "curl -d scenario=mine,other $api/grade",
     "Grade a file, for CI": "curl -F file=@mine.conf -F seeds=1-5 $api/grade/junit.xml",
-    "Grade the course's seven": "curl -X POST $api/grade",
+    "Grade the course's seven scenarios": "curl -X POST $api/grade",
     "Grade a log": "curl -F log=@dbg.log -F conf=read $api/grade-log",
     "Start a run, shown at /runs/{id}": "curl -d scenario=mine -d seed=7 $api/runs",
     "Crash a peer": """curl --json '{"line": "FAIL 3"}' $api/runs/{run}/actions""",
@@ -50,8 +50,9 @@ class ApiIndex(msgspec.Struct, frozen=True):
 def list_requests(server: Services) -> Annotated[bytes, ApiIndex]:
     """List all endpoints of the REST API, with example commands."""
     about = (
-        "$api is this address. A scenario is given by name (scenario), as text (text, or the "
-        "body) or as a file (file). /openapi/openapi.json has all types."
+        "In the examples, $api stands for this address. You can pass a scenario by name (in "
+        "`scenario`), as text (in `text` or as the body) or as a file (in `file`). "
+        "/openapi/openapi.json describes all types."
     )
     index = ApiIndex(about, _EXAMPLES, [*map(_request_info, ROUTES)])
     return msgspec.json.format(msgspec.json.encode(index)) + b"\n"

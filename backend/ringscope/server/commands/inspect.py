@@ -46,15 +46,31 @@ DEFAULT_MESSAGES, MAX_MESSAGES = 5_000, 50_000
 
 #: The number of a peer or of an operation, counted from 1.
 Number = Annotated[int, Meta(ge=1, le=2**53)]
-LastTick = Annotated[TickNumber, Meta(description="the live tick if left out")] | None
+LastTick = Annotated[TickNumber, Meta(description="default: the run's latest tick")] | None
 TicksPassed = (
     Annotated[TickNumber, Meta(description="number of ticks that have passed, the same as `tick`")]
     | None
 )
-FileEnd = Annotated[TickNumber, Meta(description="the whole run without a range of ticks")] | None
-KindFilter = Annotated[str, Meta(max_length=200, description="gossip, create, reply, ...")] | None
-MessageId = Annotated[str, Meta(max_length=40, description="id of a message, as 100m5")] | None
-KeyFilter = Annotated[str, Meta(max_length=1000, description="one of the keys it carries")] | None
+FileEnd = (
+    Annotated[
+        TickNumber,
+        Meta(
+            description="end of the range of ticks; without a range, the file covers the whole run"
+        ),
+    ]
+    | None
+)
+KindFilter = (
+    Annotated[
+        str, Meta(max_length=200, description="kind of message, such as gossip, create or reply")
+    ]
+    | None
+)
+MessageId = Annotated[str, Meta(max_length=40, description="id of a message, such as 100m5")] | None
+KeyFilter = (
+    Annotated[str, Meta(max_length=1000, description="list only messages that contain this key")]
+    | None
+)
 
 
 def _run(server: Services, session: Session, task: Task[bytes]) -> bytes:
@@ -71,7 +87,9 @@ def _tick_range(session: Session, first: int, to: int | None) -> tuple[int, int]
     if to is not None and first > to:
         raise invalid(f"`from` ({first}) must not be greater than `to` ({to})")
     if first > session.tick:
-        raise invalid(f"tick {first} has not been computed yet; the live tick is {session.tick}")
+        raise invalid(
+            f"tick {first} has not been computed yet; the run has only reached tick {session.tick}"
+        )
     return first, session.tick if to is None else min(to, session.tick)
 
 
@@ -137,7 +155,7 @@ def read_plot(
     """Get a Plotly figure of a run: `traffic`, `members` or `copies`."""
     if name not in PLOTS:
         raise not_found(
-            f"there is no plot {name[:64]!r}; there are {', '.join(PLOTS)}", "unknown-plot"
+            f"there is no plot {name[:64]!r}; the plots are {', '.join(PLOTS)}", "unknown-plot"
         )
     return PLOTS[name](server.runs.get_viewable(run).history)
 
@@ -159,7 +177,7 @@ def list_events(
     run: RunId,
     from_: TickNumber = 0,
     to: LastTick = None,
-    trace: Annotated[bool, Meta(description="with the events about single messages")] = True,
+    trace: Annotated[bool, Meta(description="include the events of individual messages")] = True,
 ) -> Annotated[bytes, tasks.EventsPage]:
     """List the events of ticks `from` to `to - 1`.
 
@@ -179,7 +197,8 @@ def list_messages(
     to: LastTick = None,
     layer: Layer | None = None,
     kind: KindFilter = None,
-    peer: Annotated[Number, Meta(description="one of its ends")] | None = None,
+    peer: Annotated[Number, Meta(description="list only messages from or to this peer")]
+    | None = None,
     source: Number | None = None,
     target: Number | None = None,
     key: KeyFilter = None,
@@ -209,19 +228,36 @@ def list_messages(
 def why(
     server: Services,
     run: RunId,
-    suspect: Annotated[Number, Meta(description="peer that was suspected, by `by`")] | None = None,
-    removed: Annotated[Number, Meta(description="peer that was removed, by `by`")] | None = None,
-    by: Annotated[Number, Meta(description="peer that suspected, removed or lists it")]
+    suspect: Annotated[Number, Meta(description="peer that the observer `by` suspected")]
     | None = None,
-    tick: Annotated[TickNumber, Meta(description="the last time before this tick")] | None = None,
+    removed: Annotated[Number, Meta(description="peer that the observer `by` removed")]
+    | None = None,
+    by: Annotated[
+        Number,
+        Meta(description="observer: the peer that suspected, removed or lists the other peer"),
+    ]
+    | None = None,
+    tick: Annotated[TickNumber, Meta(description="explain the last occurrence before this tick")]
+    | None = None,
     operation: Annotated[Number, Meta(description="transaction number")] | None = None,
     message: MessageId = None,
     incident: Annotated[TickNumber, Meta(description="tick of a crash, a start or a fault")]
     | None = None,
-    check: Annotated[str, Meta(max_length=40, description="such as read.2; `tick` ends the run")]
+    check: Annotated[
+        str,
+        Meta(
+            max_length=40,
+            description=(
+                "id of a check, such as read.2; with `tick`, the run is treated as ending there"
+            ),
+        ),
+    ]
     | None = None,
     violated: Annotated[str, Meta(max_length=40, description="name of a property")] | None = None,
-    listed: Annotated[Number, Meta(description="peer that `by` lists, or does not")] | None = None,
+    listed: Annotated[
+        Number, Meta(description="peer that is, or is not, in the member list of the observer `by`")
+    ]
+    | None = None,
     key: Annotated[str, Meta(max_length=1000, description="key whose copies are explained")]
     | None = None,
 ) -> Annotated[bytes, Explanation]:
@@ -233,13 +269,14 @@ def why(
     subjects = suspect, removed, operation, message, incident, check, violated, listed, key
     if sum(subject is not None for subject in subjects) != 1:
         raise invalid(
-            "give one of suspect (with by), removed (with by), listed (with by), operation, "
-            "message, key, incident, check and violated"
+            "pass exactly one of these parameters: suspect (with by), removed (with by), listed "
+            "(with by), operation, message, key, incident, check or violated"
         )
     is_of_pair = (suspect, removed, listed) != (None, None, None)
     if not is_of_pair and (by is not None or (tick is not None and not (check or key))):
         raise invalid(
-            "by belongs to suspect, removed and listed only, and tick also to check and key"
+            "`by` can only be used with suspect, removed or listed; `tick` can only be used with "
+            "suspect, removed, listed, check or key"
         )
     if check is not None:
         session = _simulated_session(server, run)
@@ -257,7 +294,8 @@ def why(
         query = WhyMessage(str(message)) if operation is None else WhyOperation(operation)
     elif by is None:
         raise invalid(
-            "by is missing: the peer that suspected or removed the other one, for example by=7"
+            "`by` is missing; pass the peer that suspected or removed the other peer, for example "
+            "by=7"
         )
     elif listed is not None:
         query = WhyListed(by, listed, tick)
@@ -284,8 +322,8 @@ def _simulated_session(server: Services, run: str) -> Session:
     if is_replay(run):
         server.runs.get_viewable(run)
         raise conflict(
-            f"run {run} is the replay of a log, which does not contain single messages; only runs "
-            "that Ringscope computes can answer this",
+            f"run {run} is the replay of a log, and a log does not record individual messages; "
+            "this request only works for runs that Ringscope computes",
             "log-replay",
         )
     return server.runs.find(run)

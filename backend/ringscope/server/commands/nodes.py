@@ -96,7 +96,7 @@ class NodeScenario(msgspec.Struct, frozen=True):
 @rest("GET /api/nodes/<node>/course")
 def list_course_scenarios(
     server: Services,
-    node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
+    node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
 ) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
     server.files.refresh()
@@ -110,7 +110,7 @@ def list_course_scenarios(
 @rest("GET /api/nodes/<node>/standing")
 def read_standing(
     server: Services,
-    node: Annotated[str, Meta(max_length=64, description="its name, as in `NODE`")],
+    node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
 ) -> Standing:
     """Grade a node with the course's scenarios, and report the next thing to fix.
 
@@ -131,19 +131,21 @@ def list_exercises(server: Services) -> list[Exercise]:
 def check_exercise(
     server: Services,
     name: Annotated[str, Meta(description="name of the exercise")],
-    step: Annotated[int, Meta(ge=1, description="its number, from 1")],
+    step: Annotated[int, Meta(ge=1, description="number of the step, counted from 1")],
 ) -> StepResult:
     """Check whether the learner's node passes one step of an exercise."""
     if (exercise := exercises().get(name)) is None:
         known = ", ".join(exercises())
-        raise not_found(f"there is no exercise {name[:64]!r}; there are {known}", "unknown-lesson")
+        raise not_found(
+            f"there is no exercise {name[:64]!r}; the exercises are {known}", "unknown-lesson"
+        )
     if step > len(exercise.steps):
-        raise invalid(f"the exercise has {len(exercise.steps)} steps, not {step}")
+        raise invalid(f"there is no step {step}; the exercise has only {len(exercise.steps)} steps")
     server.files.refresh()
     if (code := server.files.find_code(exercise.node)) is None:
         raise conflict(
-            f"{exercise.node}.py is not served; run `ringscope new {exercise.node}`, then "
-            f"`ringscope serve {exercise.node}.py`",
+            f"{exercise.node}.py is not loaded in this server; run `ringscope new "
+            f"{exercise.node}`, then `ringscope serve {exercise.node}.py`",
             "no-code",
         )
     return server.checks.result(check_exercise_step(exercise.steps[step - 1], code.reference), code)

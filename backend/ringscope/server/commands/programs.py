@@ -18,10 +18,21 @@ from ringscope.server.services import Services
 from ringscope.server.wire import ProgramGrading
 
 RunsPerScenario = Annotated[
-    int, Meta(ge=1, le=20, description="default: 5; in a class only those that decide the points")
+    int,
+    Meta(
+        ge=1,
+        le=20,
+        description=(
+            "runs per scenario; default: 5, and for a class only the runs that decide the points"
+        ),
+    ),
 ]
-CountsLogs = Annotated[bool, Meta(description="grade students without a program by their logs")]
-StudentName = Annotated[str, Meta(min_length=1, max_length=100, description="who made all of it")]
+CountsLogs = Annotated[
+    bool, Meta(description="if a student submitted no program, grade the student's logs")
+]
+StudentName = Annotated[
+    str, Meta(min_length=1, max_length=100, description="student to whom all uploaded files belong")
+]
 
 
 @rest("GET /api/grade-program")

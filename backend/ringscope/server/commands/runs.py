@@ -28,13 +28,13 @@ from ringscope.server.wire import Done, Frame, RunInfo
 RunId = Annotated[str, Meta(description="id of the run")]
 Seed = Annotated[int, Meta(ge=0, le=MAX_WEB_SEED)]
 TickNumber = Annotated[int, Meta(ge=0, le=2**53)]
-Speed = Annotated[float, Meta(description="ticks per second; 0: as fast as it goes")]
+Speed = Annotated[float, Meta(description="ticks per second; 0 means as fast as possible")]
 ActionLine = Annotated[
     str, Meta(max_length=20_000, description="a timeline line without its AT, e.g. FAIL 3")
 ]
 ActionLines = (
     ActionLine
-    | Annotated[list[ActionLine], Meta(min_length=1, description="several, for one tick")]
+    | Annotated[list[ActionLine], Meta(min_length=1, description="several lines for the same tick")]
 )
 Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this run")]
 
@@ -54,19 +54,33 @@ def start(
     scenario: StoredName = None,
     text: ConfText = None,
     name: ConfName = None,
-    seed: Annotated[Seed, Meta(description="replaces the scenario's own")] | None = None,
+    seed: Annotated[Seed, Meta(description="seed to use instead of the scenario's seed")]
+    | None = None,
     speed: Speed = 20.0,
-    paused: Annotated[bool, Meta(description="stay at that tick until resume or step")] = False,
-    tick: Annotated[int, Meta(ge=0, description="computed up to there before the answer")] = 0,
+    paused: Annotated[
+        bool, Meta(description="stay at `tick` until the run is resumed or stepped")
+    ] = False,
+    tick: Annotated[
+        int, Meta(ge=0, description="compute the run up to this tick before responding")
+    ] = 0,
     label: Label = "",
-    parent: Annotated[str, Meta(description="run that it branches off from")] | None = None,
-    forked_at: Annotated[TickNumber, Meta(description="with parent: first tick that may differ")]
+    parent: Annotated[str, Meta(description="id of the run that this run branches from")]
+    | None = None,
+    forked_at: Annotated[
+        TickNumber, Meta(description="first tick that may differ from the `parent` run")
+    ]
     | None = None,
     run_id: Annotated[
-        str, Meta(max_length=64, description="of a shared run, to play it by its own rules")
+        str,
+        Meta(
+            max_length=64,
+            description="run id of a shared run, so that it runs with its original rules",
+        ),
     ] = "",
     node: NodeName = None,
-    of_lesson: Annotated[bool, Meta(description="a lesson starts and labels it")] = False,
+    of_lesson: Annotated[
+        bool, Meta(description="true if a lesson starts and labels this run")
+    ] = False,
     membership: Membership = None,
 ) -> RunInfo:
     """Start a run of a stored scenario, or of a .conf given as text."""
@@ -90,7 +104,9 @@ def read_run(server: Services, run: RunId) -> RunInfo:
 def relabel(
     server: Services,
     run: RunId,
-    label: Annotated[str, Meta(max_length=MAX_LABEL, description="empty: none")],
+    label: Annotated[
+        str, Meta(max_length=MAX_LABEL, description="new label; an empty text removes the label")
+    ],
 ) -> RunInfo:
     """Change the label of a run."""
     return server.runs.relabel(run, label)
@@ -157,13 +173,15 @@ def control(
     if command == "step":
         return step(server, run, _whole_ticks(1 if value is None else value))
     if value is None:
-        raise invalid("speed needs a value, in ticks a second; 0: as fast as it goes")
+        raise invalid(
+            "the speed command needs a value in ticks per second; 0 means as fast as possible"
+        )
     return set_speed(server, run, value)
 
 
 def _whole_ticks(value: float) -> int:
     if value != value // 1:
-        raise invalid(f"a step takes a whole number of ticks, not {value:g}")
+        raise invalid(f"a step must be a whole number of ticks, not {value:g}")
     return int(value)
 
 
@@ -198,7 +216,15 @@ def branch(
     tick: Annotated[int, Meta(ge=0, description="number of ticks that both runs share")],
     line: ActionLines = "",
     label: Label = "",
-    ticks: Annotated[int, Meta(ge=0, description="its least length, to go on past the end")] = 0,
+    ticks: Annotated[
+        int,
+        Meta(
+            ge=0,
+            description=(
+                "minimum length of the new run, so that it can continue past the original end"
+            ),
+        ),
+    ] = 0,
 ) -> RunInfo:
     """Create a paused run that shares its first `tick` ticks with an existing run.
 
@@ -222,7 +248,7 @@ def list_family(server: Services, run: RunId) -> list[RunInfo]:
 def compare(
     server: Services,
     run: RunId,
-    other: Annotated[str, Meta(description="id of the run that it is compared with")],
+    other: Annotated[str, Meta(description="id of the run to compare with")],
 ) -> Comparison:
     """Compare two runs, up to the last tick that both have reached."""
     runs = server.runs.find(run), server.runs.find(other)
@@ -233,8 +259,11 @@ def compare(
 def compare_without(
     server: Services,
     run: RunId,
-    since: Annotated[TickNumber, Meta(description="first tick without its injected actions")],
-    tick: Annotated[TickNumber, Meta(description="the live tick if left out")] | None = None,
+    since: Annotated[
+        TickNumber,
+        Meta(description="leave out the actions that were injected in this tick or later"),
+    ],
+    tick: Annotated[TickNumber, Meta(description="default: the run's latest tick")] | None = None,
 ) -> Comparison:
     """Show the effect of the actions that were injected in tick `since` or later.
 
@@ -260,7 +289,9 @@ def preview(
     inputs = server.library.run_inputs(conf.text, conf.name)
     check_code(inputs.scenario, server.caller.trusted)
     if tick > inputs.ticks:
-        raise invalid(f"tick {tick} is beyond the {inputs.ticks} ticks of the scenario")
+        raise invalid(
+            f"tick {tick} is after the end of the scenario, which has {inputs.ticks} ticks"
+        )
     [frame] = server.workers.results(
         frame_at(inputs, tick), inputs.run_id, small=not is_large(inputs),
         wanted=server.caller.is_connected, for_guest=not server.caller.trusted,
@@ -280,7 +311,9 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
     if not server.caller.is_connected():
         raise conflict("the client has disconnected", "disconnected")
     if len(server.broadcast.runs_watched_by(server.caller.client) | {run}) > server.limits.watched:
-        raise too_many(f"you watch {server.limits.watched} runs already; leave one of them first")
+        raise too_many(
+            f"you are already watching {server.limits.watched} runs; leave one of them first"
+        )
     return server.broadcast.watch(server.caller.client, run)
 
 
@@ -302,4 +335,6 @@ def seek(server: Services, run: str, tick: int) -> Frame:
 
 def _check_client_keeps_up(server: Services) -> None:
     if server.broadcast.is_late(server.caller.client):
-        raise too_many("read what was sent before, then ask again")
+        raise too_many(
+            "your client has not read the server's earlier messages; read them, then try again"
+        )

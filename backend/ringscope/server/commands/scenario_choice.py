@@ -21,12 +21,18 @@ from ringscope.simulation.run_name import ConfText as Text
 from ringscope.simulation.run_name import RunName
 
 StoredName = Annotated[str, Meta(description="name of a shipped or uploaded scenario")] | None
-ConfText = Annotated[str, Meta(description="text of a .conf, instead of a stored one")] | None
+ConfText = (
+    Annotated[str, Meta(description="text of a .conf, to use instead of a stored scenario")] | None
+)
 ConfName = Annotated[str, Meta(max_length=70, description="what to call the scenario")] | None
 #: An empty string often comes from an unset shell variable, so it must not select a default.
 NotEmpty = Annotated[str, Meta(min_length=1)]
 NodeName = (
-    Annotated[NotEmpty, Meta(max_length=64, description="served node that the peers run")] | None
+    Annotated[
+        NotEmpty,
+        Meta(max_length=64, description="node that the peers run; the server must have loaded it"),
+    ]
+    | None
 )
 Membership = (
     Annotated[NotEmpty, Meta(max_length=40, description="built-in protocol for the member lists")]
@@ -37,8 +43,8 @@ _LINE_START = re.compile(
     rf"(?i)({'|'.join(sorted(SETTINGS, key=len, reverse=True))}) ?:|AT \d+ [A-Z]"
 )
 LOST_LINE_ENDS_MESSAGE = (
-    "The line ends of this scenario were removed on the way, as `curl -d` does; send it with "
-    "`-F file=@NAME` or `--data-binary @NAME`."
+    "The line breaks of this scenario were removed when it was sent, which happens with `curl "
+    "-d`. Send it with `-F file=@NAME` or `--data-binary @NAME`."
 )
 
 
@@ -65,8 +71,8 @@ def choose_scenario(
     """
     if (scenario is None) == (text is None):
         raise invalid(
-            "give either scenario (the name of a stored one), or text (a .conf), or a file as in "
-            "`curl -F file=@NAME`"
+            "pass exactly one of these: `scenario` (the name of a stored scenario), `text` (the "
+            "content of a .conf), or a file, as in `curl -F file=@NAME`"
         )
     if text is None:
         stored = server.library.find(str(scenario).removesuffix(".conf"))

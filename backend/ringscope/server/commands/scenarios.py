@@ -47,7 +47,7 @@ ScenarioName = Annotated[str, Meta(description="name of the scenario, without .c
 LessonText = Annotated[
     str, Meta(max_length=MAX_LESSON_BYTES, description="content of a lesson file")
 ]
-LessonName = Annotated[str, Meta(max_length=64, description="what to call it")]
+LessonName = Annotated[str, Meta(max_length=64, description="name of the lesson")]
 
 
 class Health(msgspec.Struct, frozen=True):
@@ -91,14 +91,16 @@ def keep_scenario(
 ) -> ScenarioInfo:
     """Upload a .conf and store it, under its file name unless `name` is given."""
     if name is None and text is not None:
-        raise bad_request("name: it is missing; a text needs one, as in ?name=mine")
+        raise bad_request(
+            "`name` is missing; a scenario that is sent as text needs a name, as in ?name=mine"
+        )
     conf = choose_scenario(server, scenario, text, name)
     name, notes = name or conf.name, notes_on_chosen_name()
     taken = server.library.find_exactly(name) if notes else None
     if taken and taken.text != conf.text:
         raise invalid(
-            f"the file {notes[0]}; another scenario has that name, so rename the file, or choose "
-            "a name as in ?name=mine"
+            f"the file {notes[0]}. Another scenario already has that name, so rename the file, or "
+            "choose a name as in ?name=mine"
         )
     saved = taken or server.library.save(name, conf.text)
     return msgspec.structs.replace(saved, notes=(*notes, *saved.notes))
@@ -174,7 +176,9 @@ def read_lesson(
                 *shared, server.caller._replace(trusted=True), is_stored=True
             )
         known = ", ".join(lesson_files())
-        raise not_found(f"there is no lesson {name[:64]!r}; there are {known}", "unknown-lesson")
+        raise not_found(
+            f"there is no lesson {name[:64]!r}; the lessons are {known}", "unknown-lesson"
+        )
     try:
         return get_lesson(name)
     except LessonError as error:
@@ -195,7 +199,11 @@ def edit_lesson(
     name: LessonName,
     file: Annotated[
         str | LessonSource | None,
-        Meta(description="its text or its values; default: the server's lesson of that name"),
+        Meta(
+            description=(
+                "the lesson as text or as an object; default: the server's lesson with this name"
+            )
+        ),
     ] = None,
 ) -> EditedLesson:
     """Validate a lesson for the editor, by running its scenario.
@@ -210,7 +218,7 @@ def edit_lesson(
     text = file if isinstance(file, str) else format_source(file)
     if len(text) > MAX_LESSON_BYTES:
         raise invalid(
-            f"a lesson has at most {MAX_LESSON_BYTES} characters; shorten it", "invalid-lesson"
+            f"a lesson can have at most {MAX_LESSON_BYTES} characters; shorten it", "invalid-lesson"
         )
     by_scenes = not isinstance(file, str)
     encoded = server.lessons.play(text, name, server.caller, by_scenes, is_stored=is_stored)

@@ -70,13 +70,13 @@ def content(request: Request) -> bytes:
 def json_body(request: Request) -> dict[str, Any]:
     """Parse the request body as a JSON object. Raises `ProblemError` if it is not one."""
     if request.mimetype != "application/json":
-        raise _unsupported("Send JSON, as Content-Type: application/json.")
+        raise _unsupported("Send JSON, with the header Content-Type: application/json.")
     try:
         fields = _json.decode(_decoded(content(request), request.mimetype_params))
     except (msgspec.DecodeError, IntakeError, UnicodeError, RecursionError) as error:
         raise bad_request(f"the body is not JSON: {error}") from None
     if not isinstance(fields, dict):
-        raise bad_request("the body is no JSON object")
+        raise bad_request("the body is not a JSON object")
     return fields
 
 
@@ -106,22 +106,23 @@ def _files_in_form(
     for field in files, *optional:
         if field in request.form:
             raise bad_request(
-                f"field `{field}` holds a text and no file; curl sends a file as -F {field}=@NAME"
+                f"the field `{field}` contains text instead of a file; to send a file with curl, "
+                f"use -F {field}=@NAME"
             )
     fields = {str(name) for name in (*request.files, *request.form)}  # the name may be None
     unknown = sorted(fields - {files, *texts, *optional})
     if unknown:
         others = " and ".join(f"`{field}`" for field in (*texts, *optional))
-        beside = f", and {others} may stand beside them"
+        beside = f"; you may also send {others}"
         raise bad_request(
-            f"there is no field {unknown[0][:40]!r}; send files in fields `{files}`"
+            f"there is no field {unknown[0][:40]!r}; send each file in a field named `{files}`"
             + (beside if texts else "")
         )
     for text in texts:
         if text in request.files:
-            raise bad_request(f"field `{text}` holds a file and no text")
+            raise bad_request(f"the field `{text}` contains a file instead of text")
     if not (uploads := request.files.getlist(files)):
-        raise bad_request(f"no file was sent; send files in fields `{files}`")
+        raise bad_request(f"no file was sent; send each file in a field named `{files}`")
     if all(is_node_name(file.filename or "") for file in uploads):
         raise no_code()
     return uploads
@@ -206,8 +207,8 @@ def _read_confs(request: Request, _: ServerLimits) -> dict[str, Any]:
         return {}
     if re.match(rb"(?i)--\S+\s+content-disposition:", body):
         raise bad_request(
-            f"the body is a form, but its Content-Type is not {MULTIPART}; let your client write "
-            "that header"
+            f"the body is a form, but its Content-Type is not {MULTIPART}; let your HTTP client "
+            "set that header"
         )
     is_text = request.mimetype in ("text/plain", "application/octet-stream", _URL_ENCODED, "")
     if request.mimetype == "application/json" or (
@@ -228,8 +229,8 @@ def _without_body(request: Request) -> dict[str, Any]:
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
     if request.mimetype not in ("", "application/json") and not is_chosen:
         raise invalid(
-            "the body is empty; send a scenario, or else no body and no Content-Type, as "
-            "`curl -X POST` does"
+            "the body is empty; either send a scenario, or send neither a body nor a Content-Type "
+            "header, as `curl -X POST` does"
         )
     return {}
 
@@ -270,7 +271,9 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     request.max_content_length = limits.log_upload
     request.max_form_parts = limits.log_files + 4
     if request.mimetype != "multipart/form-data":
-        raise _unsupported("Send logs or zips of them as multipart/form-data, in fields `log`.")
+        raise _unsupported(
+            "Send logs or zip files of logs as multipart/form-data, each in a field named `log`."
+        )
     logs = [
         (file.filename or "", file.save)
         for file in _files_in_form(request, "log", "conf", "rubric", optional=_TABLES)
@@ -283,7 +286,7 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
             raise bad_request(f"{field} is given {len(texts)} times")
     rubric = request.form.get("rubric", "both")
     if rubric not in get_args(Rubric):
-        raise bad_request(f"rubric is {', '.join(RUBRICS)}, not {rubric[:40]!r}")
+        raise bad_request(f"the rubric must be one of {', '.join(RUBRICS)}, not {rubric[:40]!r}")
     chosen = {"rubric": rubric} if "rubric" in request.form else {}
     return {"log": logs, "conf": request.form.get("conf"), **tables, **chosen}
 
@@ -308,17 +311,18 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """
     if not limits.grades_programs:
         raise invalid(
-            "this server builds no programs; run `ringscope grade-program FOLDER` on your own "
-            "machine, or ask its operator for `ringscope serve --grade-programs`",
+            "this server does not build programs; run `ringscope grade-program FOLDER` on your "
+            "own machine, or ask the server's operator to start it with `ringscope serve "
+            "--grade-programs`",
             "no-code",
         )
     request.max_content_length, request.max_form_parts = limits.program_upload, limits.log_files
     fields = PROGRAMS.files, *PROGRAMS.optional
     if request.form or PROGRAMS.files not in request.files or request.files.keys() - fields:
         raise bad_request(
-            "send a form with files in the fields `file`, and perhaps `skeleton`, `staff_mp1`, "
-            "`tests`, `roster` and `corrections`, as curl does with -F file=@NAME; options belong "
-            "in the query"
+            "send a form with each file in a field named `file`, as curl does with -F file=@NAME. "
+            "The optional file fields are `skeleton`, `staff_mp1`, `tests`, `roster` and "
+            "`corrections`. Pass all other options in the URL's query string"
         )
     sent = request.files.getlist
     return {

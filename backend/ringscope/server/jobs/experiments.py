@@ -62,7 +62,7 @@ def measure_experiment(
     scenario = parse_scenario(text, name)
     variable = [setting for setting in scenario.settings if setting not in _FIXED_SETTINGS]
     if unknown := [setting for setting in vary if setting not in variable]:
-        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose among {', '.join(variable)}")
+        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose from {', '.join(variable)}")
     variants = [(values, _varied(scenario, values, limits)) for values in combinations(vary)]
     fields = [scenario.settings[setting].field for setting in vary]
     notes = (

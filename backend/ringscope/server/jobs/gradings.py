@@ -28,7 +28,7 @@ from ringscope.simulation.determinism import first_complaint
 
 #: Seconds that a request waits for a small grading by default.
 _DEFAULT_WAIT_SECONDS = 20.0
-_STOPPED = "The server stopped meanwhile; post the grading again."
+_STOPPED = "The server stopped before the grading finished. Start the grading again."
 
 
 @task("gradings")
@@ -127,8 +127,8 @@ class GradingJobs(Jobs[Grading]):
         runs = (last - first + 1) * len(files)
         if runs > self._limits.grade_cells:
             raise too_many(
-                f"a grading takes at most {self._limits.grade_cells} runs (scenarios times seeds), "
-                f"not {runs}; `ringscope grade` takes more",
+                f"this grading needs {runs} runs (scenarios times seeds), but this server allows "
+                f"at most {self._limits.grade_cells}; use `ringscope grade` for larger gradings",
                 "too-large",
             )
         worker = self._workers.start("gradings")
@@ -156,7 +156,7 @@ class GradingJobs(Jobs[Grading]):
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if this number of scenarios is too large for one grading."""
         if scenarios > (limit := self._limits.grade_files):
-            raise too_many(f"a grading takes at most {limit} scenarios", "too-large")
+            raise too_many(f"a grading can have at most {limit} scenarios", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
         """Return the default number of seconds for which a request waits for `grading` to end.
@@ -185,7 +185,7 @@ class GradingJobs(Jobs[Grading]):
         if scenario.peers > self._limits.grade_peers:
             raise invalid(
                 f"{name}.conf: this server grades groups of at most {self._limits.grade_peers} "
-                f"peers, not {scenario.peers}; `ringscope grade` takes more",
+                f"peers, not {scenario.peers}; use `ringscope grade` for larger groups",
                 "too-large",
             )
         return scenario

@@ -94,8 +94,9 @@ class HuntJobs(Jobs[Hunt]):
         name = scenario.name
         if scenario.peers > self._limits.hunt_peers:
             raise invalid(
-                f"{name}.conf: this server searches groups of at most {self._limits.hunt_peers} "
-                f"peers, not {scenario.peers}; `ringscope hunt` takes more",
+                f"{name}.conf: this server runs a failure search with at most "
+                f"{self._limits.hunt_peers} peers, not {scenario.peers}; use `ringscope hunt` for "
+                "larger groups",
                 "too-large",
             )
         try:

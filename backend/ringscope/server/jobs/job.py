@@ -143,7 +143,10 @@ class Jobs(ABC, Generic[Job]):
             for latest in states:
                 running.latest = latest
                 if self._runtime.now() - running.requested > self._max_silence:
-                    reason = f"No client requested its state for {self._max_silence:g} seconds."
+                    reason = (
+                        "The job was cancelled, because no client asked for its status for "
+                        f"{self._max_silence:g} seconds."
+                    )
                     self._end(running, "cancelled", reason)
                 if running.is_ending:
                     return

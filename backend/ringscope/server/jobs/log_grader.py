@@ -54,8 +54,8 @@ from ringscope.server.wire import LogGrading, LogOf, LogSetGrade
 _CHUNK_BYTES = 1 << 18
 #: The maximum number of files in a zip archive.
 _MAX_ZIP_MEMBERS = 20_000
-_NOTE = "This is the grade of the whole log, as the course's grader gives it."
-_NOTE_WITHOUT_OFFICIAL = "The official rules were not asked for."
+_NOTE = "This is the grade that the course's grader gives for the whole log."
+_NOTE_WITHOUT_OFFICIAL = "Grading with the official rubric was not requested."
 
 
 class LogUpload(msgspec.Struct, frozen=True):
@@ -87,7 +87,10 @@ def grade_logs(
     def grade(log_set: LogSet) -> GradedLogSet:
         left = archiver.deadline - context.now()
         if left <= 0:
-            problem = f"it was not graded, because all together took over {limits.log_seconds:g} s"
+            problem = (
+                "these logs were not graded, because grading the whole upload took more than "
+                f"{limits.log_seconds:g} s"
+            )
             return GradedLogSet(escape_undecoded(log_set.path), log_set.kind, problem=problem)
         return grade_log_set(log_set, upload.rubric, min(left, limits.log_patience), upload.edition)
 
@@ -127,7 +130,7 @@ def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -
     if len(log_class.sets) > max_sets:
         raise invalid(
             f"this server grades at most {max_sets} log sets at once, not {len(log_class.sets)}; "
-            "`ringscope grade-log` takes more",
+            "use `ringscope grade-log` to grade more",
             "too-large",
         )
     return log_class
@@ -196,7 +199,9 @@ class UploadArchiver:
 
     def _read(self, log_set: LogSet, test: str, graded: GradedLogSet, page: str) -> _ReadLog:
         if self._now() > self.deadline or self._archived_bytes > self._limits.log_kept:
-            return _ReadLog(LogOf(test, None, why="the upload was too large to store it"))
+            return _ReadLog(
+                LogOf(test, None, why="this log was not stored, because the upload was too large")
+            )
         run = logged_run(log_set, test)
         if run.problem:
             return _ReadLog(LogOf(test, None, run.lines, run.unread, run.problem))
@@ -205,7 +210,7 @@ class UploadArchiver:
         log = log_id(page, self._archived_logs)
         replay = self._replay(log, log_set, test, run, graded, page).compress()
         self._archived_bytes += len(replay) + sum(len(chunk.data) for chunk in chunks)
-        why = "" if chunks or not run.lines else "its lines are too many to be stored"
+        why = "" if chunks or not run.lines else "this log has too many lines to store"
         listed = LogOf(test, log, run.lines, run.unread, why)
         return _ReadLog(listed, ArchivedLog(log, replay, chunks), run.notes)
 

@@ -129,7 +129,8 @@ class LogGradings:
         """
         if last < first or last - first >= self._limits.log_lines:
             raise invalid(
-                f"ask for 1 to {self._limits.log_lines} lines, from the first to the last"
+                f"request 1 to {self._limits.log_lines} lines at a time; `to` must not be less "
+                "than `from`"
             )
         if not self._storage.has(log):
             raise not_found(f"there is no log {log[:64]!r}", "unknown-log")
@@ -160,6 +161,7 @@ def save_files(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
 
 def _no_grading(grading: str) -> ProblemError:
     return not_found(
-        f"there is no grading {grading[:64]!r}; newer ones may have taken its place",
+        f"there is no grading {grading[:64]!r}; it may have been deleted to make space for newer "
+        "gradings",
         "unknown-grading",
     )

@@ -34,7 +34,9 @@ class OutdatedError(ProblemError):
     """Raised if a newer version of a node is saved while an older version is being checked."""
 
     def __init__(self) -> None:
-        detail = "A newer version of the node has been saved; ask about that one."
+        detail = (
+            "A newer version of the node has been saved. Repeat the request for the new version."
+        )
         super().__init__(409, "Not now", detail, "outdated")
 
 
@@ -112,8 +114,8 @@ class NodeChecks:
         if is_outdated():
             raise OutdatedError
         error = invalid(
-            f"the check of the node has not ended after {seconds:g} seconds; either the machine is "
-            "busy, or a handler waits or computes for long in each tick",
+            f"the check of the node did not finish within {seconds:g} seconds; either the machine "
+            "is busy, or a handler waits or computes for a long time in each tick",
             "too-large",
         )
         self._timeouts[key] = now() + seconds, error.problem

@@ -120,7 +120,10 @@ def _graded(
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
     batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)
     if limits.program_isolation and not batch.is_isolated:
-        raise invalid("this server runs programs only under bubblewrap, which does not work here")
+        raise invalid(
+            "this server only runs programs in the bubblewrap sandbox, but bubblewrap does not "
+            "work on the server's machine"
+        )
     yield GradedSoFar(0, len(submissions))
     grades = []
     with closing(batch.grades()) as pending:
@@ -156,8 +159,8 @@ def _read(
     submissions = found.submissions
     if len(submissions) > upload.most:
         raise invalid(
-            f"this server grades at most {upload.most} programs for you, not {len(submissions)}; "
-            "`ringscope grade-program` takes more",
+            f"you can grade at most {upload.most} programs on this server, not "
+            f"{len(submissions)}; use `ringscope grade-program` to grade more",
             "too-large",
         )
     options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
@@ -175,11 +178,14 @@ def _tests(folder: Path) -> OwnTests:
     files = {path.resolve() for path in folder.rglob("*")}
     tables = [path for path in files if path.suffix == ".toml"]
     if len(tables) != 1:
-        raise invalid(f"`tests` must have one .toml and its scenarios, not {len(tables)} of .toml")
+        raise invalid(
+            "`tests` must contain exactly one .toml file and its scenarios, but it contains "
+            f"{len(tables)} .toml files"
+        )
 
     def find(conf: str) -> Path:
         if (path := tables[0].parent / conf) not in files:
-            raise invalid(f"{conf[:100]} is not among the files of `tests`")
+            raise invalid(f"{conf[:100]} is missing from the files uploaded as `tests`")
         return path
 
     return read_own_tests(tables[0], find)

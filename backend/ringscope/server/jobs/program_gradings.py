@@ -71,9 +71,12 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         """
         job, limits = new_id(), self._limits
         if owner and not limits.grades_guests:
-            raise unauthorized("a program is code, so its grading needs the server's token")
+            raise unauthorized(
+                "you need the server's token to grade a program, because the server executes its "
+                "code"
+            )
         if owner and files["tests"]:
-            raise unauthorized("tests of your own need the server's token")
+            raise unauthorized("you need the server's token to upload your own tests")
         with ExitStack() as cleanup:
             # Programs run as other users, which cannot access the server's own folder.
             folder = Path(tempfile.mkdtemp(prefix=self._prefix))
@@ -107,7 +110,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if stored := self._storage.book(job):
             return stored
         raise not_found(
-            f"there is no grading {job[:64]!r}; the server may have stopped, or needed the room",
+            f"there is no grading {job[:64]!r}; the server may have stopped, or deleted the "
+            "grading to free space",
             "unknown-grading",
         )
 

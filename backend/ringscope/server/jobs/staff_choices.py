@@ -26,7 +26,8 @@ from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire import LogGrading, LogSetGrade
 
 _GRADES_DIFFER_MESSAGE = (
-    "the members of this group have different grades; ask the staff for the link to yours"
+    "the members of this group have different grades; ask the course staff for the link to your "
+    "own grade"
 )
 
 
@@ -64,7 +65,10 @@ def apply_choices(
     """
     grading = msgspec.json.decode(gzip.decompress(content), type=LogGrading)
     if grading.sheet is None:
-        raise invalid("only a class has choices; if this is one, grade it again")
+        raise invalid(
+            "staff choices, such as corrections, only apply to the grading of a class; if this "
+            "upload is a class, grade it again"
+        )
     book = None
     if stored_book:
         book = msgspec.json.decode(gzip.decompress(stored_book), type=GradeBook)

@@ -59,7 +59,10 @@ class Standings:
         except ScenarioError as error:
             raise not_found(str(error), "unknown-scenario") from None
         if not is_for_the_course(code):
-            raise not_found(f"{code.name} is no solution to an assignment", "unknown-scenario")
+            raise not_found(
+                f"{code.name} is not a solution to one of the course's assignments",
+                "unknown-scenario",
+            )
         live = self._checks.result(grade_node(code.reference, membership), code)
         return self._confirmations.follow(code, membership, live) if live.confirmation else live
 

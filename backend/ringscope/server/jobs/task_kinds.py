@@ -43,45 +43,46 @@ class TaskKind(NamedTuple):
 def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
     """Return the limits for each kind of task, by the name used in `@task` and in `/metrics`."""
     return {
-        "runs": TaskKind("computed it", limits.large, "{} large runs are open already"),
+        "runs": TaskKind("computed the run", limits.large, "{} large runs are already open"),
         "looks": TaskKind(
-            "computed it", limits.large + _COMPARISON_PROCESSES,
-            "{} large runs are looked back at already", wait=20.0, caches=True,
+            "computed the run", limits.large + _COMPARISON_PROCESSES,
+            "earlier ticks of {} large runs are already being computed", wait=20.0, caches=True,
         ),
         "inquiries": TaskKind(
-            "looked for the answer", limits.inquiries, "{} large runs are asked about already",
-            caches=True,
+            "looked for the answer", limits.inquiries,
+            "questions about {} large runs are already being answered", caches=True,
         ),
         "texts": TaskKind(
-            "wrote the log", limits.transcripts, "{} logs of large runs are being written already"
+            "wrote the log", limits.transcripts, "{} logs of large runs are already being written"
         ),
         "gradings": TaskKind(
-            "graded", limits.jobs, "{} gradings run already", seconds=limits.grade_seconds
+            "graded", limits.jobs, "{} gradings are already running", seconds=limits.grade_seconds
         ),
         "hunts": TaskKind(
-            "searched", limits.hunts, "{} search for failures runs already",
+            "searched", limits.hunts, "{} failure search is already running",
             seconds=2 * limits.hunt_seconds,
         ),
         "experiments": TaskKind(
-            "ran the experiment", limits.experiments, "{} experiments run already",
+            "ran the experiment", limits.experiments, "{} experiments are already running",
             wait=2.0, seconds=limits.experiment_seconds,
         ),
-        "checks": TaskKind("checked the node", 1, "{} node is being checked already", caches=True),
+        "checks": TaskKind("checked the node", 1, "{} node is already being checked", caches=True),
         "standings": TaskKind(
-            "graded the node", 1, "{} node is being graded already", caches=True, takes_spare=False,
+            "graded the node", 1, "{} node is already being graded", caches=True, takes_spare=False,
             lingers=_SECONDS_BETWEEN_SAVES,
         ),
         "confirmations": TaskKind(
-            "ran the course's driver", 1, "{} solution is being confirmed already",
+            "ran the course's driver", 1, "{} solution is already being confirmed",
             takes_spare=False, memory=0,  # no limit, as for "programs" below
         ),
         "programs": TaskKind(
-            "graded them", limits.program_jobs, "programs of {} uploads are being graded already",
+            "graded the upload", limits.program_jobs,
+            "{} uploads of programs are already being graded",
             wait=limits.log_wait, seconds=limits.grade_seconds,
             memory=0,  # programs would inherit a limit, and sanitizers reserve terabytes
         ),
         "logs": TaskKind(
-            "graded them", limits.log_jobs, "logs of {} uploads are being graded already",
+            "graded the upload", limits.log_jobs, "{} uploads of logs are already being graded",
             wait=limits.log_wait, seconds=limits.log_seconds + _GRACE_SECONDS,
         ),
     }  # fmt: skip

@@ -38,7 +38,7 @@ from ringscope.system.signals import KEY_SIGNALS
 _log = logging.getLogger(__name__)
 
 _SERVER_GONE = BrokenPipeError, ConnectionResetError, ConnectionAbortedError
-_NO_MEMORY = invalid("this takes more memory than the server allows", "too-large").problem
+_NO_MEMORY = invalid("this request needs more memory than the server allows", "too-large").problem
 
 
 def work(channel: Channel) -> None:

@@ -101,7 +101,8 @@ class WorkerPool:
                 return chosen[0]
             if self._runtime.now() >= deadline:
                 raise too_many(
-                    f"{kind.busy_message.format(kind.max_processes)}, which is the most; wait"
+                    f"{kind.busy_message.format(kind.max_processes)}, which is this server's "
+                    "limit; try again later"
                 )
             if not wanted():
                 raise ClientDisconnectedError
@@ -147,7 +148,7 @@ class WorkerPool:
         """End all processes."""
         self._end_spare()
         for worker in self._open():
-            worker.close("the server stops")
+            worker.close("the server is shutting down")
 
     def _end_spare(self) -> None:
         spare, self._spare = self._spare, None

@@ -127,7 +127,7 @@ class Worker:
                 raise WorkerDiedError(str(self._end_reason)) from None
             finally:
                 if not complete:
-                    self.close("it was stopped, because its client disconnected")
+                    self.close("the task was stopped, because its client disconnected")
 
     def check(self) -> None:
         """Raise `WorkerDiedError` if the process has ended."""
@@ -144,7 +144,7 @@ class Worker:
         """
         if self._end_reason is not None:
             return
-        self._end_reason = reason or "its process is ending"
+        self._end_reason = reason or "the worker process is ending"
         if self._process and self._channel and self._kill.acquire(blocking=False):
             ending = _end(self._process, self.kind)
             self._end_reason = reason or f"the process that {self.kind.does} {ending}"
@@ -156,7 +156,7 @@ class Worker:
             try:
                 self._process, self._channel = self._start()
             except OSError as error:
-                self._end_reason = f"no process could be started for it: {error}"
+                self._end_reason = f"the worker process could not be started: {error}"
                 raise
             self._channel.send(LIMITS, encode_limits(int(self.kind.seconds), self.kind.memory))
             if self._end_reason is not None:  # another thread closed it while the process started

@@ -42,7 +42,9 @@ _MAX_UNREAD = 4
 #: A frame of more bytes than this is only sent to clients that have no unread messages.
 _LARGE_FRAME_BYTES = 200_000
 
-_BROKEN = internal_error("The server made a mistake with this run; its log says more.").problem
+_BROKEN = internal_error(
+    "The server had an internal error in this run. See the server's log for details."
+).problem
 
 _encode = msgspec.json.Encoder().encode
 

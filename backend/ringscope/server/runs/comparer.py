@@ -46,7 +46,7 @@ class Comparer:
         settings = changed_settings(*((inputs.scenario, inputs.seed) for inputs in both))
         ticks = range(until + 1) if settings else _candidate_ticks(*both, until)
         if not self._busy.acquire(timeout=_MAX_WAIT_SECONDS):
-            raise too_many("other runs are being compared, two at a time; wait")
+            raise too_many("the server is busy comparing two other runs; try again later")
         try:
             differ_at = self._first_difference(both, ticks, wanted)
             numbers_a, numbers_b = (self._measure(inputs, until, wanted) for inputs in both)

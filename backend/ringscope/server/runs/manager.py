@@ -207,8 +207,8 @@ class RunManager:
         self._check_reached(parent, tick)
         if ticks > max(self._limits.ticks, parent.inputs.ticks):
             raise invalid(
-                f"a run on this server lasts at most {self._limits.ticks} ticks, not {ticks}; "
-                "`ringscope run` takes more",
+                f"a run on this server can last at most {self._limits.ticks} ticks, not {ticks}; "
+                "use `ringscope run` for longer runs",
                 "too-large",
             )
         inputs = parent.inputs.truncated(tick).lengthened(ticks)
@@ -379,8 +379,8 @@ class RunManager:
         reached = run.tick if session is None else session.tick
         if tick is None or not 0 <= tick <= reached:
             raise invalid(
-                f"a branch begins between 0 and the live tick {reached} of run {run.id}, not at "
-                f"tick {tick}"
+                f"cannot branch at tick {tick}; choose a tick between 0 and {reached}, the latest "
+                f"tick of run {run.id}"
             )
 
 

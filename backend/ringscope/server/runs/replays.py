@@ -103,7 +103,8 @@ class ReplayCache:
         if not self._storage.has(run):
             self._recent.pop(run, None)
             raise not_found(
-                f"there is no replay {run[:64]!r}; newer gradings may have taken its place",
+                f"there is no replay {run[:64]!r}; it may have been deleted to make space for "
+                "newer gradings",
                 "unknown-run",
             )
         replay = self._recent.pop(run, None) or self._load(run)
@@ -118,7 +119,9 @@ class ReplayCache:
         If the replay does not exist, this raises a "not found" `ProblemError` instead.
         """
         self.find(run)
-        return conflict(f"run {run} is the replay of a log and can only be looked at", "log-replay")
+        return conflict(
+            f"run {run} is the replay of a log, so you can view it but not change it", "log-replay"
+        )
 
     def _load(self, run: str) -> ReplayedLog:
         try:

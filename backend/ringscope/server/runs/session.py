@@ -118,7 +118,7 @@ class Session:
         self._closed = True
         self.pause()
         if isinstance(self._engine, Worker):
-            self._engine.close("it was put away meanwhile; ask again")
+            self._engine.close("the run was unloaded from memory during the request; try again")
         self._workers.end_for(self.id)
 
     # --- reading ---------------------------------------------------------------------------------
@@ -217,7 +217,7 @@ class Session:
             return result
         except WorkerDiedError as error:
             raise conflict(
-                f"the past cannot be shown now: {error.reason}", "not-computable"
+                f"earlier ticks cannot be shown now: {error.reason}", "not-computable"
             ) from None
 
     def _run_live(self, task: Task[T]) -> T:
@@ -241,7 +241,7 @@ class Session:
         """Return `tick`, or the current tick for None. Raises `ProblemError` if out of range."""
         tick = self.tick if tick is None else tick
         if not 0 <= tick <= self.tick:
-            raise invalid(f"tick {tick} is not between 0 and the live tick {self.tick}")
+            raise invalid(f"tick {tick} is not between 0 and {self.tick}, the run's latest tick")
         return tick
 
     # --- advancing -------------------------------------------------------------------------------
@@ -290,7 +290,7 @@ class Session:
         """
         self._check_can_advance()
         if not 1 <= ticks <= MAX_STEP:
-            raise invalid(f"a step takes from 1 to {MAX_STEP} ticks, not {ticks}")
+            raise invalid(f"a step must be between 1 and {MAX_STEP} ticks, not {ticks}")
         self.state = "paused"
         self._control_generation += 1
         self._steps_running += 1
@@ -331,7 +331,8 @@ class Session:
         """
         if not self._pending_lines:
             raise conflict(
-                "no injected action is pending; to change an earlier one, rewind and branch",
+                "there is nothing to undo, because no injected action is waiting to take effect; "
+                "to change an earlier action, rewind and create a branch",
                 "nothing-to-undo",
             )
         self._pending_lines.pop()
@@ -341,9 +342,7 @@ class Session:
 
     def _check_can_advance(self) -> None:
         if self.state == "finished":
-            raise conflict(
-                f"run {self.id} has come to its end; start it again as a new run", "ended"
-            )
+            raise conflict(f"run {self.id} has finished; start it again as a new run", "ended")
         if self.state == "broken":
             raise conflict(f"run {self.id} is broken: {self.error}", "broken-run")
 
@@ -364,7 +363,7 @@ class Session:
                 runtime.wait(self._pacer.wait(runtime.now()))
         except Exception:
             _log.exception("run %s failed", self.id)
-            self._mark_broken("the server made a mistake with it; its log says more")
+            self._mark_broken("the server had an internal error; see the server's log for details")
         finally:
             self._has_background_task = False
 

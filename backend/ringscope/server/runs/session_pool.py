@@ -120,10 +120,12 @@ class SessionPool:
         unneeded = next((other for other in advancing if not self._is_needed(other)), None)
         if unneeded is None:
             raise too_many(
-                f"{len(advancing)} runs advance already, which is the most, and all have viewers; "
-                "pause or delete one first"
+                f"{len(advancing)} runs are already running, which is this server's limit, and "
+                "all of them have viewers; pause or delete one of them first"
             )
-        unneeded.pause("It had no viewers and was paused, because too many runs advanced.")
+        unneeded.pause(
+            "This run was paused, because it had no viewers and too many runs were running."
+        )
 
     @contextmanager
     def reserve(self, large: bool) -> Iterator[None]:
@@ -146,10 +148,12 @@ class SessionPool:
         excess = len(large) + self._opening + 1 - self._limits.large
         if excess > len(unneeded):
             raise conflict(
-                f"{self._limits.large} large runs are open already, which is the most; leave one "
-                "of them, or delete it",
+                f"{self._limits.large} large runs are already open, which is this server's limit; "
+                "leave or delete one of them",
                 "busy",
             )
         for old in sorted(unneeded, key=lambda other: other.advancing)[: max(0, excess)]:
-            old.pause("It had no viewers and was paused, because too many large runs were open.")
+            old.pause(
+                "This run was paused, because it had no viewers and too many large runs were open."
+            )
             self._unload(old)

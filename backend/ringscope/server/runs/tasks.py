@@ -259,8 +259,8 @@ def list_events(
             break
         if added > limits.facts:
             raise invalid(
-                f"in tick {tick} alone {added} things happened to member lists, and one answer "
-                f"takes at most {limits.facts}; events.jsonl has them all",
+                f"tick {tick} has {added} changes to member lists, but a response can contain at "
+                f"most {limits.facts}; download events.jsonl to get all of them",
                 "too-large",
             )
         collected += (event for event in events if not isinstance(event, FOR_OBSERVERS))

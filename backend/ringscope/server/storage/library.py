@@ -38,8 +38,9 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
 
 NAME_RULE = (
-    "a name has 1 to 64 letters of any script, digits, spaces and signs among _-.+'(), "
-    "with no space, dot or hyphen first, and no space, dot or file ending last"
+    "a name must have 1 to 64 characters: letters of any language, digits, spaces or the signs "
+    "_-.+'(). It must not start with a space, dot or hyphen, or end with a space, dot or file "
+    "extension"
 )
 _PYTHON = re.compile(r"^(from [\w.]+ import |import \w|class \w+[(:]|def \w+\()", re.MULTILINE)
 
@@ -105,7 +106,7 @@ class ScenarioLibrary:
         if len(matches := [upload for upload in uploads if _name_in_0_11(upload) == name]) == 1:
             return self._info(matches[0], uploads[matches[0]], shipped=False)
         raise not_found(
-            f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists them",
+            f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists all scenarios",
             "unknown-scenario",
         )
 
@@ -140,17 +141,25 @@ class ScenarioLibrary:
         notes = self.check(text, name).notes
         if name not in stored and len(stored) >= self._limits.stored_scenarios:
             raise too_many(
-                f"{len(stored)} scenarios are stored, which is the most; delete one first"
+                f"{len(stored)} scenarios are already stored, which is this server's limit; "
+                "delete one first"
             )
         if (former := _name_in_0_11(name)) != name and former in stored:
-            notes = (f"does not replace the scenario {former!r}, which has another name", *notes)
+            notes = (
+                f"does not replace the scenario {former!r}, because their names differ",
+                *notes,
+            )
         self._storage.save_scenario(name, text)
         return replace(self._info(name, text, shipped=False), notes=notes)
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""
         if (found := self.find(name)).shipped:
-            origin = "is a served file" if found.group == "served" else "ships with Ringscope"
+            origin = (
+                "is a file that was passed to `ringscope serve`"
+                if found.group == "served"
+                else "is included with Ringscope"
+            )
             raise conflict(f"{name} {origin} and cannot be deleted", "shipped-scenario")
         self._storage.delete_scenario(found.name)
 

@@ -42,7 +42,7 @@ def open_database(folder: Path) -> Database:
             return _open(file)
     except NewerFileError:
         raise CannotOpenError(
-            f"the folder {folder} was used by a newer release of Ringscope; start that one"
+            f"the folder {folder} was used by a newer release of Ringscope; use that release"
         ) from None
     except (OSError, StorageFullError, sqlite3.Error) as error:
         raise _cannot_open(folder, error) from error
@@ -80,16 +80,22 @@ def _set_aside(file: Path) -> None:
     for suffix in ("", "-wal", "-shm"):
         with suppress(FileNotFoundError):
             move_over(file.with_name(file.name + suffix), file.with_name(name + suffix))
-    _log.warning("%s is damaged; it is now called %s, and a new one begins", file, name)
+    _log.warning(
+        "%s is damaged; it was renamed to %s, and the server starts with an empty database",
+        file,
+        name,
+    )
 
 
 def _cannot_open(folder: Path, error: Exception) -> CannotOpenError:
     cause = error.__cause__ if isinstance(error, StorageFullError) else error
     code = getattr(cause, "sqlite_errorcode", None)
     if code == sqlite3.SQLITE_BUSY:
-        return CannotOpenError(f"another server uses the folder {folder}; stop it")
+        return CannotOpenError(f"another server is using the folder {folder}; stop that server")
     if code == sqlite3.SQLITE_FULL or getattr(cause, "errno", None) == errno.ENOSPC:
-        return CannotOpenError(f"the disk of the folder {folder} is full; make room")
+        return CannotOpenError(
+            f"the disk that contains the folder {folder} is full; free some space"
+        )
     reason = getattr(cause, "strerror", None) or cause
     return CannotOpenError(
         f"the folder {folder} cannot be written ({reason}); allow the server to write there"

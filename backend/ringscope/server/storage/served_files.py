@@ -331,8 +331,8 @@ def _describe(failure: Exception, path: Path) -> str:
     if isinstance(failure, OSError):
         where = f" ({failure.filename})" if failure.filename else ""
         return (
-            f"{path.name} cannot be loaded now: {failure.strerror or failure}{where}. Your code is "
-            "not to blame, and the server keeps trying."
+            f"{path.name} cannot be loaded now: {failure.strerror or failure}{where}. This is not "
+            "a problem in your code. The server will keep trying."
         )
     return f"{path.name} cannot be loaded, because of a bug in Ringscope: {failure!r}"
 
@@ -356,7 +356,9 @@ def _check_names(files: Sequence[Path]) -> None:
     first: dict[str, Path] = {}
     for path in filter(is_node_file, files):
         if (other := first.setdefault(_name(path), path)) != path:
-            raise ScenarioError(f"{other} and {path} are nodes of one name; rename one of them")
+            raise ScenarioError(
+                f"the nodes {other} and {path} have the same name; rename one of them"
+            )
 
 
 def _stamp(path: Path) -> object:

@@ -23,7 +23,10 @@ class SharedLessons:
         if known := self._database.value(same, name, text):
             return str(known)
         if len(self.names()) >= max_lessons:
-            raise too_many(f"{max_lessons} lessons are shared, which is the most; delete one first")
+            raise too_many(
+                f"{max_lessons} lessons are already shared, which is this server's limit; delete "
+                "one first"
+            )
         code = new_code(self.find)
         self._database.write("INSERT INTO lessons VALUES (?, ?, ?)", code, name, text)
         return code

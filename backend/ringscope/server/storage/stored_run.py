@@ -103,9 +103,9 @@ def check_label(label: str) -> str:
     """
     label = label.strip()
     if len(label) > MAX_LABEL:
-        raise invalid(f"a label has at most {MAX_LABEL} characters, not {len(label)}")
+        raise invalid(f"a label can have at most {MAX_LABEL} characters, not {len(label)}")
     if not label.isprintable():
-        raise invalid("a label consists of printable characters on one line")
+        raise invalid("a label must be a single line of printable characters")
     return label
 
 
@@ -115,5 +115,7 @@ def check_speed(speed: float) -> float:
     A speed is in ticks per second, where 0 means as fast as possible.
     """
     if not 0 <= speed <= 10_000 or 0 < speed < 0.01:
-        raise invalid(f"a speed is 0 or from 0.01 to 10000 ticks a second, not {speed:g}")
+        raise invalid(
+            f"the speed must be 0, or between 0.01 and 10000 ticks per second, not {speed:g}"
+        )
     return speed

@@ -85,15 +85,19 @@ def serve(
 
     if not is_loopback(host) and not token:
         _exit(
-            f"{host} can be reached from other machines, so changes need a token; "
-            "set RINGSCOPE_TOKEN, add --token-file FILE, or listen on 127.0.0.1"
+            f"{host} can be reached from other machines, so the server needs a token to protect "
+            "it from changes; set RINGSCOPE_TOKEN, add --token-file FILE, or listen on 127.0.0.1"
         )
     if token is not None and not is_valid_token(token):
-        _exit("the token must be plain ASCII without blanks around it, or no request could send it")
+        _exit(
+            "the token must be plain ASCII and must not start or end with a space, because "
+            "clients could not send it otherwise"
+        )
     if (public_url or not is_loopback(host)) and lacks_hard_limits():
         _exit(
-            "this system does not limit the time and memory of workers, so the server is for this "
-            "machine only; leave out --host and --public-url, or use WSL or a Linux container"
+            "this operating system cannot limit the time and memory of worker processes, so the "
+            "server must not be open to other machines; leave out --host and --public-url, or use "
+            "WSL or a Linux container"
         )
     try:
         public = parse_site(public_url) if public_url else None
@@ -139,8 +143,8 @@ def serve(
     services = app.extensions["ringscope"]
     if public and not token:
         print(
-            f"ringscope: anyone who can reach {public.origin} can change everything here; set "
-            "RINGSCOPE_TOKEN, unless the proxy checks its users",
+            f"ringscope: anyone who can reach {public.origin} can change everything on this "
+            "server; set RINGSCOPE_TOKEN, unless your proxy authenticates its users",
             file=sys.stderr,
         )
     if not public and (hosted := hosted_address(port)):
@@ -169,7 +173,7 @@ def serve(
             server.exit_with_parent()
         _wait_for_signal()
         if server.failure is not None:
-            _exit(f"the server accepts no connections any more: {server.failure}")
+            _exit(f"the server no longer accepts connections: {server.failure}")
         server.stop()
         print_to_stdout("Stopped.")
 
@@ -190,15 +194,24 @@ def _listen(server: "EventletServer", host: str, ports: Sequence[int]) -> int:
         else:
             break
     if port != ports[0]:
-        print(f"ringscope: port {ports[0]} is in use, so this server takes {port}", file=sys.stderr)
+        print(
+            f"ringscope: port {ports[0]} is in use, so this server uses port {port}",
+            file=sys.stderr,
+        )
     return bound_port
 
 
 def _describe_listen_error(error: OSError, host: str, port: int) -> str:
     if error.errno == errno.EADDRINUSE:
-        return f"port {port} is in use already; stop what uses it or add --port {port + 1}"
+        return (
+            f"port {port} is already in use; stop the program that uses it, or add --port "
+            f"{port + 1}"
+        )
     if error.errno == errno.EACCES:
-        return f"port {port} is reserved or needs more rights; choose another with --port"
+        return (
+            f"port {port} is reserved, or you do not have permission to use it; choose another "
+            "port with --port"
+        )
     return f"cannot listen on {host}, port {port}: {error.strerror or error}"
 
 

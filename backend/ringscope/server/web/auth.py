@@ -128,7 +128,9 @@ def parse_site(url: str) -> Site:
         r"(https?://(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?)((?:/[\w.~@%-]+)*)/?", url.lower()
     )
     if match is None:
-        raise ValueError(f"{url} is no address such as https://host or https://host/path")
+        raise ValueError(
+            f"{url} is not a valid address; use the form https://host or https://host/path"
+        )
     scheme, _, host = match[1].partition("://")
     default_port = ":443" if scheme == "https" else ":80"
     path = url[match.start(2) : match.end(2)]  # Unlike the host, the path keeps its case.
@@ -217,17 +219,17 @@ class AuthMiddleware:
         everything.
         """
         if not self.is_allowed_host(environ.get("HTTP_HOST", "")):
-            return 421, "This server does not go by that Host name."
+            return 421, "This server does not accept the host name in the request's Host header."
         if environ.get("HTTP_TRANSFER_ENCODING", "chunked").lower() != "chunked":
-            return 400, "This server reads no Transfer-Encoding but chunked."
+            return 400, "The only Transfer-Encoding that this server supports is chunked."
         is_write = environ.get("REQUEST_METHOD") not in _SAFE_METHODS
         is_socket_io = environ.get("PATH_INFO", "").startswith("/socket.io")
         if (is_write or is_socket_io) and self.is_cross_origin(environ):
-            return 403, "This request comes from another site's page."
+            return 403, "This request was refused, because it comes from a page of another website."
         if self.public and environ.get("HTTP_RINGSCOPE_ADDRESS"):
             site = _apparent_site(environ)
             if site and site.path != self.public.path:
-                return 421, "This server takes itself to be at another path."
+                return 421, "This server is configured for a different URL path."
         needs_credentials = is_write and not is_socket_io
         token = _bearer_token(environ) if needs_credentials else None
         environ[IS_TRUSTED] = self.is_authorized(token, address_of(environ))
@@ -236,7 +238,9 @@ class AuthMiddleware:
             and not environ[IS_TRUSTED]
             and (token is not None or not guest_key_digest(environ))
         ):
-            return 401, "This needs the server's token, as 'Authorization: Bearer <token>'."
+            return 401, (
+                "This request needs the server's token. Send it as 'Authorization: Bearer <token>'."
+            )
         return None
 
     def wrap(self, app: Wsgi) -> Wsgi:
@@ -264,7 +268,7 @@ class AuthMiddleware:
         if status in (403, 421) and not is_foreign and (site := _apparent_site(environ)):
             url = site.origin + site.path
             reason += (
-                f" If you reach the server through a proxy at {url}, start it with "
+                f" If you reach the server through a proxy at {url}, start the server with "
                 f"--public-url {url}"
             )
             headers.append(("Ringscope-Public-Url", url))

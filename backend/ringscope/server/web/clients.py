@@ -50,7 +50,10 @@ class RateLimiter:
         Raises `ProblemError` if the client already has too many unanswered commands.
         """
         if self._waiting[client] >= self._limits.waiting:
-            raise too_many(f"{self._limits.waiting} of your commands have no answer yet; wait")
+            raise too_many(
+                f"{self._limits.waiting} of your commands are still waiting for a response; try "
+                "again later"
+            )
         self._waiting[client] += 1
         try:
             yield

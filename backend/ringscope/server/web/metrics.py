@@ -71,13 +71,17 @@ class Metrics(Collector):
         yield _gauge("runs", "Runs in memory.", Counter(runs.states()), "state")
         yield _counter("ticks", "Ticks computed.", runs.ticks)
         yield _gauge("viewers", "Clients that watch a run.", len(viewers))
-        yield _gauge("unread_messages", "Messages that viewers have yet to read.", unread)
+        yield _gauge("unread_messages", "Messages that viewers have not read yet.", unread)
         yield _gauge("waiting_commands", "Commands without an answer yet.", clients.waiting)
-        yield _gauge("workers", "Child processes at work.", server.workers.active_counts(), "work")
+        yield _gauge(
+            "workers", "Worker processes that are busy.", server.workers.active_counts(), "work"
+        )
         yield _counter("answers", "Answers to requests.", self._answers, "status")
-        yield _counter("refusals", "Commands over sockets refused.", clients.refused, "status")
+        yield _counter(
+            "refusals", "Socket.IO commands that were refused.", clients.refused, "status"
+        )
         writable = server.storage.write_error is None
-        yield _gauge("storage_writable", "0 while nothing can be stored, else 1.", writable)
+        yield _gauge("storage_writable", "1 if the server can store data, otherwise 0.", writable)
 
 
 def _log_request(environ: Environ, status: int, seconds: float) -> None:

@@ -14,7 +14,7 @@ _HINT = """<!doctype html>
 <html lang="en"><meta charset="utf-8"><title>Ringscope</title>
 <body style="font: 16px/1.5 system-ui; max-width: 40em; margin: 4em auto; padding: 0 1em">
 <h1>The page has not been built yet</h1>
-<p>The server is well, but this copy of Ringscope contains no built page. Build it with
+<p>The server is running, but this copy of Ringscope does not include the dashboard. Build it with
 <code>make setup</code> in the repository, then load this address again.</p>
 <p>The <a href="./openapi/swagger">REST interface</a> works without it.</p>
 """

@@ -46,11 +46,11 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
             else:
                 values[name] = _parse_text(given[0], kinds[name])
         except UnreadableError as error:
-            raise bad_request(f"{name}: it {error}") from None
+            raise bad_request(f"{name}: the value {error}") from None
         except msgspec.ValidationError as error:
             raise bad_request(_describe(f"{error} - at `$.{name}`")) from None
         except (msgspec.DecodeError, RecursionError):
-            raise bad_request(f"{name}: it is no JSON") from None
+            raise bad_request(f"{name}: the value is not valid JSON") from None
     return values
 
 
@@ -86,11 +86,11 @@ def _describe(error: str, fields: Sequence[str] = ()) -> str:
     reason, _, location = error.partition(" - at `$")
     field = location.strip(".`")
     if match := _FIELD_ERROR.fullmatch(reason):
-        known = f"; choose among {', '.join(fields)}" if fields and not field else ""
+        known = f"; choose from {', '.join(fields)}" if fields and not field else ""
         field = f"{field}.{match[2]}".strip(".")
-        reason = f"there is no such field{known}" if match[1] else "it is missing"
+        reason = f"there is no such field{known}" if match[1] else "this field is missing"
     elif _EMPTY_ERROR.fullmatch(reason):
-        reason = "it is empty; give it a value, or leave it out if it is optional"
+        reason = "this field is empty; give it a value, or leave it out if it is optional"
     return f"{field}: {reason[0].lower()}{reason[1:]}" if field else reason
 
 

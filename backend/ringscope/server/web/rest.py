@@ -75,7 +75,7 @@ def _handler(
             payload = {**_query(route), **path, **route.given}
             for name, value in _body(route, server).items():
                 if name in payload:
-                    raise invalid(f"{name[:40]} is given twice, in the address and in the body")
+                    raise invalid(f"{name[:40]} is given twice, in the URL and in the body")
                 payload[name] = value
             arguments = parse_payload(payload, route.command.arguments)
             return _reply(route, execute(route.command, arguments, server, caller))
@@ -104,11 +104,12 @@ def _query(route: Route) -> dict[str, Any]:
         texts.update(text_fields(request))
         if texts.poplist("file"):
             raise bad_request(
-                "field `file` holds a text and no file; curl sends a file as -F file=@NAME"
+                "the field `file` contains text instead of a file; to send a file with curl, use "
+                "-F file=@NAME"
             )
     for name in texts:
         if name not in route.in_query:
-            known = f"choose among {', '.join(sorted(route.in_query))}" if route.in_query else ""
+            known = f"choose from {', '.join(sorted(route.in_query))}" if route.in_query else ""
             hint = "send it in the JSON body" if name in route.in_body else known
             raise bad_request(f"{name[:40]}: there is no such parameter; {hint}".rstrip("; "))
     return parse_texts(texts.to_dict(flat=False), route.command.arguments)
@@ -124,7 +125,7 @@ def _body(route: Route, server: Services) -> dict[str, Any]:
     if not content(request):
         return {}
     if route.method in ("GET", "DELETE"):
-        raise bad_request("this request takes no body")
+        raise bad_request("this request must not have a body")
     return json_body(request)
 
 
@@ -192,9 +193,15 @@ def _problem(value: Problem) -> Response:
 def _http_problem(error: HTTPException) -> Response:
     detail = error.description or error.name
     if error.code == 413:
-        detail = f"This server takes at most {request.max_content_length} bytes."
+        detail = (
+            f"The request is too large. This server accepts at most {request.max_content_length} "
+            "bytes."
+        )
     elif error.code in (404, 405) and request.path.startswith("/api/"):
-        detail = f"There is no request {request.method} {request.path[:80]}; GET /api lists all."
+        detail = (
+            f"There is no endpoint {request.method} {request.path[:80]}; GET /api lists all "
+            "endpoints."
+        )
     response = _problem(Problem(error.name, error.code or 500, detail.strip()))
     for name, text in error.get_headers():
         if name != "Content-Type":

@@ -172,7 +172,10 @@ class SocketApi:
                 with self._clients.pending_command(_client()):
                     caller = self._caller()
                     if self._server.broadcast.unread(caller.client) >= _MAX_UNREAD:
-                        raise too_many("read what was sent before, then ask again")
+                        raise too_many(
+                            "your client has not read the server's earlier messages; read them, "
+                            "then try again"
+                        )
                     if len(payloads) != 1:
                         raise bad_request(f"expected one object, got {len(payloads)} values")
                     arguments = parse_payload(payloads[0], command.arguments)
