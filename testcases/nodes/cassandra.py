@@ -1,14 +1,14 @@
 """Cassandra: each request says how many replicas must answer it, and the last write wins.
 
-After Lakshman and Malik, "Cassandra - A Decentralized Structured Storage System" (2009), which has
-the timestamps, the read repair, and a ring on which a peer that is down keeps its keys.  Hints are
-from Dynamo.  As in later Cassandra, the levels have names, a hint stays with the coordinator and
-counts for no level, and a read waits for the repair of the replicas that it has counted.  Replicas
-that answer later are repaired in the background.
+Based on Lakshman and Malik, "Cassandra - A Decentralized Structured Storage System" (2009). The
+paper describes the timestamps, read repair, and a ring on which a peer keeps its keys while it is
+down. Hints come from Dynamo. As in later versions of Cassandra, the levels have names, and a hint
+stays on the coordinator and does not count as an answer. A read waits until the replicas whose
+answers it used are repaired. Replicas that answer later are repaired in the background.
 
-There are no Merkle trees, so only a hint heals a key that nobody reads.  It is therefore stored
-before the write is sent, and never expires.  No keys move to a peer that joins or has lost its
-disk: restart peers with `KEEP`.
+There are no Merkle trees, so only a hint can repair a key that nobody reads. A hint is therefore
+stored before the write is sent, and never expires. Keys are not moved to a peer that joins or has
+lost its disk, so restart peers with `KEEP`.
 """
 
 from math import inf
@@ -19,7 +19,7 @@ from ringscope import Assumptions, Cell, Look, Node
 from ringscope.workloads import LinKv
 
 SCENARIO = """
-# A replica misses two writes. A read at ONE is stale and one at QUORUM is not; both repair it.
+# A replica misses two writes. A read at ONE is stale, but not at QUORUM. Both repair the replica.
 MAX_NNB: 5
 TICKS: 150
 AT 10 WRITE tea hot ALL VIA 1
@@ -34,17 +34,17 @@ AT 115 READ tea ONE VIA 3
 """
 
 Level = Literal["ONE", "QUORUM", "ALL"]
-NOTHING = ()  # a copy is (timestamp, value), so the greater one wins, and any wins against this
+NOTHING = ()  # A copy is (timestamp, value). The greater copy wins, and every copy beats NOTHING.
 
 
 def overlap(one, other):
-    """Return whether two operations must meet at a replica, however many replicas there are."""
+    """Return whether two operations always share a replica, for any number of replicas."""
     levels = {one.arguments[-1] or "QUORUM", other.arguments[-1] or "QUORUM"}
     return "ALL" in levels or levels == {"QUORUM"}
 
 
 def sources(operation):
-    """Return the writes that the value of an operation may be from."""
+    """Return the writes that may have produced the value of an operation."""
     if operation.kind == "write":
         return [operation]
     writes = [one for one in operation.history if one.kind == "write"]
@@ -52,9 +52,9 @@ def sources(operation):
 
 
 class Levels(LinKv):
-    """If R + W > N, no read is stale. A client that names no level expects what QUORUM gives."""
+    """If R + W > N, no read is stale. A request without a level is checked as if it used QUORUM."""
 
-    cas = None  # to compare and set takes consensus
+    cas = None  # Compare-and-set would need consensus.
 
     def write(self, value: str, level: Level | None = None) -> None: ...
 
@@ -68,8 +68,8 @@ class Levels(LinKv):
         if read.kind != "read":
             return None
         if not (writes := sources(read)) and read.answer is not None:
-            return "No client has written that."
-        # A write without an answer may take effect at any time, so nothing is surely newer.
+            return "No client has written that value."
+        # An unanswered write may take effect at any time, so no other write is certainly newer.
         written = max((one.ended if one.is_answered else inf for one in writes), default=-1)
         for seen in reversed(read.history):
             is_due = seen.outcome == "success" and seen.ended < read.started and overlap(seen, read)
@@ -84,27 +84,32 @@ class Levels(LinKv):
 class Cassandra(Node):
     workload = Levels
     properties = ("consistency", "progress", "convergence")
-    assumes = Assumptions(skew=1)  # a write takes two ticks, so the next has a later timestamp
+    assumes = Assumptions(skew=1)  # A write takes two ticks, so the next gets a later timestamp.
     uses_members = False  # all peers are on the ring, whether they are up or not
 
-    LEVEL: Level = "QUORUM"  # the level of a request that names none
-    HINTS = True  # whether a coordinator hands a write later to a replica that has missed it
+    LEVEL: Level = "QUORUM"  # the level of a request that does not specify a level
+    HINTS = True  # whether a coordinator later resends a write to a replica that missed it
     READ_REPAIR = True  # whether a read brings the replicas that answered it up to date
     RETRY = 10  # the ticks after which a coordinator sends its hints again
     TIMEOUT = 20  # the ticks after which a coordinator gives up on a request
 
     def start(self):
         self.store = self.disk.setdefault("copies", {})
-        self.hints = self.disk.setdefault("hints", {})  # copies, by replica and key
-        self.calls = {}  # by client that waits here
-        self.heard = {}  # by client of a recent read, the copy that each replica has sent
-        self.ignored = {}  # by key, the last write that lost against the stored copy; only drawn
+        self.hints = self.disk.setdefault(
+            "hints", {}
+        )  # For each (replica, key), the copy to resend.
+        self.calls = {}  # For each waiting client, the state of its request.
+        self.heard = {}  # For each client of a recent read, the copy that each replica sent.
+        self.ignored = {}  # For each key, the last write that was too old. Only used for drawing.
         self.hand_off()
 
     # --- the coordinator: the peer that the client asks ---
 
     def begin(self, client, kind, key, level, copy=None):
-        """Once a call has a `copy`, its `answers` are those of the replicas that hold it."""
+        """Start a request, and store its state in `self.calls`.
+
+        Once the call has a `copy`, its `answers` contain only the replicas that hold this copy.
+        """
         level, n = level or self.LEVEL, len(self.replicas(key))
         needed = {"ONE": 1, "QUORUM": n // 2 + 1, "ALL": n}[level]
         self.say(f"I {kind} {key} at {level}, so I wait for {needed} of its {n} replicas.")
@@ -117,7 +122,7 @@ class Cassandra(Node):
         copy = self.now, value
         self.begin(client, "write", key, level, copy)
         if self.HINTS:
-            if not self.hints:  # else that timer is running
+            if not self.hints:  # Otherwise the timer is already running.
                 self.after(self.RETRY, self.hand_off)
             for peer in self.replicas(key):
                 self.hints[peer, key] = max(copy, self.hints.get((peer, key), NOTHING))
@@ -141,7 +146,7 @@ class Cassandra(Node):
             return
         call.copy = max(call.answers.values())
         stale = [peer for peer in call.answers if call.answers[peer] < call.copy]
-        if stale and self.READ_REPAIR:  # before the answer, or the next read could miss this copy
+        if stale and self.READ_REPAIR:  # Repair first, or the next read could miss this copy.
             self.say(f"The copies of {key} differ. I repair them with the newest, {call.copy[1]}.")
             self.heard[client] = dict.fromkeys(call.answers, call.copy)
             call.answers = {peer: call.copy for peer in call.answers if peer not in stale}
@@ -150,7 +155,7 @@ class Cassandra(Node):
             self.finish(client)
 
     def repair_in_background(self, key, heard):
-        """A read has all the answers that it needs, but a later one may show a stale replica."""
+        """Repair the stale replicas that are found after a read already has enough answers."""
         newest = max(heard.values())
         for peer in heard if self.READ_REPAIR else ():
             if heard[peer] < newest:
@@ -171,7 +176,7 @@ class Cassandra(Node):
         self.reply(client, call.copy[1] if call.kind == "read" and call.copy else None)
 
     def forget(self, client):
-        self.calls.pop(client, None)  # nothing is undone: a write that timed out may still win
+        self.calls.pop(client, None)  # Nothing is undone: a timed-out write may still win.
         self.heard.pop(client, None)
 
     def hand_off(self):
@@ -198,7 +203,7 @@ class Cassandra(Node):
 
     def on_hint(self, sender, key, copy):
         if copy > self.store.get(key, NOTHING):
-            self.say(f"I had missed {copy[1]}, and get it from a hint of peer {sender}.")
+            self.say(f"I missed the write of {copy[1]}, and get it as a hint from peer {sender}.")
         self.on_put(sender, None, key, copy)
 
     # --- on the page ---

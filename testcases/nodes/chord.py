@@ -1,14 +1,15 @@
 """Chord: a key belongs to the next peer clockwise, and a lookup finds it in O(log N) hops.
 
-After Stoica, Morris, Karger, Kaashoek and Balakrishnan, "Chord: A Scalable Peer-to-peer Lookup
+Based on Stoica, Morris, Karger, Kaashoek and Balakrishnan, "Chord: A Scalable Peer-to-peer Lookup
 Service for Internet Applications" (2001), with lookups in the recursive style (section 6.1).
-As published, the ring can break for good (Zave, "Reasoning about Identifier Spaces: How to Make
-Chord Correct", 2017).  So it starts as a ring of `FOUNDERS`, a newcomer takes a whole list of
-successors, and a peer is the successor only once it has answered.
+The published protocol can break the ring permanently (Zave, "Reasoning about Identifier Spaces: How
+to Make Chord Correct", 2017). So this version makes three changes. The first `FOUNDERS` peers start
+as a ring. A new peer copies a whole list of successors. A peer becomes the successor only after it
+has answered.
 
-A key has one copy, which a crash loses, and a read may miss it while it moves to a newcomer.  So
-this store is not consistent.  A lookup that meets a crashed finger is lost.  A partition can leave
-two rings for good, and so can many quick restarts.
+This store is not consistent. Each key has only one copy, so a crash loses it, and a read may miss a
+key that is moving to a new peer. A lookup is lost if it is sent to a crashed finger. A partition,
+or many quick restarts, can split the ring permanently.
 """
 
 from bisect import bisect_left
@@ -44,13 +45,13 @@ class Chord(Node):
     ring = RingLayout(size=SIZE, peer=identifier, key=identifier)
     workload = "lin-kv"
     properties = ("progress",)
-    # Silence has to mean a crash, and one peer in each list of successors has to survive.
+    # A silent peer must really have crashed, and one peer in each list of successors must survive.
     assumes = Assumptions(loss=False, delay=2, crashes=2, restarts=False, peers=(4, None))
     tolerates = 2
     recovers_within = 150
-    FINGERS = True  # whether lookups take shortcuts; without them they go from peer to peer
-    SUCCESSORS = 3  # peers in a list of successors
-    FOUNDERS = 4  # peers that start with their successors, but without fingers; the others join
+    FINGERS = True  # whether lookups use fingers; otherwise they visit each peer on the way
+    SUCCESSORS = 3  # the number of peers in a list of successors
+    FOUNDERS = 4  # the number of peers that form the first ring, without fingers; the others join
     PERIOD = 6  # ticks between two stabilisations, and the time that a successor has to answer
 
     def start(self):
@@ -62,7 +63,7 @@ class Chord(Node):
         self.stabilise()
 
     def reach(self, position):
-        """Return how far clockwise a position is.  My own is a whole turn away."""
+        """Return the clockwise distance to `position`. Our own position is a full circle away."""
         return (position - self.position) % SIZE or SIZE
 
     def distance(self, peer):
@@ -71,7 +72,7 @@ class Chord(Node):
     # --- lookups ---
 
     def look_up(self, position, kind, **fields):
-        """Get a message to the owner of `position`: the first peer at or after it."""
+        """Route a message to the owner of `position`, which is the first peer at or after it."""
         if not self.successors:
             return
         reach, known = self.reach(position), {self.successors[0], *self.fingers.values()}
@@ -114,7 +115,7 @@ class Chord(Node):
     # --- stabilisation ---
 
     def follow(self, peers):
-        """Take the first of these peers as my successors, as far as they go on clockwise."""
+        """Use the first few of `peers` as successors, skipping any that are out of ring order."""
         self.successors = peers[:1]
         for peer in peers[1 : self.SUCCESSORS]:
             if self.distance(peer) > self.distance(self.successors[-1]):
@@ -122,7 +123,7 @@ class Chord(Node):
 
     def stabilise(self):
         if self.awaited:
-            self.say(f"Peer {self.awaited} is silent, so I drop it from my successors.")
+            self.say(f"Peer {self.awaited} is silent, so I remove it from my successors.")
             self.successors.remove(self.awaited)
         self.awaited = self.successors[0] if self.successors else None
         if self.successors:
@@ -133,7 +134,10 @@ class Chord(Node):
         self.after(self.PERIOD, self.stabilise)
 
     def on_notify(self, sender):
-        """The sender takes me for its successor.  It is my predecessor, unless one is closer."""
+        """Make the sender our predecessor, unless the current predecessor is closer.
+
+        A peer sends "notify" to the peer that it considers its successor.
+        """
         if not self.successors:
             return
         old = self.predecessor or self.id
@@ -151,22 +155,22 @@ class Chord(Node):
             self.awaited = None
             self.follow([sender, *successors])
             if self.distance(predecessor) < self.distance(sender):
-                self.send(predecessor, "notify")  # if it answers, it is my successor
+                self.send(predecessor, "notify")  # If it answers, it becomes our successor.
 
     def hand_over(self):
-        """Give my predecessor the keys that are not between it and me."""
+        """Send our predecessor the keys that do not lie between its position and ours."""
         start = self.distance(self.predecessor) % SIZE
         if keys := [key for key in self.store if self.reach(self.ring.key(key)) <= start]:
             self.say(f"Peer {self.predecessor} is now before me, and gets {len(keys)} of my keys.")
             self.send(self.predecessor, "keys", values={key: self.store.pop(key) for key in keys})
 
     def on_keys(self, sender, values):
-        self.store.update(values | self.store)  # what a client has written here is newer
+        self.store.update(values | self.store)  # A value that a client wrote here is newer.
 
-    # --- fingers: number i is the owner of the position that is 2**i away ---
+    # --- fingers: finger i is the owner of the position at distance 2**i ---
 
     def far_fingers(self):
-        """Return the numbers of the fingers that are not just my successor."""
+        """Return the numbers of the fingers that point beyond our successor."""
         return range(self.distance(self.successors[0]).bit_length(), BITS if self.FINGERS else 0)
 
     def fix_finger(self):
@@ -181,11 +185,13 @@ class Chord(Node):
         self.send(asker, "finger", i=i)
 
     def on_finger(self, sender, i):
-        while i < BITS and 2**i <= self.distance(sender):  # it may be the next fingers, too
+        while i < BITS and 2**i <= self.distance(
+            sender
+        ):  # The sender may also be the next fingers.
             self.fingers[i] = sender
             self.next_finger = i = i + 1
 
-    # --- what it promises ---
+    # --- guarantees ---
 
     @staticmethod
     def eventually_always(nodes):

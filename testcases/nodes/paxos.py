@@ -1,7 +1,8 @@
 """Paxos: the peers choose one value for each key, and nothing can change that choice.
 
-After Lamport, "Paxos Made Simple" (2001).  `CREATE` proposes a value, and is refused if another is
-chosen.  It is linearizable if the group is fixed and no disk is lost: restart peers with `KEEP`.
+Based on Lamport, "Paxos Made Simple" (2001). `CREATE` proposes a value, and is refused if another
+proposal is chosen. The store is linearizable if the group is fixed and no disk is lost, so restart
+peers with `KEEP`.
 """
 
 from types import SimpleNamespace
@@ -22,7 +23,7 @@ AT 80 RESTART 1 KEEP
 AT 100 READ drink VIA 3
 """
 
-NO_BALLOT = 0, 0  # a ballot is (round, proposer), so no two proposers have the same
+NO_BALLOT = 0, 0  # A ballot is (round, proposer), so two proposers never use the same ballot.
 
 
 def text(ballot):
@@ -30,15 +31,15 @@ def text(ballot):
 
 
 class Paxos(Node):
-    RETRY = 6, 16  # ticks; at random, so that two proposers do not outbid each other for ever
+    RETRY = 6, 16  # Ticks. The wait is random, so two proposers do not block each other for ever.
     tolerates = "minority"
 
     def start(self):
-        # All by key.  A proposal is (client, value): two clients may want the same value.
-        self.disk.setdefault("promised", {})  # the highest ballot
-        self.disk.setdefault("accepted", {})  # (ballot, proposal)
-        self.chosen = {}  # the proposal
-        self.attempts = {}  # by client, the latest of this proposer
+        # A proposal is (client, value), because two clients may want the same value.
+        self.disk.setdefault("promised", {})  # For each key, the highest ballot promised.
+        self.disk.setdefault("accepted", {})  # For each key, the accepted (ballot, proposal).
+        self.chosen = {}  # For each key, the chosen proposal.
+        self.attempts = {}  # For each client, this proposer's latest attempt.
 
     @property
     def promised(self):
@@ -49,7 +50,9 @@ class Paxos(Node):
         return self.disk["accepted"]
 
     def is_majority(self, peers):
-        return len(peers) == len(self.peers) // 2 + 1  # true once, for the last one needed
+        return (
+            len(peers) == len(self.peers) // 2 + 1
+        )  # True only once, when the majority is reached.
 
     # --- the proposer: the peer that the client asks ---
 
@@ -65,8 +68,8 @@ class Paxos(Node):
             return
         ballot = self.promised.get(key, NO_BALLOT)[0] + 1, self.id
         self.attempts[client] = SimpleNamespace(wish=wish, ballot=ballot, promises={}, votes=set())
-        self.say(f"In phase 1, I ask all to promise ballot {text(ballot)}.")
-        self.on_prepare(self.id, client, key, ballot)  # at once, so that it never uses it again
+        self.say(f"In phase 1, I ask all peers to promise ballot {text(ballot)}.")
+        self.on_prepare(self.id, client, key, ballot)  # Promise now, so the ballot is never reused.
         self.send(set(self.peers) - {self.id}, "prepare", client=client, key=key, ballot=ballot)
         self.after(self.random.randint(*self.RETRY), self.propose, client, key, wish)
 
@@ -78,11 +81,11 @@ class Paxos(Node):
         if not self.is_majority(attempt.promises):
             return
         if earlier := [one for one in attempt.promises.values() if one]:
-            _, proposal = max(earlier)  # it may be chosen already
-            self.say(f"A promise names {proposal[1]}, so in phase 2 I must propose that.")
+            _, proposal = max(earlier)  # This proposal may already be chosen.
+            self.say(f"A peer already accepted {proposal[1]}, so in phase 2 I must propose it.")
         elif proposal := attempt.wish:
-            self.say(f"No promise names a value, so in phase 2 I propose {proposal[1]}.")
-        else:  # a read, and nothing is chosen
+            self.say(f"No promise contains a value, so in phase 2 I propose {proposal[1]}.")
+        else:  # This is a read, and no value is chosen yet.
             self.answer(client, key, None)
             return
         self.send(self.peers, "accept", client=client, key=key, ballot=ballot, proposal=proposal)
@@ -98,7 +101,8 @@ class Paxos(Node):
                 self.answer(client, key, attempt.wish)
 
     def on_reject(self, sender, key, ballot):
-        self.promised[key] = max(ballot, self.promised.get(key, NO_BALLOT))  # to outbid it next
+        # Remember the ballot, so that our next attempt uses a higher one.
+        self.promised[key] = max(ballot, self.promised.get(key, NO_BALLOT))
 
     def answer(self, client, key, wish):
         self.attempts.pop(client, None)

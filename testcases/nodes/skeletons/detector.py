@@ -1,7 +1,7 @@
 """My failure detector.
 
-`ringscope serve detector.py` plays it anew whenever you save.  On that page, under Learn, the
-lesson "Write a failure detector" leads through the steps and checks each.
+`ringscope serve detector.py` runs this file again whenever you save it. On the page that it
+serves, open the lesson "Write a failure detector" under Learn. It explains and checks each step.
 """
 
 from ringscope import Node
@@ -15,11 +15,11 @@ AT 100 FAIL 4
 
 class Detector(Node):
     def start(self):
-        self.members = {self.id: self.now}  # the tick in which it last heard of each peer
+        self.members = {self.id: self.now}  # For each peer, the tick when we last heard of it.
 
     def tick(self):
         self.members[self.id] = self.now
-        # Begin here: tell the others with self.send(self.peers, "alive").
+        # Begin here: send a heartbeat to all peers with self.send(self.peers, "alive").
 
     def on_alive(self, sender):
-        """The message "alive" has arrived from the peer `sender`."""
+        """Called when the message "alive" arrives from the peer `sender`."""

@@ -1,7 +1,7 @@
 """My Raft.
 
-`ringscope serve raft.py` plays it anew whenever you save.  On that page, under Learn, the lesson
-"Write Raft" leads through the steps and checks each.
+`ringscope serve raft.py` runs this file again whenever you save it. On the page that it serves,
+open the lesson "Write Raft" under Learn. It explains and checks each step.
 """
 
 from ringscope import Node
@@ -18,26 +18,26 @@ AT 250 READ coffee VIA 1
 
 
 class Raft(Node):
-    tolerates = "minority"  # The others have to elect a leader while these peers are down.
+    tolerates = "minority"  # While a minority is down, the others must elect a leader.
 
     def start(self):
         self.disk.setdefault("term", 0)
         self.disk.setdefault("voted_for", None)
-        self.disk.setdefault("log", [])  # of (term, request)
+        self.disk.setdefault("log", [])  # Each entry is (term, request).
         self.role, self.leader, self.applied = "follower", None, 0
         self.others = [peer for peer in self.peers if peer != self.id]
         self.majority = len(self.peers) // 2 + 1
         self.wait()
 
     def wait(self):
-        """Set the election timer anew."""
-        # Begin here: self.after(ticks, self.stand) calls that method later.
+        """Restart the election timer."""
+        # Begin here: self.after(ticks, self.stand) calls self.stand after that many ticks.
 
     def stand(self):
-        """No leader has been heard of: stand for election."""
+        """Start an election, because no message from a leader has arrived in time."""
 
     def see(self, term):
-        """Call this first for each message: a later term makes any peer a follower."""
+        """Become a follower if `term` is later than ours. Call this first for each message."""
         if term > self.disk["term"]:
             self.disk["term"], self.disk["voted_for"] = term, None
             self.role, self.leader = "follower", None
@@ -58,7 +58,7 @@ class Raft(Node):
     # --- clients ---
 
     def on_request(self, sender, request):
-        """A client has asked the peer `sender`."""
+        """Handle a request that a client has sent to the peer `sender`."""
 
     def create(self, client, key, value):
         self.on_request(self.id, (client, "create", key, value))
@@ -73,7 +73,10 @@ class Raft(Node):
         self.on_request(self.id, (client, "delete", key, None))
 
     def apply(self, count):
-        """Execute those of the first `count` entries of the log that are new, and answer."""
+        """Execute the log up to entry number `count`, and answer the clients.
+
+        Entries that were already executed are skipped.
+        """
         for _, (client, what, key, value) in self.disk["log"][self.applied : count]:
             self.applied += 1
             if (key in self.store) == (what == "create"):

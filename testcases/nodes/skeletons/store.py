@@ -1,7 +1,7 @@
 """My key-value store.
 
-`ringscope serve store.py` plays it anew whenever you save.  On that page, under Learn, the lesson
-"Write a store" leads through the steps and checks each.
+`ringscope serve store.py` runs this file again whenever you save it. On the page that it serves,
+open the lesson "Write a store" under Learn. It explains and checks each step.
 """
 
 from ringscope import Node
@@ -32,5 +32,5 @@ class Store(Node):
         self.ask(client, "delete", key)
 
     def ask(self, client, what, key, value=None):
-        """A client waits for self.reply(client, value) or self.refuse(client)."""
-        # Begin here: keep keys in the dict self.store.
+        """Handle a request. Answer with self.reply(client, value) or self.refuse(client)."""
+        # Begin here: store the keys and their values in the dict self.store.

@@ -1,6 +1,6 @@
 """A member of a group that gossips heartbeats over UDP.  Start it on each of the HOSTS.
 
-An ordinary program, which knows nothing of Ringscope.  It has one bug, for the tutorial to find.
+This is an ordinary program that does not use Ringscope. It has one bug, which the tutorial finds.
 """
 
 import json
@@ -17,7 +17,7 @@ PERIOD, TIMEOUT = 0.3, 3.0  # seconds
 class Member:
     def __init__(self):
         self.name = socket.gethostname()
-        self.members = {}  # by host: its last heartbeat, when that came, and its status
+        self.members = {}  # For each host: its last heartbeat, the arrival time, and its status.
         self.lock = threading.Lock()
         self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
         self.socket.bind(("", PORT))
