@@ -73,13 +73,20 @@ class Inventory(msgspec.Struct, frozen=True):
     @property
     def remarks(self) -> list[str]:
         """Sentences for staff on how students were identified, and who is missing or has left."""
-        remarks = ["Folders and files name the students; no platform's download was recognised."]
+        remarks = [
+            (
+                "Students are identified by folder and file names, because this does not look "
+                "like a download from a known platform."
+            )
+        ]
         if self.platforms:
-            remarks = [f"This was read as a download from {join_words(self.platforms)}."]
+            remarks = [
+                f"The submissions were read as a download from {join_words(self.platforms)}."
+            ]
         if self.missing:
             remarks.append(f"On the roster, without a submission: {'; '.join(self.missing)}.")
         if self.left:
-            remarks.append(f"Handed in, but no longer on the roster: {'; '.join(self.left)}.")
+            remarks.append(f"Submitted, but no longer on the roster: {'; '.join(self.left)}.")
         return remarks
 
     @property
@@ -88,13 +95,15 @@ class Inventory(msgspec.Struct, frozen=True):
         problems = []
         if count := len(self.unassigned):
             problems.append(
-                f"Unassigned, since {verb(count, 'it belongs', 'they belong')} to no student: "
-                f"{'; '.join(self.unassigned)}. Move each into its student's folder, or away."
+                f"{verb(count, 'This file or folder belongs', 'These files or folders belong')} "
+                f"to no student: {'; '.join(self.unassigned)}. Move each one into its student's "
+                "folder, or out of the submissions."
             )
         if self.unknown:
             problems.append(
-                f"Not on the roster, or more than once: {'; '.join(self.unknown)}. Add each to it, "
-                "name the folder by the student's id, or enter `dropped` in the corrections."
+                f"Not on the roster, or on it more than once: {'; '.join(self.unknown)}. Add each "
+                "student to the roster, rename the folder to the student's id, or enter "
+                "`dropped` in the corrections."
             )
         return problems
 

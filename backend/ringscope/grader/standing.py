@@ -92,17 +92,19 @@ class Standing(msgspec.Struct, frozen=True):
             f"{scenario.name} {scenario.points}/{scenario.max}" for scenario in self.scenarios
         )
         if self.next and self.next.kind == "start":
-            return f"{self.source} is at its beginning ({details})."
+            return f"{self.source} is still at an early stage ({details})."
         if self.next and self.next.kind == "build":
             return (
-                f"{self.source} would earn {points} of {maximum} points, but for this ({details})."
+                f"{self.source} would earn {points} of {maximum} points without this problem "
+                f"({details})."
             )
         if self.next and self.next.kind == "stop":
             return (
-                f"{self.source} earns {points} of {maximum} points until it is stopped ({details})."
+                f"{self.source} earns {points} of {maximum} points before it is stopped "
+                f"({details})."
             )
         is_provisional = self.confirmation and self.confirmation.state == "pending"
-        ending = " This is provisional." if is_provisional and not self.next else ""
+        ending = " These points are provisional." if is_provisional and not self.next else ""
         return f"{self.source} earns {points} of {maximum} points ({details}).{ending}"
 
     def lines(self) -> Iterator[str]:
@@ -118,12 +120,12 @@ class Standing(msgspec.Struct, frozen=True):
         if (cause := self.next) is None:
             return
         where = f" ({cause.place})" if cause.place else ""
-        yield f"{'First step' if cause.kind == 'start' else 'Mend next'}: {cause.title}{where}"
+        yield f"{'First step' if cause.kind == 'start' else 'Fix next'}: {cause.title}{where}"
         yield f"  {f'In {self.scenario}: ' if self.scenario else ''}{cause.finding}"
         if len(cause.reasons) == 1:
             yield f"  Cause: {cause.reasons[0]}."
         elif cause.reasons:
-            yield "  The cause is uncertain. The run fits each of these:"
+            yield "  The cause is uncertain. It could be any of these:"
             yield from (f"  - {reason}" for reason in cause.reasons)
 
 
@@ -254,7 +256,11 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
     with redirect_stdout(None):
         causes = _causes(_record_run(RunInputs.of(scenario, report.seed)))
     if not causes:  # The code is nondeterministic: the repeated run lost no points.
-        causes = [defects.ENDS_DIFFERENTLY.cause("Played again, it lost no points.")]
+        causes = [
+            defects.ENDS_DIFFERENTLY.cause(
+                "When the scenario was run again, the code lost no points."
+            )
+        ]
     return replace(standing, next=causes[0], scenario=scenario.name)
 
 

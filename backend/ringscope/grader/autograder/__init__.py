@@ -76,7 +76,7 @@ PLATFORMS = {
     ),
     "classroom50": Platform(
         {"autograder.py": "classroom50.txt"},
-        "Unpack it in CLASSROOM/autograders/ASSIGNMENT of your repository classroom50.",
+        "Unpack it in the folder CLASSROOM/autograders/ASSIGNMENT of your classroom50 repository.",
         is_public=True,
     ),
     "gitlab": Platform(
@@ -87,7 +87,7 @@ PLATFORMS = {
     ),
     "prairielearn": Platform(
         {"Dockerfile": "prairielearn.docker", "run_autograder": "prairielearn.sh"},
-        "Unpack it, build its Dockerfile, and name the image in externalGradingOptions.",
+        "Unpack it, build its Dockerfile, and enter the image's name in externalGradingOptions.",
         seconds=480,  # The platform allows 600 seconds, including the build.
     ),
 }
@@ -113,8 +113,8 @@ def autograder_zip(
     """
     if platform.is_public and any(test.hidden for test in tests.test):
         raise IntakeError(
-            "students can read all files of the package there; give each test hidden = false, or "
-            "grade the hidden ones with grade-program after the deadline"
+            "on this platform, students can read all files in the package; set hidden = false for "
+            "each test, or grade the hidden tests with grade-program after the deadline"
         )
     # The zip is assembled in memory, because Windows forbids some file names and confuses names
     # that differ only in case.

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Programs run as other users, who must neither read the tests nor write the results.
+# Students' programs run as other users. They must not read the tests or write the results.
 mkdir -p /autograder/results
 chmod 700 /autograder/source /autograder/results
 rm -f /autograder/results/results.json
 bash /autograder/source/grade.sh /autograder/submission \
   --format gradescope --out /autograder/results/results.json
-# Lost points are no failure of the autograder.
+# The autograder succeeds if it wrote results, even if the student lost points.
 test -s /autograder/results/results.json

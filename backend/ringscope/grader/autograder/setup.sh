@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Installs a compiler and Ringscope, as root on Debian 12, Ubuntu 22.04, or newer.
+# Installs a compiler and Ringscope. Run it as root on Debian 12, Ubuntu 22.04, or newer.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 [ -f "$here/ringscope.zip" ] || here=/autograder/source # Gradescope runs a copy of this file

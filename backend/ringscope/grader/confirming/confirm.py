@@ -91,7 +91,7 @@ def confirm(
     has_run_away = code.has_run_away or (live.next is not None and live.next.kind == "stop")
     if code.make_error() or is_blank or (has_run_away and not is_only_slow(live)):
         # The existing advice is enough, and a runaway program would take minutes.
-        summary = "`make` fails, so the course gives 0." if code.make_error() else ""
+        summary = "`make` fails, so the course gives 0 points." if code.make_error() else ""
         yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
         return
     if explains:
@@ -105,8 +105,8 @@ def confirm(
     except (_ImpossibleError, *_MACHINE_ERRORS) as error:
         reason = getattr(error, "strerror", None) or error
         summary = (
-            f"Not confirmed with the course's driver: {reason}. So other seeds, a full network "
-            "and a crash after the last tick are not checked."
+            f"Not confirmed with the course's driver: {reason}. So Ringscope has not tried other "
+            "seeds, and has not checked for a full network or for a crash after the last tick."
         )
         yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
 
@@ -148,12 +148,14 @@ def _choose_section(live: Section, official: Section | None) -> Section:
 
 def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | None) -> Files:
     if any(scenario.membership != "NODE" for scenario in scenarios):
-        raise _ImpossibleError("the store runs on a built-in membership, and not on an MP1")
+        raise _ImpossibleError(
+            "the store runs on a built-in membership protocol, not on your own MP1"
+        )
     of_course = {run_id(scenario, 0) for scenario in course_scenarios(code)}
     if others := [scenario.name for scenario in scenarios if run_id(scenario, 0) not in of_course]:
         raise _ImpossibleError(f"{others[0]} is not one of this assignment's scenarios")
     if folder is None or code.sources is None:
-        raise _ImpossibleError("the folder of this version is not known")
+        raise _ImpossibleError("Ringscope does not know the folder of this version of the code")
     files = files_of(code.sources, folder)
     names = {basename(path) for path in files}
     missing = [name for name in _DRIVER_FILES if name not in names]
@@ -225,7 +227,9 @@ class _Confirmer:
         place = re.match(r"[\w./-]+:\d+", built.error)
         cause = defects.MAKE_FAILS.cause(built.error, place=place[0] if place else "")
         standing = replace(self._live, next=cause, scenario="", warnings=())
-        return self._decided(standing, Confirmation("failed", "The course could not build it."))
+        return self._decided(
+            standing, Confirmation("failed", "The course's grader could not build this code.")
+        )
 
     def _conclude(self, standing: Standing, sources: NodeSources, notes: list[str]) -> Confirmed:
         official, count = self._official, len(self._official)
@@ -241,7 +245,10 @@ class _Confirmer:
             summary = f"With the course's driver, {official.describe_failures()}."
             return self._decided(standing, Confirmation("failed", summary, count, count, notes))
         if self._doubted and changes:
-            summary = "Your own driver gives full points, but the course uses its own."
+            summary = (
+                "The code earns full points with your changed driver, but the course grades with "
+                "its own driver."
+            )
             confirmation = Confirmation("unconfirmed", summary, count, count, notes)
             return Confirmed(replace(standing, confirmation=confirmation))
         if self._doubted:
@@ -264,8 +271,9 @@ class _Confirmer:
                 if not has_passed(self._program.run(name, seed).section):
                     return []
                 return [
-                    f"A second run of {name} with seed {seed} passed. So the result also depends "
-                    "on something else, such as std::random_device or uninitialized memory."
+                    f"A second run of {name} with seed {seed} passed. So the result depends on "
+                    "more than the seed, for example on std::random_device or uninitialized "
+                    "memory."
                 ]
         return []
 
@@ -291,9 +299,9 @@ def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
         f"{name} ({file}:{line})" for file, line, name in changes_to_run_control(sources)
     ]:
         yield (
-            f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'is', 'are')} not as "
-            "in the editions of the course that Ringscope knows. The official runs here use your "
-            "version, and the course uses its own."
+            f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'differs', 'differ')} "
+            "from every edition of the course's code that Ringscope knows. The official runs "
+            "here use your version, but the course uses its own version."
         )
 
 
@@ -307,5 +315,11 @@ def _describe_changed_scenarios(
         usual = {"", *("".join(line.split()) for line in scenario.text.splitlines())}
         for number, line in enumerate(source_text(file).splitlines(), 1):
             if "".join(line.split()) not in usual:
-                yield name, f"{path}:{number} differs from the course's scenario, which counts."
+                yield (
+                    name,
+                    (
+                        f"{path}:{number} differs from the course's scenario. Your grade is "
+                        "based on the course's scenario."
+                    ),
+                )
                 break

@@ -92,8 +92,8 @@ def describe_driver_differences(
         if found := _RESULT_OF_SEND.search(code):
             line = code.count("\n", 0, found.end()) + 1
             yield (
-                f"{file}:{line} uses the result of ENsend. For a lost message, that is 0 only with "
-                "the course's driver."
+                f"{file}:{line} uses the result of ENsend. ENsend returns 0 for a lost message "
+                "with the course's driver, but not with Ringscope's driver."
             )
 
 
@@ -122,8 +122,15 @@ def _with_harmless_crash(
         return live
     name, seed, run = crashed
     report = program.find_crash(name, seed, run.last_tick)
-    cause = _crash_cause(report) if report else defects.CRASHES.cause(f"It ends with {run.ended}.")
-    finding = f"{cause.finding} The script of MP1 ignores this, but that of MP2 gives no points."
+    cause = (
+        _crash_cause(report)
+        if report
+        else defects.CRASHES.cause(f"The program ends with {run.ended}.")
+    )
+    finding = (
+        f"{cause.finding} The MP1 grading script ignores a crash, but the MP2 script gives no "
+        "points after a crash."
+    )
     return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
 
 
@@ -138,7 +145,7 @@ def _crash_cause(report: CrashReport) -> Cause:
     # Many solutions also have harmless memory errors, but a use of freed memory is rarely harmless.
     freeing = [line for line in report.damaging if line.freed_at]
     first = report.fatal or (freeing or report.damaging)[0]
-    finding = f"It crashes with the course's driver. {report.text}"
+    finding = f"The program crashes with the course's driver. {report.text}"
     # The mistake is more likely in the line that frees the memory than in the line that uses it.
     return defects.CRASHES.cause(finding, place=first.freed_at or first.place, kind="crash")
 

@@ -76,13 +76,16 @@ class OfficialRuns:
         return sections_at(seeds[0]) | sections_at(max(seeds, key=loss))
 
     def describe_failures(self) -> str:
-        """Describe the failed runs, as in "read fails in 4 of 8 runs (such as seed 427)"."""
+        """Describe the failed runs, as in "read fails in 4 of 8 runs (for example with seed 7)"."""
         groups: dict[tuple[bool, str], list[str]] = defaultdict(list)
         for name, by_seed in self.runs.items():
             if failed := [failure for failure in self.failures if failure.scenario == name]:
                 often = "every run"
                 if len(failed) < len(by_seed):
-                    often = f"{len(failed)} of {len(by_seed)} runs (such as seed {failed[0].seed})"
+                    often = (
+                        f"{len(failed)} of {len(by_seed)} runs (for example with seed "
+                        f"{failed[0].seed})"
+                    )
                 groups[all(failure.run.crashed for failure in failed), often].append(name)
         clauses = []
         for (crashes, often), names in groups.items():

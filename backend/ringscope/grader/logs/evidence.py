@@ -102,8 +102,8 @@ def scenario_assignment(scenario: Scenario) -> Assignment:
     test = course_test(scenario)
     if test is None:
         raise IntakeError(
-            f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules have "
-            "nothing to grade"
+            f"{scenario.name} has neither SINGLE_FAILURE nor CRUD_TEST, so the course's rules "
+            "cannot grade it"
         )
     return ASSIGNMENT_OF[test]
 
@@ -134,7 +134,10 @@ def collect_evidence(
         others = [log for log in logs if folder not in upwards(log.folder)]
         ordered = in_course_order(inside := _drop_copies(inside, notes, doubts))
         if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
-            doubts.append("a later log with one failure may be that of another run; name each")
+            doubts.append(
+                "a later log with one failure may belong to another run; name each log after its "
+                "scenario"
+            )
             ordered = inside
         logs = others + ordered
     doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
@@ -146,7 +149,9 @@ def collect_evidence(
         logs = [log._replace(test=scenario.name) if log is matching[-1] else log for log in logs]
         matching = []
     elif scenario and not matching and is_whole and scenario.name not in ASSIGNMENT_OF:
-        problem = f"the grade is for {scenario.name}, and its logs are of the course's scenarios"
+        problem = (
+            f"you asked to grade {scenario.name}, but these logs belong to the course's scenarios"
+        )
         return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
     # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left over
     # from an earlier run. It must not add another assignment.
@@ -162,7 +167,7 @@ def collect_evidence(
     elif isinstance(logs[0].file, UnreadableLog):
         return [LogSet(path, None, problem=logs[0].file.problem)]
     else:
-        advice = "the log does not name its scenario; name it, as in --conf read"
+        advice = "the log's scenario is not known; specify it, for example with --conf read"
         return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
     notes += (f"{log.name} is not graded: {log.guess.why}" for log in logs if log not in used)
     return [replace(sets[0], notes=(*sets[0].notes, *notes, *unread)), *sets[1:]]
@@ -177,7 +182,12 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
     guess = log.guess if log.guess.why else guess_scenario(log.file)
     notes = []
     if not fits_scenario(log._replace(guess=guess), scenario):
-        notes = [f"graded as {name}, as asked; it looks like {guess.tests[0]}, because {guess.why}"]
+        notes = [
+            (
+                f"graded as {name}, as you asked, but the log looks like {guess.tests[0]}, because "
+                f"{guess.why}"
+            )
+        ]
     return LogSet(path, kind, {name: Evidence((log,))}, tuple(notes), scenario)
 
 
@@ -222,7 +232,7 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) 
         )
         for copy in (log for log in group if log is not original):
             kept.remove(copy)
-            sameness = f"has the same bytes as {original.name}"
+            sameness = f"is identical to {original.name}"
             # Message loss does not always change a log, so the two single-failure scenarios can
             # have identical logs.
             names_other_test = copy.rank and copy.test != original.test
@@ -249,7 +259,7 @@ def _build_set(
         if not is_whole:
             del evidence[test]
         elif doubts:
-            problem = f"there is no log that can be read, but {doubts[0]}"
+            problem = f"no usable log was found for this scenario, but {doubts[0]}"
             evidence[test] = Evidence((FoundLog(test, UnreadableLog(problem), test),))
     folder = min(log.folder for log in logs)
     is_in_one_folder = all(folder in upwards(log.folder) for log in logs)
@@ -282,10 +292,10 @@ def _describe_choice(
                 else ""
             )
             yield (
-                f"{'the log' if len(logs) == 1 else log.name} does not name its scenario; graded "
-                f"as {log.test}{other}, because {log.guess.why}"
+                f"{'the log' if len(logs) == 1 else log.name} is not named after a scenario; it "
+                f"was graded as {log.test}{other}, because {log.guess.why}"
             )
         elif log.rank == HINTED and not has_log_name(log.path):
             yield f"{log.name} is graded as {log.test}"
         rivals = (rival for rival in logs if rival.test == log.test and rival not in counted)
-        yield from (f"{log.name} is graded and {rival.name} is not" for rival in rivals)
+        yield from (f"{log.name} is graded instead of {rival.name}" for rival in rivals)

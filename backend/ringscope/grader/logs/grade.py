@@ -142,9 +142,9 @@ def grade_log_set(
     except IntakeError as error:
         problem = str(error)
     except TimeLimitError:
-        problem = f"grading its logs took longer than {seconds:g} seconds"
+        problem = f"grading the logs took longer than {seconds:g} seconds"
     except MemoryError:
-        problem = "grading its logs takes more memory than there is"
+        problem = "there is not enough memory to grade the logs"
     except Exception as error:
         if os.environ.get("RINGSCOPE_TRACEBACK"):
             raise
@@ -167,7 +167,10 @@ def grade_official(
     if log.test == "create" and not any(check.evidence for check in checks):
         # The course's rule awards its points even for an empty log. We keep the points, but do not
         # count the check as passed.
-        reason = "The log has no create operations. The rule gives its points, but it is no pass."
+        reason = (
+            "The log has no create operations. The course's rule still gives the points, but the "
+            "check does not count as passed."
+        )
         checks = [replace(c, passed=False, reason=reason) if c.passed else c for c in checks]
     return Section.of(checks)
 
@@ -192,11 +195,11 @@ def without_points(
         seen: What happened instead, such as "there is no log".
         causes: Further sentences for the explanation.
     """
-    rule = f"Points need {need.words}."
+    rule = f"To earn points, you need {need.words}."
     defect = need.defect or defects.Defect("", capitalize(seen))
     cause = defect.cause(" ".join([f"{capitalize(seen)}.", *causes]), kind=need.kind)
     why = LostPoints(rule, need.words, seen, causes=causes, specific=bool(causes), defects=[cause])
-    reason = capitalize(f"{seen}, so there are no points.")
+    reason = capitalize(f"{seen}, so this check earns no points.")
     return Section.of(
         [Check(c.id, c.title, 0, c.max, False, reason, explanation=why) for c in checks]
     )
@@ -218,13 +221,15 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
             count_points = partial(_count_points, log_set, test, rubric, edition)
             best = max(found.logs, key=lambda log: count_points(log.file))
             counted[test], log_set = best.file, log_set.with_logs({test: best.file})
-            notes.append(f"{test}: of {len(found.logs)} logs the best counts, {best.name}")
+            notes.append(
+                f"{test}: there are {len(found.logs)} logs, and the best one counts ({best.name})"
+            )
         log, excerpt = open_log(log_set, test)
         notes += (f"{test}: the log {note}" for note in excerpt.notes)
         if len(log.lines) > MAX_EXPLAINED:
             notes.append(
-                f"{test}: {len(log.lines):,} lines about members and operations are too many to "
-                "explain; a run of the course has about 1,000"
+                f"{test}: the log has {len(log.lines):,} lines about members and operations, "
+                "which is too many to explain; a normal run has about 1,000"
             )
         sections: dict[Rubric, Section] = {}
         if rubric != "strict":
@@ -236,7 +241,11 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
             if test in missing and needs_log:
                 section = without_points(section.checks, defects.A_LOG, "there is no log")
             checks[name] += with_causes(section, log).checks
-    notes += (f"{test}: no log, which counts as an empty one" for test in missing if not needs_log)
+    notes += (
+        f"{test}: there is no log, so it is graded like an empty log"
+        for test in missing
+        if not needs_log
+    )
     graded = GradedLogSet(
         escape_undecoded(log_set.path),
         log_set.kind,
@@ -275,8 +284,9 @@ def _notes_on_unrestored_file(
         given = _count_points(log_set, test, "official", edition, restored.given)
         if given != section.total:
             yield (
-                f"{test}: the log within the file has {section.total} of {section.max} points; the "
-                f"course's script would give {given} for the unchanged file"
+                f"{test}: the log that Ringscope recovered from the file earns {section.total} of "
+                f"{section.max} points; the course's script would give {given} for the unchanged "
+                "file"
             )
 
 
@@ -362,8 +372,8 @@ class ClassSummary(NamedTuple):
         """
         full = sum(total >= self.max for total in self.totals)
         return (
-            f"{len(self.totals)} {things}, {full} with full marks; mean {mean(self.totals):.1f} of "
-            f"{self.max}, median {median(self.totals):g}, from {min(self.totals)} to "
+            f"{len(self.totals)} {things}, {full} with full marks; mean {mean(self.totals):.1f} "
+            f"of {self.max}, median {median(self.totals):g}, range {min(self.totals)} to "
             f"{max(self.totals)}"
         )
 

@@ -153,8 +153,9 @@ class _Reader:
         self._line, self._left_out = b"", 0
         if len(self._kept) > MAX_LINES or self._kept_bytes > MAX_BYTES:
             raise IntakeError(
-                f"the log has {len(self._kept):,} lines about members and operations up to line "
-                f"{self._count:,}, where a run of the course has about 1,000; it is not graded"
+                f"the log is too long to grade: its first {self._count:,} lines include "
+                f"{len(self._kept):,} lines about members and operations, and a normal run has "
+                "about 1,000"
             )
 
     def _update_last(self, block: bytes) -> None:
@@ -230,11 +231,11 @@ class _Peculiarities:
         if not lines:
             yield "is empty"
         if self._first_bytes in (b"\xff\xfe", b"\xfe\xff"):
-            yield "is UTF-16, in which the course's graders find nothing; save it as UTF-8"
+            yield "is encoded as UTF-16, which the course's graders cannot read; save it as UTF-8"
         if self.first_nul is not None:
             yield (
-                "has NUL bytes, which grep considers binary data: the official rules see "
-                f"{printed} of the {kept} lines that count"
+                "has NUL bytes, so grep treats it as binary data: the official rules see only "
+                f"{printed} of the {kept} relevant lines"
             )
         if self._not_utf8 is not None:
             yield f"is not UTF-8 in line {self._not_utf8}; grep does not print such lines"
@@ -242,11 +243,15 @@ class _Peculiarities:
             yield f"has a carriage return at the end of {pluralize(self._carriage_returns, 'line')}"
         if self._cut_off:
             long = pluralize(self._cut_off, "line")
-            yield f"has {long} of more than {MAX_LINE:,} bytes, cut off there"
+            yield (
+                f"has {long} of more than {MAX_LINE:,} bytes; the rest of each such line is ignored"
+            )
         others = lines - self.blank - kept
         if others:
             examples = "; ".join(self._samples)
-            yield f"has {pluralize(others, 'line')} that no rule reads, such as {examples}"
+            yield (
+                f"has {pluralize(others, 'line')} that the grading rules ignore, such as {examples}"
+            )
 
 
 def _relevant_lines(block: bytes) -> list[tuple[int, int]]:

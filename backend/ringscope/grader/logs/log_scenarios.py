@@ -191,13 +191,15 @@ def _guess(records: Records) -> Guess:
             ONE_FAILURE, "one peer failed (a log does not show whether messages were lost)"
         )
     if kinds and records.last_tick > TEST_TICKS[0]:
-        return Guess(("create",), "a client asks to create keys only", True)
+        return Guess(("create",), "the clients only create keys", True)
     if kinds:
-        why = "it ends after the creates, with which the other tests of the store begin, too"
+        why = "it ends after the creates, and all tests of the store begin with creates"
         return Guess(tuple(TESTS["mp2"]), why, True)
     why = f"it ends at tick {records.last_tick} without a failure or an operation"
     is_store = any(created.store for created in records.of(CreatedRecord))
-    return Guess((), why if any(records) else "it has no line of the course's program", is_store)
+    return Guess(
+        (), why if any(records) else "it has no line that the course's program writes", is_store
+    )
 
 
 def _identify(path: str, file: UserFile, by_folder: bool) -> list[FoundLog]:

@@ -68,8 +68,8 @@ from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
 
 NO_LOGS = (
-    "there are no logs of the course's scenarios in it, such as create.log; "
-    "`ringscope grade-program` grades sources"
+    "it contains no logs of the course's scenarios, such as create.log; to grade source code, use "
+    "`ringscope grade-program`"
 )
 _PROJECT_FILE_ENDINGS = ("Makefile", ".cpp", ".py")
 #: Matches the name of a log that was printed, pasted into a document or photographed, such as
@@ -240,7 +240,9 @@ def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
         return log.notes
     is_large = log is not None and log.size > MAX_RESTORED
     return (
-        (f"is larger than {MAX_RESTORED >> 20} MiB and was taken as one run",) if is_large else ()
+        (f"is larger than {MAX_RESTORED >> 20} MiB, so it was read as a single run",)
+        if is_large
+        else ()
     )
 
 
@@ -376,7 +378,9 @@ def _build_sets(
         late = ", late" if student.is_late else ""
         notes.insert(0, f"submitted by {student.name} ({student.platform} {student.id}){late}")
     if len(parts) > 1:
-        notes.append(f"the files in {' and '.join(part.path for part in parts)} count together")
+        notes.append(
+            f"the files in {' and '.join(part.path for part in parts)} are graded together"
+        )
     return [replace(found, notes=(*notes, *found.notes), student=student) for found in sets]
 
 
@@ -396,7 +400,7 @@ def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict
         if is_like_log and (found or (not has_log_name(path) and format_of(head_of(file)))):
             named = f"{parent_of(path)}/{owner_of(name)}".strip("/")
             key = named if owner_of(name) and named in folders else path
-            unread[key] = f"{basename(path)} is not plain text; bring the log itself"
+            unread[key] = f"{basename(path)} is not plain text; use the original log file"
     return unread
 
 

@@ -149,7 +149,7 @@ def reconstruct_run(log: CourseLog, name: str = "log", limits: ReplayLimits = LI
         events += _merge_neighbours(_events(by_tick.get(tick, ()), peers, store))
         events.append(TickEnded(tick, 0, 0, 0))
     if _estimate_work(events, size) > limits.work:
-        raise IntakeError("the log has more joins, removals and copies than a replay shows")
+        raise IntakeError("the log has too many joins, removals and copies for a replay")
     notes = [*_ordering_notes(records, plausible), *_assumption_notes(peers, store, size)]
     quorums = log.conditions.read_quorum, log.conditions.write_quorum
     return LoggedRun(name, size, ticks, log.conditions.replicas, *quorums, events, tuple(notes))
@@ -208,31 +208,41 @@ def _estimate_work(events: Sequence[AnyEvent], size: int) -> int:
 def _ordering_notes(records: Sequence[Record], plausible: Sequence[Record]) -> Iterator[str]:
     if len(records) > len(plausible):
         lines = pluralize(len(records) - len(plausible), "line")
-        yield f"has {lines} without a peer, or with an impossible peer or tick, which are left out"
+        yield (
+            f"has {lines} without a peer, or with an impossible peer or tick; the replay skips "
+            "such lines"
+        )
     early = sum(after.tick < before.tick for before, after in pairwise(plausible))
     if early:
-        yield f"goes back in time {pluralize(early, 'time')}; the replay shows it in order of ticks"
+        yield (
+            f"jumps back to an earlier tick {pluralize(early, 'time')}; the replay sorts the "
+            "lines by tick"
+        )
 
 
 def _assumption_notes(peers: "_Peers", store: "_Store", size: int) -> Iterator[str]:
     if peers.lines_after_failure:
         lines = pluralize(peers.lines_after_failure, "line")
-        yield f"has {lines} of peers that had failed; the replay does not show them as running"
+        yield (
+            f"has {lines} from peers that had already failed; the replay does not show these "
+            "peers as running"
+        )
     if peers.assumed_pairs:
         removals = pluralize(peers.assumed_pairs, "removal")
         yield (
-            f"has {removals} of members without a join before; the replay lists them from the start"
+            f"has {removals} of members that never joined before; the replay lists these members "
+            "from the start"
         )
     pairs = size * (size - 1)
     known = peers.joined_pairs + peers.assumed_pairs
     if known < pairs:
         yield (
-            f"names {known} of the {pairs} pairs of peers that could list each other; the replay "
-            "shows no others"
+            f"mentions only {known} of the {pairs} possible entries in the member lists; the "
+            "replay shows only these entries"
         )
     if store.unanswered:
         operations = pluralize(store.unanswered, "operation")
-        yield f"has no result of {operations}; the replay leaves them open"
+        yield f"has no result for {operations}; the replay shows such operations as unfinished"
 
 
 # --- Peers ----------------------------------------------------------------------------------------

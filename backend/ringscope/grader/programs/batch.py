@@ -110,8 +110,8 @@ MAX_STOPPED = 2
 #: first time simultaneously.
 _decode_results = msgspec.json.Decoder(list[ProgramResults]).decode
 _WRONG_ASSIGNMENT_REASONS: Mapping[Assignment, str] = {
-    "mp1": "the assignment is MP1, and the node does not set self.members",
-    "mp2": "the assignment is MP2, and the node handles none of create, read, update and delete",
+    "mp1": "the assignment is MP1, but the node does not set self.members",
+    "mp2": "the assignment is MP2, but the node has no handler for create, read, update or delete",
 }
 
 
@@ -370,8 +370,8 @@ class Batch:
             self._check_disk_space()
             if is_of_the_machine(error):
                 raise GraderError(
-                    f"grading has stopped, since this machine says: {error.strerror}; make room or "
-                    "lower --jobs, and repeat the command"
+                    f"grading has stopped because of a system error: {error.strerror}; free some "
+                    "disk space or lower --jobs, and repeat the command"
                 ) from None
             reason = doubt = f"a file cannot be read: {error.strerror}"
             self._report_disturbance(folder, doubt)
@@ -396,7 +396,7 @@ class Batch:
             return self._results_with(submission.files, submission, folder)
         others = (other for other in self._submissions if other.student == submission.student)
         if submission.kind is None and any(other.kind or other.is_node for other in others):
-            raise IncompleteError("it has a Makefile, but no solution of MP1 or MP2")
+            raise IncompleteError("the folder has a Makefile, but no solution for MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
         return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
@@ -517,7 +517,9 @@ class Batch:
         outcome = run(self._python, sandbox, self._options.limits, printed)
         if outcome.code and not self._sandboxes.stopped:
             message = "".join(last_lines(printed)[-1:]) or describe_exit(outcome.code)
-            raise GraderError(f"Python does not start in the sandbox ({message}); raise its limits")
+            raise GraderError(
+                f"Python does not start in the sandbox ({message}); raise the sandbox's limits"
+            )
 
     def _unbuilt(self, submission: Submission, built: Build) -> ProgramResults:
         why = defects.A_PROGRAM, "the program was not built", [built.error or built.reason]

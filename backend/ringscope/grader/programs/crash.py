@@ -57,13 +57,15 @@ _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: 
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
 #: The errors that end the program. Each maps a pattern for the report's start to a description.
 _FATAL = {
-    "SEGV.*_Rb_tree_increment": "advances an invalid iterator, such as that of an erased element",
+    "SEGV.*_Rb_tree_increment": (
+        "advances an invalid iterator, for example an iterator to an erased element"
+    ),
     "SEGV.*zero page": "uses a null pointer, or an element of an empty container",
     "SEGV|BUS": "uses an invalid pointer, index or iterator",
     "FPE": "divides by zero, with / or %",
-    "stack-overflow": "overflows the stack, by endless recursion or a huge local variable",
+    "stack-overflow": "overflows the stack, because of endless recursion or a huge local variable",
     "ILL|execution reached": "belongs to a function that ends without returning its value",
-    "requested allocation|allocator is out": "asks for more memory than there is",
+    "requested allocation|allocator is out": "asks for more memory than is available",
     "ABRT": "aborts the program",
 }
 #: The same for errors that corrupt memory, so that a normal build crashes some time later.
@@ -133,7 +135,7 @@ class CrashReport(NamedTuple):
         errors = "memory errors that may cause the crash. " + " ".join(map(str, self.damaging))
         if self.fatal is None:
             return f"A second run, with sanitizers, found {errors}"
-        before = f" Before that it found {errors}" if self.damaging else ""
+        before = f" Before the crash, the sanitizers found {errors}" if self.damaging else ""
         return f"A second run, with sanitizers, crashed at {self.fatal}{before}"
 
     @property
@@ -256,7 +258,7 @@ def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | 
 def _abort_reason(last_words: str) -> str:
     if thrown := re.search(r"throwing an instance of '(.*)'(?:\s+what\(\): +(.*))?", last_words):
         detail = f" ({_quote(thrown[2])})" if thrown[2] else ""
-        return f"throws {_quote(thrown[1])}{detail}, which nothing catches"
+        return f"throws {_quote(thrown[1])}{detail}, which is never caught"
     if failed := re.search("Assertion [`'](.*)' failed", last_words):
         return f"fails the assertion {_quote(failed[1])}"
     return ""

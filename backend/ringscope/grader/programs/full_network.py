@@ -46,11 +46,11 @@ def find_full_tick(counts: BinaryIO) -> int | None:
 def full_network_cause(tick: int, details: str = "") -> Cause:
     """Return the advice for a run in which the course's network is full from `tick` on."""
     finding = (
-        "The course's network keeps every message to a failed peer or an unknown address. From "
-        f"about tick {tick} on it refuses all messages, also those to live peers, because it holds "
-        f"{MAX_SENT:,}. {details}"
+        "The course's network keeps every message that is sent to a failed peer or an unknown "
+        f"address. At about tick {tick} it is full, with {MAX_SENT:,} messages. From then on it "
+        f"refuses all new messages, even messages to live peers. {details}"
     )
-    reason = "peers go on sending to members that have failed; send only to members that are alive"
+    reason = "peers keep sending to members that have failed; send only to members that are alive"
     return defects.FULL_NETWORK.cause(finding.strip(), reasons=(reason,), tick=tick)
 
 

@@ -38,8 +38,8 @@ def check_disk_space(folder: Path, needed: int = MIN_FREE_BYTES) -> None:
         has_space = False
     if not has_space or (disk.f_files and disk.f_favail < _MIN_FILES):
         raise GraderError(
-            f"the disk of {folder.parent} is full, so grading has stopped; make room, or name "
-            "another folder in TMPDIR, and repeat the command"
+            f"the disk of {folder.parent} is full, so grading has stopped; free some space or set "
+            "TMPDIR to another folder, and repeat the command"
         )
 
 

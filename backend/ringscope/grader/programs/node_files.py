@@ -78,7 +78,12 @@ class NodeFiles:
         bases = [basename(path) for path in self._lineages[main] if path not in self.mains]
         if not bases:
             return []
-        return [f"{basename(main)} is graded, with what it inherits from {join_words(bases)}."]
+        return [
+            (
+                f"{basename(main)} is graded, together with the code that it inherits from "
+                f"{join_words(bases)}."
+            )
+        ]
 
     def _bases(self) -> set[str]:
         """Return the files that need no grade, as they define a base class of the student's node.

@@ -61,7 +61,7 @@ class NodeReport(msgspec.Struct, frozen=True):
         """
         found = {summary.name: summary for summary in self.properties}
         needed = Code.name, *demands.properties
-        faults = [f"{name.capitalize()} was not judged." for name in needed if name not in found]
+        faults = [f"{name.capitalize()} was not checked." for name in needed if name not in found]
         faults += (
             f"{name.capitalize()}: {summary.text}"
             for name, summary in found.items()
@@ -69,7 +69,7 @@ class NodeReport(msgspec.Struct, frozen=True):
             or (summary.passed is None and name in needed and not summary.unchanged)
         )
         if failed := [tick for tick in self.failed_ticks(scenario) if tick in demands.succeed]:
-            which = verb(len(failed), "operation of tick", "operations of ticks")
+            which = verb(len(failed), "operation at tick", "operations at ticks")
             faults.append(f"The {which} {join_words(failed, 10)} did not succeed.")
         return faults
 

@@ -45,7 +45,7 @@ _VALUES = {
     "succeed": 'a list of ticks such as [20, 60], or "all"',
     "tolerates": 'a number of peers, or "minority"', "recovers_within": "a number of ticks",
 }  # fmt: skip
-_SYNTAX = 'each [[test]] has conf = "NAME.conf" and points = NUMBER'
+_SYNTAX = 'each [[test]] needs conf = "NAME.conf" and points = NUMBER'
 _Table = TypeVar("_Table", "OwnTest", "OwnTests")
 
 
@@ -93,7 +93,10 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             return Check(name, title, share, self.points, True, "All checks passed.")
         first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
         why = first.explanation and LostPoints(
-            rule=f"The share of points in the {self.rubric} rubric, rounded down.",
+            rule=(
+                "This test gives the same share of its points as the run earns in the "
+                f"{self.rubric} rubric, rounded down."
+            ),
             expected=f"{section.max} of {section.max}",
             seen=f"{section.total}. {reason}",
             causes=first.explanation.causes,
@@ -133,8 +136,8 @@ def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> Own
     names = [*COURSE_SCENARIOS, *(test.name for test in found.test)]
     if not found.test or len({*names}) < len(names):
         raise IntakeError(
-            f"{path.name}: expected at least one [[test]], each with a scenario of another name "
-            "than the others and the course's seven"
+            f"{path.name}: expected at least one [[test]]; each test's scenario needs a unique "
+            "name that is not one of the course's seven scenario names"
         )
     tests = (_with_scenario(test, find or path.parent.joinpath) for test in found.test)
     return replace(found, test=tuple(tests))
@@ -145,10 +148,14 @@ def _parse(text: str) -> OwnTests:
         table: Any = read_toml(text, OwnTests)
     except tomllib.TOMLDecodeError as error:
         found = re.search(r"\(at line (\d+)", str(error))
-        line = f"line {found[1]}, {shown(split_lines(text)[int(found[1]) - 1])}," if found else "it"
+        line = (
+            f"line {found[1]}, {shown(split_lines(text)[int(found[1]) - 1])},"
+            if found
+            else "the file"
+        )
         raise IntakeError(f"{line} cannot be read; {_SYNTAX}") from None
     except (RecursionError, ValueError):
-        raise IntakeError(f"it has too many brackets or digits in a row; {_SYNTAX}") from None
+        raise IntakeError(f"the file has too many brackets or digits in a row; {_SYNTAX}") from None
     tests = table.get("test")
     if isinstance(tests, list) and all(isinstance(test, dict) for test in tests):
         table["test"] = [_convert(test, OwnTest, f"test {n}: ") for n, test in enumerate(tests, 1)]
@@ -175,7 +182,7 @@ def _convert(table: dict[str, Any], kind: type[_Table], where: str) -> _Table:
             found = shown(str(value))
             raise IntakeError(f"{where}{name} must be {_VALUES[name]}, found {found}") from None
     if lacking := [name for name, field in fields.items() if field.required and name not in table]:
-        raise IntakeError(f"{where}it has no {lacking[0]}; {_SYNTAX}")
+        raise IntakeError(f"{where}the field `{lacking[0]}` is missing; {_SYNTAX}")
     return kind(**values)
 
 
@@ -195,8 +202,9 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
         return _with_demands(test, scenario, test.assignment or kind)
     if test.demands != Demands() or test.succeed == "all":
         raise IntakeError(
-            f"{test.conf}: a rubric grades a scenario with SINGLE_FAILURE or CRUD_TEST; leave out "
-            "properties, succeed, tolerates and recovers_within, or that setting"
+            f"{test.conf}: a scenario with SINGLE_FAILURE or CRUD_TEST is graded by a rubric, so "
+            "its test cannot have properties, succeed, tolerates or recovers_within; remove "
+            "these fields, or remove that setting from the scenario"
         )
     return test
 
@@ -216,7 +224,8 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
     if isinstance(test.succeed, tuple):
         if unused := {*test.succeed} - ticks:
             raise IntakeError(
-                f"{test.conf}: succeed names tick {min(unused)}, at which no operation begins"
+                f"{test.conf}: `succeed` lists tick {min(unused)}, but no operation begins at "
+                "that tick"
             )
         ticks = {*test.succeed}
     elif test.succeed is None and kind == "mp1":
@@ -227,7 +236,8 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
         if not ticks and test.properties is None:
             raise IntakeError(
                 f"{test.conf}: no operation is certain to succeed, so a node that does nothing "
-                'would pass; add operations, name its properties, or write assignment = "mp1"'
+                "would pass; add operations, list the properties to check, or write assignment = "
+                '"mp1"'
             )
     return replace(test, properties=properties, succeed=tuple(sorted(ticks)))
 
@@ -249,8 +259,8 @@ def _for_framework(scenario: Scenario) -> str:
     is_same = all(getattr(read, name) == getattr(scenario, name) for name in settings)
     if scenario.timeline or not is_same or course_test(scenario) is None:
         raise IntakeError(
-            f"{scenario.name}.conf: the course's C++ framework plays only MAX_NNB with CRUD_TEST, "
-            "or with SINGLE_FAILURE, DROP_MSG and MSG_DROP_PROB; if the test is for nodes in "
-            "Python, add nodes = true to it"
+            f"{scenario.name}.conf: the course's C++ framework cannot run this scenario. It "
+            "supports only MAX_NNB with CRUD_TEST, or MAX_NNB with SINGLE_FAILURE, DROP_MSG and "
+            "MSG_DROP_PROB. If the test is for Python nodes, add nodes = true to the test"
         )
     return text

@@ -151,7 +151,7 @@ def _failure(outcome: CommandResult, program: Path) -> str:
     with suppress(OSError):
         if stat.S_ISREG(program.lstat().st_mode):
             return ""
-    return f"make left no file called {PROGRAM}"
+    return f"make did not create a file called {PROGRAM}"
 
 
 # --- Running --------------------------------------------------------------------------------------
@@ -216,11 +216,13 @@ def run_scenario(
                 defects.WITHIN_LIMITS, _describe_exceeded_limit(stopped, limits)
             )
         elif crashed and test.punishes_crash:
-            words = [f"Its last words were: {' '.join(output[-2:])}"] if output else []
+            words = [f"Its last output was: {' '.join(output[-2:])}"] if output else []
             seen = f"the program crashed ({ended})"
             section = test.without_points(defects.NO_CRASH, seen, words)
         elif isinstance(log, BytesIO) and test.punishes_crash:
-            section = test.without_points(defects.A_LOG, f"the program left no dbg.log ({ended})")
+            section = test.without_points(
+                defects.A_LOG, f"the program did not write dbg.log ({ended})"
+            )
         else:
             section = test.grade(log)
             if section.total < section.max and test.own is None:
@@ -245,10 +247,13 @@ def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Se
 
 def _describe_exceeded_limit(limit: str, limits: SandboxLimits) -> str:
     if limit == "output":
-        return f"the run was stopped for too much output into files ({limits.output >> 20} MB each)"
+        return (
+            "the run was stopped because it wrote too much to files (the limit is "
+            f"{limits.output >> 20} MB per file)"
+        )
     return (
-        f"the run was stopped after {limits.cpu:g} s of processor time or {limits.wall:g} s in all "
-        "(an endless loop?)"
+        f"the run was stopped after {limits.cpu:g} s of processor time or {limits.wall:g} s of "
+        "total time (it may have an endless loop)"
     )
 
 

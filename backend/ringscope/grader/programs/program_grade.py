@@ -220,15 +220,23 @@ def summarize_submission(
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
     spread_note = (
-        f"The runs had {join_words(totals, 20)} points; the {count} counts, run {counted + 1}."
+        f"The runs earned {join_words(totals, 20)} points. The {count} run counts, which is run "
+        f"{counted + 1}."
     )
     notes = [*submission.notes, *found.notes, *_crash_notes(found)]
     if len({*totals}) > 1:
         has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
-        notes.append(f"The runs differ; the {count} counts." if has_hidden else spread_note)
+        notes.append(
+            f"The runs earned different points. The {count} run counts."
+            if has_hidden
+            else spread_note
+        )
     max_points = Section.of(checks).max or found.max
     if points > max_points:
-        notes.append(f"The scripts of this edition give {points} points; {max_points} count.")
+        notes.append(
+            f"The grading scripts of this edition give {points} points, but the maximum is "
+            f"{max_points}."
+        )
         points = max_points
     notes += (*built.slips, *built.warnings) if points < max_points else built.warnings
     if built.compiler:

@@ -135,18 +135,18 @@ class Sandboxes:
         The keys are "network", "files", "processes" and "user".
         """
         is_root = os.geteuid() == 0
-        user = "an unprivileged user of its own" if is_root else "the user who runs this"
+        user = "a separate unprivileged user" if is_root else "the user who runs the grader"
         if self.bubblewrap:
             return {
                 "network": "blocked",
-                "files": "own folder; compilers and libraries read-only; nothing else is seen",
-                "processes": "sees and reaches only its own",
+                "files": "sees only its own folder, and compilers and libraries (read-only)",
+                "processes": "can see and reach only its own processes",
                 "user": user,
             }
         return {
             "network": f"not blocked on this machine{self._refusal}",
-            "files": "whatever its user may read and write on this machine",
-            "processes": "sees those of this machine",
+            "files": "can read and write the same files as its user",
+            "processes": "can see the other processes on this machine",
             "user": user,
         }
 

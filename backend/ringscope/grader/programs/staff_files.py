@@ -66,7 +66,7 @@ def check_assignment(
         raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
     if kind and skeleton and skeleton.keys().isdisjoint((kind, None)):
         raise IntakeError(
-            f"--skeleton is not that of {kind.upper()}; name that assignment's folder"
+            f"--skeleton is not the skeleton of {kind.upper()}; pass that assignment's folder"
         )
 
 
@@ -89,7 +89,7 @@ def check_staff_files(
             or any(name in why for name in lacking)
         ):
             raise IntakeError(
-                f"--skeleton does not build ({why}), so nobody was graded; name the assignment's "
+                f"--skeleton does not build ({why}), so nobody was graded; pass the assignment's "
                 "complete folder"
             )
     stores = (work.files for work in programs if SOLUTION["mp2"] in work.files)
@@ -105,7 +105,7 @@ def check_staff_files(
         elif skeleton and built.error.removeprefix("./").partition(":")[0] in staff_mp1:
             defect = f"does not build with the skeleton ({built.error})"
     if defect:
-        raise IntakeError(f"--staff-mp1 {defect}, so nobody was graded; name another MP1")
+        raise IntakeError(f"--staff-mp1 {defect}, so nobody was graded; pass another MP1")
 
 
 def _probe(files: Files) -> Files:

@@ -32,9 +32,10 @@ _TO_WRITE = {"MP1Node::recvCallBack", "MP1Node::nodeLoopOps"}
 _EMPTY_BODY = re.compile(r"[^{]*\{(return\w*;)?\}")
 #: The size in bytes above which a file is assumed not to be the template, without reading it.
 _MAX_TEMPLATE = 50_000
-_NOT_HANDED_IN = f"{CPP_MAIN} was not handed in"
+_NOT_HANDED_IN = f"{CPP_MAIN} was not submitted"
 _SUGGESTED_FIX = (
-    "A store learns its peers from MP1, so hand in your finished MP1Node.cpp and MP1Node.h."
+    "The store gets its member list from MP1, so submit your finished MP1Node.cpp and MP1Node.h "
+    "too."
 )
 
 
@@ -58,17 +59,17 @@ def read_staff_mp1(path: Path | None) -> Files:
     detectors, stores = solutions_among(tree)
     if len(homes := stores or detectors) > 1:
         raise IntakeError(
-            f"the staff's MP1 may be that in {homes[0]} or in {homes[1]}; name only one folder"
+            f"both {homes[0]} and {homes[1]} could be the staff's MP1; pass only one folder"
         )
     top = join(homes[0], "") if homes else ""
     files = {name.removeprefix(top): file for name, file in tree.items() if name.startswith(top)}
     for name in _MP1_FILES:
         if name not in files:
             raise IntakeError(
-                f"the staff's MP1 has no {name}; name a folder or zip with both MP1Node files"
+                f"the staff's MP1 has no {name}; pass a folder or zip with both MP1Node files"
             )
     if has_blank_mp1(files):
-        raise IntakeError("the staff's MP1 is the blank template; name a finished one")
+        raise IntakeError("the staff's MP1 is the blank template; pass a finished MP1")
     written = {
         name: file
         for name, file in files.items()
@@ -169,23 +170,26 @@ def better_grade(own: ProgramGrade, lent: ProgramGrade) -> ProgramGrade:
     """
     is_better = (lent.points, lent.built) > (own.points, own.built)
     if is_better or (own.lacks_mp1 and lent.points == own.points):
-        note = f"Graded on the staff's MP1, since it has {_describe_own(own)}."
+        note = f"Graded with the staff's MP1, because {_describe_own(own)}."
         return replace(lent, name=own.name, notes=(note, *lent.notes))
     if not own.built:
         return own
-    note = "It earns no more on the staff's MP1, so it counts as it was handed in."
+    note = "The store does not earn more points with the staff's MP1, so it is graded as submitted."
     if not lent.built:
-        note = f"It does not build with the staff's MP1 ({lent.error or lent.reason})."
+        note = f"The store does not build with the staff's MP1 ({lent.error or lent.reason})."
     return replace(own, notes=(note, *own.notes))
 
 
 def _describe_own(own: ProgramGrade) -> str:
     if own.lacks_mp1:
-        return "none of its own"
+        return "the submission has no MP1 of its own"
     if not own.built:
-        return "one that does not build"
+        return "the store does not build with the submitted MP1"
     has_hidden = any(check.id.startswith(HIDDEN) for check in own.checks)
-    return f"{'fewer points' if has_hidden else pluralize(own.points, 'point')} on its own"
+    return (
+        f"the store earns {'fewer points' if has_hidden else pluralize(own.points, 'point')} with "
+        "the submitted MP1"
+    )
 
 
 def flag_staff_build_error(grade: ProgramGrade, lent: ProgramGrade, staff: Files) -> ProgramGrade:
@@ -197,7 +201,7 @@ def flag_staff_build_error(grade: ProgramGrade, lent: ProgramGrade, staff: Files
     """
     if grade.doubt or not _is_about(lent.error, staff):
         return grade
-    doubt = f"the staff's MP1 must build with the unchanged framework, and does not ({lent.error})"
+    doubt = f"the staff's MP1 does not build with the unchanged framework ({lent.error})"
     return replace(grade, doubt=doubt)
 
 

@@ -152,7 +152,11 @@ def find_class(
         found += ((folder, submission) for submission in here.submissions)
         inventory = inventory.plus(here.inventory)
     if len(errors) == len(inputs):
-        raise errors[0] if errors else IntakeError("only the roster was named; add the submissions")
+        raise (
+            errors[0]
+            if errors
+            else IntakeError("you passed only the roster; pass the submissions too")
+        )
     return _reconcile(
         [(Path() if student else at, work) for at, work in found], inventory, enrolled
     )
@@ -200,7 +204,7 @@ def read_skeleton(path: Path | None) -> Skeleton:
     if not found or len(skeleton) < len(found):
         problem = "several folders for one assignment" if found else "no Makefile"
         raise IntakeError(
-            f"{path}: has {problem}; --skeleton must name the assignment's original folder"
+            f"{path}: has {problem}; pass the assignment's original folder to --skeleton"
         )
     return skeleton
 
@@ -235,9 +239,9 @@ def class_in(
 def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
     hint = "" if skeleton else " (--skeleton adds the assignment's own files)"
     return IntakeError(
-        f"{origin}: neither it nor a folder in it has "
-        f"{'an MP1Node.cpp or MP2Node.cpp' if skeleton else 'a Makefile'} or a node in Python; "
-        f"name a submission's folder, or a folder of submissions{hint}"
+        f"{origin}: cannot find {'an MP1Node.cpp or MP2Node.cpp' if skeleton else 'a Makefile'} "
+        "or a Python node here or in any subfolder; pass a submission's folder, or a folder of "
+        f"submissions{hint}"
     )
 
 
@@ -259,13 +263,13 @@ def _in_language(submitted: Sequence[Submission], language: Language) -> list[Su
     ]
     if len(accepted) == len(submitted):
         return accepted
-    wanted = "a node in Python" if language == "python" else "a program in C++, not a node"
+    wanted = "Python nodes" if language == "python" else "C++ programs"
     if accepted:
         left_out = join_words(work.name for work in submitted if work not in accepted)
-        note = f"Not graded, since the course takes {wanted}: {left_out}."
+        note = f"Not graded, because the course accepts only {wanted}: {left_out}."
         return [work._replace(notes=(*work.notes, note)) for work in accepted]
     files = {path: file for work in submitted for path, file in work.files.items()}
-    problem = submitted[0].problem or f"the course takes {wanted}; {files_found(files)}"
+    problem = submitted[0].problem or f"the course accepts only {wanted}; {files_found(files)}"
     return [submitted[0]._replace(problem=problem)]
 
 
@@ -431,10 +435,16 @@ class _Layout:
                 if like.search(name) and not _COURSE_TEMPLATE_FOLDER.match(name)
             ]
             if found and not (self.programs[path] or self._skeleton):
-                yield "there are sources without a Makefile; --skeleton adds the course's"
+                yield (
+                    "there are source files but no Makefile; use --skeleton to add the course's "
+                    "Makefile"
+                )
                 return
             if found and solution not in files:
-                yield f"{found[0]} is not graded; it must be {solution} in the submission's folder"
+                yield (
+                    f"{found[0]} is not graded; the file must be called {solution} and be "
+                    "directly in the submission's folder"
+                )
 
     def submission(self, path: str, origin: Path, student: Student, home: str) -> Submission:
         """Create the `Submission` for the program at `path`, within the student's folder `home`.

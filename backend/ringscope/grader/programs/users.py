@@ -58,7 +58,9 @@ class Users:
             else:
                 self._locks.append(lock)
                 return user
-        raise GraderError(f"other graders have all {len(USERS)} users for programs; lower --jobs")
+        raise GraderError(
+            f"all {len(USERS)} user ids for running programs are in use by graders; lower --jobs"
+        )
 
 
 def users_with_processes() -> set[int]:
@@ -80,7 +82,8 @@ def _lock_folder() -> Path:
             if stat.S_ISDIR(found.st_mode) and found.st_uid == 0 and os.access(folder, os.W_OK):
                 return folder
     raise GraderError(
-        f"none of {', '.join(_LOCK_PARENTS)} can hold the locks that keep graders apart"
+        "cannot create the lock files that keep graders separate in any of "
+        f"{', '.join(_LOCK_PARENTS)}"
     )
 
 

@@ -55,13 +55,14 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
         raise IncompleteError(f"there is no Makefile; {files_found(own)}{hint}")
     if kind is None:
         raise IntakeError(
-            "neither MP1Node.cpp nor MP2Node.cpp nor the scenarios of one assignment are there; "
-            f"{files_found(own)}; name the assignment with --kind"
+            "cannot tell which assignment this is, because there is no MP1Node.cpp, no "
+            f"MP2Node.cpp and no set of scenarios for one assignment; {files_found(own)}; specify "
+            "the assignment with --kind"
         )
     if not skeleton:
         return own
     if SOLUTION[kind] not in own:
-        raise IncompleteError(f"{SOLUTION[kind]} was not handed in; {files_found(own)}")
+        raise IncompleteError(f"{SOLUTION[kind]} was not submitted; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
     files = _regular_files(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # Take only source files from the student, and in particular never a Makefile.
@@ -88,7 +89,12 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
     """
     from_skeleton = [name for name in SUBMITTED_FILES if name in files and name not in own]
     notes = (
-        [f"Not handed in, and taken from the skeleton: {join_words(from_skeleton)}."]
+        [
+            (
+                "These files were not submitted, so the skeleton's versions were used: "
+                f"{join_words(from_skeleton)}."
+            )
+        ]
         if from_skeleton
         else []
     )
@@ -97,14 +103,15 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
     sources = {name: file for name, file in _regular_files(own).items() if name.endswith(_SOURCES)}
     if left_out := [name for name in sources if name not in files]:
         notes.append(
-            "Left out, since only the MP1Node and MP2Node files and what they include are taken: "
-            f"{join_words(left_out, _MAX_FILES_LISTED)}."
+            "Only the MP1Node and MP2Node files and the files that they include are used. These "
+            f"files were left out: {join_words(left_out, _MAX_FILES_LISTED)}."
         )
     others = (name for name in sources if files.get(name, own[name]) is not own[name])
     changed = [n for n in others if source_text(own[n]).split() != source_text(files[n]).split()]
     if changed:
         notes.append(
-            f"Replaced by the skeleton's, which differ: {join_words(changed, _MAX_FILES_LISTED)}."
+            "These changed files were replaced by the skeleton's versions: "
+            f"{join_words(changed, _MAX_FILES_LISTED)}."
         )
     return [*map(blank_unprintable, notes)]
 
@@ -146,7 +153,8 @@ def _regular_files(files: Files) -> dict[str, UserFile]:
 def _check_size(files: int, size: int) -> None:
     if size > MAX_BYTES or files > MAX_FILES:
         raise IntakeError(
-            f"holds more than {MAX_FILES} files or {MAX_BYTES >> 20} MB, too much for a submission"
+            f"the submission is too large: it has more than {MAX_FILES} files or more than "
+            f"{MAX_BYTES >> 20} MB"
         )
 
 

@@ -57,8 +57,8 @@ class BookFolder:
             lock.callback(os.close, lock_folder(self.results))
         except BlockingIOError:
             raise IntakeError(
-                f"{folder}: another grader is writing this book; wait for it, or choose another "
-                "folder with --book"
+                f"{folder}: another grader is writing this grade book; wait until it finishes, or "
+                "choose another folder with --book"
             ) from None
         except OSError:
             pass  # Some file systems do not support locks.
@@ -98,8 +98,8 @@ class BookFolder:
         for name in names:
             if (self.folder / name).exists() and not self._is_unedited(name):
                 raise IntakeError(
-                    f"{self.folder / name}: exists already, and is not as Ringscope wrote it; "
-                    "rename it, or choose another folder with --book"
+                    f"{self.folder / name}: already exists, and was edited or not written by "
+                    "Ringscope; rename it, or choose another folder with --book"
                 )
 
 

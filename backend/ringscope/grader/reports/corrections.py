@@ -95,8 +95,9 @@ def read_corrections(path: Path) -> list[Correction]:
         if is_split and re.fullmatch(r"\d+,\d\d?", joined := ",".join(cells[start : start + 2])):
             if _is_valid_as_written(cells, columns):
                 logging.getLogger("ringscope.intake").warning(
-                    "%s, line %d: %s is read as %s points and the reason %s; write a fraction "
-                    "with a point", path.name, line, joined, *cells[start : start + 2],
+                    "%s, line %d: %s is read as %s points and the reason %s; if you mean a "
+                    "fraction, use a decimal point",
+                    path.name, line, joined, *cells[start : start + 2],
                 )  # fmt: skip
             else:
                 cells[start : start + 2] = [joined]  # The comma is a decimal mark.
@@ -133,15 +134,17 @@ def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
 
 def _parse_correction(student: str, points: str, reason: str, assignment: str) -> Correction:
     if plain_key(assignment) not in _ASSIGNMENTS:
-        raise IntakeError(f"the assignment is mp1, mp2 or empty, not {assignment[:40]!r}")
+        raise IntakeError(f"the assignment must be mp1, mp2 or empty, not {assignment[:40]!r}")
     is_number = _POINTS.fullmatch(points)
     if not is_number and points.casefold() not in _STATUS_WORDS:
         raise IntakeError(
-            "the points are the new grade on Ringscope's scale, such as 67.5 for 75 % of 90, or "
-            f"excused, or dropped, not {points[:40]!r}"
+            f"the points must be a number, `excused` or `dropped`, not {points[:40]!r}; the "
+            "number is the new grade on Ringscope's scale, such as 67.5 for 75 % of 90"
         )
     if not (student and reason):
-        raise IntakeError(f"it names no {'reason' if student else 'student'}; add one")
+        raise IntakeError(
+            f"the {'reason' if student else 'student'} is missing; fill in that column"
+        )
     new_points = float(points.replace(",", ".")) if is_number else _STATUS_WORDS[points.casefold()]
     return Correction(
         student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)]

@@ -45,7 +45,10 @@ class FinalGrade(NamedTuple):
         """Sentences for the student about a correction, and about which submission counts."""
         notes = [self.correction.note(self.earned, self.max)] if self.correction else []
         if self.submissions > 1:
-            notes.append(f"Of {self.submissions} submissions the best counts, {self.source[0]}.")
+            notes.append(
+                f"There are {self.submissions} submissions, and the best one counts "
+                f"({self.source[0]})."
+            )
         return notes
 
     def apply(self, graded: GradedLogSet) -> GradedLogSet:
@@ -66,7 +69,10 @@ class FinalGrade(NamedTuple):
             notes = (*graded.notes, *filter(None, [graded.problem]))
             graded = replace(graded, verdict=verdict, problem=None, notes=notes)
         elif section.total > self.points:
-            note = f"The scripts of this edition give {section.total} points; {full_marks} count."
+            note = (
+                f"The grading scripts of this edition give {section.total} points, but the "
+                f"maximum is {full_marks}."
+            )
             graded = replace(graded, notes=(*graded.notes, note))
         rubric = "strict" if graded.strict and not graded.official else "official"
         return replace(

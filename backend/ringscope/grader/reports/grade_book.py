@@ -137,14 +137,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             return []
         remarks, rows = self.inventory.remarks, self.rows
         if with_staff_mp1 := [row.label for row in rows if row.has_staff_mp1]:
-            remarks.append(f"Graded on the staff's MP1: {'; '.join(with_staff_mp1)}.")
+            remarks.append(f"Graded with the staff's MP1: {'; '.join(with_staff_mp1)}.")
         without_mp1 = [
             row.label for row in rows if any(grade.lacks_mp1 for grade in row.grades.values())
         ]
         if without_mp1 and not self.has_staff_mp1:
             remarks.append(
-                f"Stores without an MP1: {'; '.join(without_mp1)}. To grade them on yours, name it "
-                "with --staff-mp1."
+                f"Stores without an MP1: {'; '.join(without_mp1)}. To grade them with your own "
+                "MP1, pass it with --staff-mp1."
             )
         return remarks + self.sheet.remarks
 
@@ -180,7 +180,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         It names the run that counts, the edition of the course's grading scripts, and any compiler.
         """
         runs = pluralize(self.runs, "run")
-        rule = f"The {self.counted} of {runs} counts, by the scripts of edition {self.edition}"
+        rule = (
+            f"The {self.counted} of {runs} counts, graded with the scripts of edition "
+            f"{self.edition}"
+        )
         compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")
         return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
 
@@ -200,7 +203,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         return rows
 
     def _grade_missing_submission(self, person: Member) -> ProgramGrade:
-        nothing = ProgramResults(None, Build(False, "nothing was handed in", (), 0.0))
+        nothing = ProgramResults(None, Build(False, "nothing was submitted", (), 0.0))
         submission = Submission(person.name, Path(), Student(*person), {})
         return summarize_submission(submission, nothing, 1, self.counted, {})
 
@@ -235,7 +238,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             return row.sets
         # An assignment in doubt may be the better one, unless the other has full marks.
         best = max(row.sets, key=lambda s: (s.full_marks, not s.sections, s.section.total, s.kind))
-        note = "The course names no assignment, so only the one with the most points counts."
+        note = (
+            "The course has not specified an assignment, so only the assignment with the most "
+            "points counts."
+        )
         return [replace(best, notes=(note, *best.notes))]
 
     def write_gradescope(self, row: StudentRow, out: TextIO) -> None:
@@ -278,7 +284,7 @@ def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
 
 
 def _for_member(grade: ProgramGrade, who: Member) -> ProgramGrade:
-    notes = [f"Handed in by the group {grade.student}."] * (len(grade.members) > 1)
+    notes = [f"Submitted by the group {grade.student}."] * (len(grade.members) > 1)
     person = {"student": who.name, "student_id": who.id, "platform": who.platform}
     return replace(grade, **person, members=(), notes=(*notes, *grade.notes))
 

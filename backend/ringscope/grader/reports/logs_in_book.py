@@ -14,8 +14,11 @@ from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission
 from ringscope.intake import UserFile
 
-_BY_LOGS = "Graded by the logs that were handed in; no program was run."
-_UNDECIDED = "there are logs, and no program; --logs counts the logs, and --no-logs does not"
+_BY_LOGS = "The grade is based on the submitted logs. No program was run."
+_UNDECIDED = (
+    "the submission has logs but no program; use --logs to grade the logs, or --no-logs to ignore "
+    "them"
+)
 
 
 def counting_logs(

@@ -21,7 +21,9 @@ from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 
-_UNCLEAR_CORRECTION = "a correction that may mean this grade is not applied"
+_UNCLEAR_CORRECTION = (
+    "a correction may be meant for this grade, but it is ambiguous and was not applied"
+)
 
 
 class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -241,13 +243,15 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             prefix = f"The correction for {correction.student} is not applied"
             if len(people) != 1:
                 matches = "; ".join(sorted(map(label_of, people))) or "no student"
-                problems.append(f"{prefix}, since it fits {matches}. Name the student by the id.")
+                problems.append(
+                    f"{prefix}, because it matches {matches}. Use the student's id instead."
+                )
                 unclear |= people
             elif len(kinds) != 1 and correction.given is not None:
-                problems.append(f"{prefix}. Name its assignment, mp1 or mp2.")
+                problems.append(f"{prefix}. Specify its assignment, mp1 or mp2.")
                 unclear |= people
             elif correction.assignment and correction.assignment not in self.maxima:
-                problems.append(f"{prefix}, since nobody has handed in {kinds[0].upper()}.")
+                problems.append(f"{prefix}, because nobody has submitted {kinds[0].upper()}.")
             else:
                 decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, correction))
         return Decisions(decided, problems, unclear)
@@ -281,7 +285,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     def _finalize(self, mark: PersonMark) -> Iterator[FinalGrade]:
         # Release 0.11 stored only whether all of a person's grades were certain.
-        stored = CountedWork(doubt="" if mark.is_certain else "the machine has disturbed a run")
+        stored = CountedWork(
+            doubt="" if mark.is_certain else "a problem on the grading machine affected a run"
+        )
         works = mark.counted or dict.fromkeys((*mark.points, *[""] * mark.has_other), stored)
         unknown_work, corrections = works.get(""), self.decisions.of.get(mark.who, {})
         # If the assignment of a submission is unknown, it may be meant for any of the class's
@@ -365,7 +371,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         }
         doubts = dict.fromkeys(
             f"{final.source[0] or label_of(who)}: {final.doubt.rstrip('.')}. This grade is in "
-            "doubt; remove the cause and grade again, or enter a correction."
+            "doubt. Fix the problem and grade again, or enter a correction."
             for who, grades in self.final_grades.items()
             for final in grades.values()
             if final.doubt not in ("", _UNCLEAR_CORRECTION)

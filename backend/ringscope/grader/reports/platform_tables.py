@@ -46,8 +46,8 @@ _ID = re.compile(r"\s*\((\d+)\)$")
 _MAX_BONUS_FACTOR = 2
 _Grades = Mapping[Assignment | None, FinalGrade]
 _MOODLE_GROUPS_NOTE = (
-    "Moodle numbers groups like participants, so if groups handed in, grade again with the grading "
-    "worksheet as the roster."
+    "Moodle's ids for groups look like its ids for participants. If students submitted in groups, "
+    "grade again with the grading worksheet as the roster."
 )
 
 
@@ -156,15 +156,18 @@ def check_importable(people: Iterable[Member], form: str, roster: Roster | None 
         return
     platform = IMPORTERS[form]
     advice = (
-        f"grade a download from {platform} that is not anonymous, or add its exported grades as "
-        "the roster"
+        f"grade a download from {platform} that is not anonymous, or use the grades exported from "
+        f"{platform} as the roster"
     )
     if roster and roster.platform == platform:
-        advice = "nobody who handed in is on the roster; is it that of this assignment and course?"
+        advice = (
+            "none of the students who submitted is on the roster; check that the roster belongs "
+            "to this assignment and course"
+        )
     elif roster:
-        export = "the assignment's grading worksheet" if form == "moodle" else "its exported grades"
-        advice = f"the roster is not {platform}'s; take {export}, with all columns"
-    raise IntakeError(f"no student has an id of {platform}; {advice}")
+        export = "the assignment's grading worksheet" if form == "moodle" else "the exported grades"
+        advice = f"the roster does not come from {platform}; use {export}, with all columns"
+    raise IntakeError(f"no student has a {platform} id; {advice}")
 
 
 def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
@@ -182,9 +185,9 @@ def _check_worksheet(roster: Roster | None) -> None:
     for text in _roster_of(roster, "moodle").maxima.values():
         if "\n" in text or (text and _parse_number(text.replace(",", ".")) is None):
             raise IntakeError(
-                f"the assignment is graded by the scale {shown(', '.join(text.splitlines()))}, and "
-                "Moodle imports no points for it; choose the grade type Point there, and export "
-                "the worksheet again"
+                f"the assignment uses the scale {shown(', '.join(text.splitlines()))}, so Moodle "
+                "cannot import points; choose the grade type Point in Moodle, and export the "
+                "worksheet again"
             )
 
 
@@ -199,7 +202,10 @@ def _chosen_column(asked: str, roster: Roster) -> str | None:
     Raises `IntakeError` if the roster has no grade columns, or if no single column matches.
     """
     if not roster.maxima:
-        raise IntakeError("--column chooses among Canvas's columns; add its grades as the roster")
+        raise IntakeError(
+            "--column selects a column in Canvas, so use the grades exported from Canvas as the "
+            "roster"
+        )
     for key_of in str, lambda title: _ID.sub("", title), lambda title: "".join(_ID.findall(title)):
         matches = [
             heading for heading in roster.maxima if plain_key(key_of(heading)) == plain_key(asked)
@@ -209,7 +215,8 @@ def _chosen_column(asked: str, roster: Roster) -> str | None:
     if asked.casefold() == NEW_COLUMN:
         return None
     raise IntakeError(
-        f"{asked!r} is not one column of the roster; it has {'; '.join(roster.maxima)}"
+        f"{asked!r} does not match exactly one column of the roster; the columns are "
+        f"{'; '.join(roster.maxima)}"
     )
 
 
@@ -246,7 +253,10 @@ class _Export:
     def _choose_canvas_columns(self) -> dict[Assignment, str]:
         kinds, chosen = self._sheet.assignments, self._sheet.choices.titles
         if None in chosen and len(kinds) > 1:
-            raise IntakeError("the class has both assignments; name one, as in --column mp2=TITLE")
+            raise IntakeError(
+                "the class has both assignments; specify which one you mean, as in --column "
+                "mp2=TITLE"
+            )
         columns = {}
         for kind in kinds:
             matches = [title for title in self._roster.maxima if _is_title_of(kind, title)]
@@ -254,11 +264,15 @@ class _Export:
                 matches = [*filter(None, [_chosen_column(title, self._roster)])]
             if len(matches) > 1:
                 raise IntakeError(
-                    f"{join_words(matches)} may each be {kind.upper()}; choose one with --column"
+                    f"the columns {join_words(matches)} all match {kind.upper()}; choose one with "
+                    "--column"
                 )
             columns[kind] = matches[0] if matches else kind.upper()
         if len({*columns.values()}) < len(columns):
-            raise IntakeError("both assignments would go into one column; choose two with --column")
+            raise IntakeError(
+                "both assignments would go into the same column; choose two different columns "
+                "with --column"
+            )
         return columns
 
     def _choose_moodle_columns(self) -> dict[Assignment, str]:
@@ -270,8 +284,8 @@ class _Export:
         is_meant = sheet.choices.assignments or not most or self._maximum(title) == total
         if len(sheet.assignments) > 1 and not is_meant:
             raise IntakeError(
-                f"the class has both assignments, with {total} points, and the worksheet has "
-                f"{most}; name the worksheet's with --kind"
+                f"the class has both assignments, worth {total} points together, but the "
+                f"worksheet's maximum is {most}; specify the worksheet's assignment with --kind"
             )
         return dict.fromkeys(sheet.assignments, title)
 
@@ -301,26 +315,32 @@ class _Export:
         if "dropped" in decided:
             return "they have dropped the course"
         if not can_import(who, self._form):
-            return f"no id of {self._platform} is known for them"
+            return f"their {self._platform} id is not known"
         if self._enrolled.get(who.id, Enrolled("")).is_locked:
-            return "their grades are locked there, and stay as they are"
+            return f"their grades are locked in {self._platform} and cannot be changed"
         cells = [self._cell(who, grades, title) for title in self._titles]
         if not any(cells):
             if any(final.doubt for final in grades.values()):
                 return "their grades are in doubt"
             if "excused" in decided:
                 return "they are excused"
-            return f"they have handed in no {' or '.join(map(str.upper, self._columns))}"
+            return f"they have not submitted {' or '.join(map(str.upper, self._columns))}"
         if self._form == "moodle" and cells == [EXCUSED]:  # Moodle imports only numbers.
             return "they are excused"
         maximum = self._maxima.get(self._titles[0], inf)
         if self._form == "moodle" and float(cells[0]) > maximum:
-            return f"Moodle skips a grade above its maximum of {maximum}; correct it to full marks"
+            return (
+                f"Moodle skips grades above its maximum of {maximum}; change their correction to "
+                "full marks"
+            )
         # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
         before = [self._existing_grade(who, title) for title in self._titles]
         merged = [new or old for new, old in zip(cells, before, strict=True)]
         if None in merged:
-            return "an empty cell would delete the other assignment's grade; choose one with --kind"
+            return (
+                "an empty cell would delete the other assignment's grade; choose one assignment "
+                "with --kind"
+            )
         self._rows[who] = [cell or "" for cell in merged]
         return ""
 
@@ -413,8 +433,9 @@ class _Export:
         ):
             return []
         return [
-            f"The table for {self._platform} has the assignment that most students have handed in, "
-            "but some have only the other one. Confirm or change the choice with --kind."
+            f"The table for {self._platform} contains the assignment that most students "
+            "submitted, but some students submitted only the other assignment. Confirm or change "
+            "the choice with --kind."
         ]
 
     def _remarks_on_columns(self) -> Iterator[str]:
@@ -431,31 +452,36 @@ class _Export:
             elif text := roster_maxima.get(title):
                 yield f"{lead} go into {platform}'s column {title}, whose maximum is {shown(text)}."
             elif title in roster_maxima:
-                yield f"{lead} go into {platform}'s column {title}, whose maximum the roster lacks."
+                yield (
+                    f"{lead} go into {platform}'s column {title}. The roster does not give its "
+                    "maximum."
+                )
             elif roster_maxima:
                 yield (
-                    f"{lead} go into a new column {title}, and Canvas will ask what that is. To "
-                    f"keep excused students and see what changes, choose with --column among "
-                    f"{'; '.join(roster_maxima)}."
+                    f"{lead} go into a new column {title}, and Canvas will ask which assignment "
+                    "that is. To keep students excused and see which grades change, choose one "
+                    f"of these columns with --column: {'; '.join(roster_maxima)}."
                 )
             else:
                 yield (
-                    f"{lead} go into the column {title}, over any grades and excuses there; with "
-                    f"{platform}'s export as the roster, Ringscope scales the points, keeps "
-                    "excuses and lists changes."
+                    f"{lead} go into the column {title}. They overwrite its grades, even for "
+                    f"excused students. If you use {platform}'s export as the roster, Ringscope "
+                    "scales the points, keeps students excused and lists the changes."
                 )
             if not worth and roster_maxima.get(title):
-                yield f"They cannot be scaled to that maximum, so full marks are {most} points."
+                yield (
+                    f"The points cannot be scaled to that maximum, so full marks are {most} points."
+                )
             elif not worth:
-                yield f"They are not scaled, so that column must be worth {most} points."
+                yield f"The points are not scaled, so that column must be worth {most} points."
         if self._scaled:
             yield f"Corrections are scaled, too: {'; '.join(self._scaled)}."
         yield from self._warnings
         for kind in sorted(sheet.maxima.keys() - self._columns.keys()):
             names = [who.name for who, grades in sheet.final_grades.items() if kind in grades]
             yield (
-                f"{kind.upper()} is not in the table for {platform}, though it was handed in by "
-                f"{'; '.join(names)}. With --kind {kind} it is."
+                f"{kind.upper()} is not in the table for {platform}, although it was submitted by "
+                f"{'; '.join(names)}. To export it, use --kind {kind}."
             )
         if self._form == "moodle" and not self._roster.students:
             yield _MOODLE_GROUPS_NOTE
@@ -468,7 +494,10 @@ class _Export:
             if any(_is_excused(self._existing_grade(who, title)) for title in self._titles)
         ]
         if excused:
-            yield f"Excused in {self._platform}, and left so: {'; '.join(excused)}."
+            yield (
+                f"These students are excused in {self._platform}, and stay excused: "
+                f"{'; '.join(excused)}."
+            )
         for reason, names in self._left_out.items():
             yield f"Not in the table for {self._platform}: {'; '.join(names)}, since {reason}."
 

@@ -99,7 +99,9 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
     older = (path.parent.name for path in sorted(folder.glob(f"*/{GRADESCOPE_FILE}")))
     if stale := [name for name in older if name.casefold() not in taken]:
         logging.getLogger("ringscope.grader").warning(
-            "%s also has results of an earlier grading; delete these: %s", folder, "; ".join(stale)
+            "%s also contains results from an earlier grading; delete these folders: %s",
+            folder,
+            "; ".join(stale),
         )
 
 

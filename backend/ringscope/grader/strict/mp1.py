@@ -16,8 +16,8 @@ FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
     "join",
     10,
     "All peers list each other before the failures",
-    "Before the first failure every peer has logged the joins of all other peers, and of no other "
-    "address; points by share of the peers.",
+    "Before the first failure, every peer must log the joins of all other peers, and no join of "
+    "any other address. The points depend on the share of peers that do so.",
 )
 def join(log: CourseLog) -> RuleResult:
     """Score the share of peers that logged the joins of all other peers before the first failure.
@@ -41,9 +41,9 @@ def join(log: CourseLog) -> RuleResult:
     good = group.peers - len(incomplete)
     return RuleResult(
         (good, group.peers),
-        f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others, "
-        f"and of no other address, by tick {first}",
-        f"{good} such" + (f", but not {peer_set(incomplete)}" if incomplete else ""),
+        f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others "
+        f"by tick {first}, and no join of any other address",
+        pluralize(good, "such peer") + (f", but not {peer_set(incomplete)}" if incomplete else ""),
         unknown or log.records.of(JoinedRecord)[-5:],
         incomplete,
     )
@@ -73,8 +73,8 @@ def _count_failed(log: CourseLog) -> int:
     "completeness",
     5,
     "Every survivor removes every failed peer",
-    "Each surviving peer, counted once, removes each failed peer after its failure; points by "
-    "share of these pairs.",
+    "Each surviving peer must remove each failed peer after its failure. Each pair of a survivor "
+    "and a failed peer counts once. The points depend on the share of correct pairs.",
 )
 def completeness(log: CourseLog) -> RuleResult:
     """Score the share of (survivor, failed peer) pairs in which the survivor removed the peer."""
@@ -83,7 +83,7 @@ def completeness(log: CourseLog) -> RuleResult:
     pairs = ((peer, member) for peer in group.survivors for member in sorted(group.failed))
     missing = list(islice((pair for pair in pairs if pair not in found), MAX_NAMED))
     expected = (
-        f"{pluralize(wanted, 'pair')} of a survivor and a failed peer that it removed afterwards"
+        f"each survivor to remove each failed peer after its failure ({pluralize(wanted, 'pair')})"
     )
     seen = f"{len(found)} of {wanted}"
     if not group.failed:
@@ -107,8 +107,8 @@ def completeness(log: CourseLog) -> RuleResult:
     "latency",
     2,
     "Failed peers are removed in time",
-    "Each survivor removes each failed peer within 100 ticks of the failure (five times T_CLEANUP, "
-    "where that is more).",
+    "Each survivor must remove each failed peer within 100 ticks of the failure, or within five "
+    "times T_CLEANUP if that is longer.",
 )
 def latency(log: CourseLog) -> RuleResult:
     """Check that every survivor removed every failed peer within the detection limit."""
@@ -155,10 +155,10 @@ def once(log: CourseLog) -> RuleResult:
             or first.get((record.peer, record.member), record) != record
         ):
             again.append(record)
-    seen = f"{pluralize(len(again), 'line')} with a second removal or a join after it"
+    seen = f"{pluralize(len(again), 'line')} in which a failed peer is removed again or added again"
     return RuleResult(
         bool(first) and not again,
-        "one removal of each failed peer by each survivor, and no join after it",
+        "each survivor to remove each failed peer once, and no peer to add it again",
         seen if first else "no removal",
         again,
         sorted({record.peer for record in again}),
@@ -169,9 +169,9 @@ def once(log: CourseLog) -> RuleResult:
     "accuracy",
     8,
     "No live peer is removed",
-    "No peer, not even one that fails later, removes a member that has not failed, before or after "
-    "the first failure; each such pair of peers costs two points, or one under message loss. A log "
-    "without any removal earns nothing.",
+    "No peer may remove a member that has not failed. This applies to the whole run, and also to "
+    "peers that fail later. Each pair of a peer and a wrongly removed member costs two points, or "
+    "one point under message loss. A log without any removal earns no points.",
 )
 def accuracy(log: CourseLog) -> RuleResult:
     """Deduct points for each (peer, member) pair in which the peer removed a live member."""
@@ -188,8 +188,8 @@ def accuracy(log: CourseLog) -> RuleResult:
     if false_removals:
         first = false_removals[0]
         seen = (
-            f"{pluralize(len(pairs), 'such pair')} of peers, first peer {first.peer} removing "
-            f"{first.member} at tick {first.tick}"
+            f"{pluralize(len(pairs), 'pair')} of a peer and a wrongly removed member (first, peer "
+            f"{first.peer} removed {first.member} at tick {first.tick})"
         )
     victims = sorted({member for _, member in pairs})
     return RuleResult((max(0, limit - len(pairs)), limit), expected, seen, false_removals, victims)

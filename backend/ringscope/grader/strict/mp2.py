@@ -30,40 +30,46 @@ def coordinator_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     results = request.results
     if not results:
         has_failed = not log.group.is_alive(request.coordinator, request.tick + ANSWER_DUE)
-        return None if has_failed else "never answered"
+        return None if has_failed else "got no answer from the coordinator"
     if len(results) > 1:
-        return f"answered {len(results)} times"
+        return f"got {len(results)} answers from the coordinator"
     [result] = results
     if result.peer != request.coordinator:
-        return f"was peer {request.coordinator}, but peer {result.peer} answered"
+        return (
+            f"was answered by peer {result.peer}, but its coordinator was peer "
+            f"{request.coordinator}"
+        )
     quorum = log.conditions.quorum(result.kind)
     if result.ok:
         accepted = len(request.accepted_by(result.tick))
         if accepted < min(quorum, log.group.peers):
-            return f"reported success at tick {result.tick} after {accepted} of {quorum} replicas"
+            return (
+                f"was reported as a success at tick {result.tick}, when only {accepted} of the "
+                f"{quorum} required replicas had succeeded"
+            )
     elif log.conditions.is_lossless and len(request.accepted_by(result.tick - 1)) >= quorum:
-        return f"reported a fail at tick {result.tick} although a quorum had succeeded"
+        return f"was reported as failed at tick {result.tick} although a quorum had succeeded"
     return None
 
 
 def _success_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     mistake = coordinator_mistake(log, request)
-    return "reported no success" if mistake is None and not request.successes else mistake
+    return "was not reported as a success" if mistake is None and not request.successes else mistake
 
 
 def _reply_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     """Return an error text if a replica answered `request` twice or after its crash, else None."""
     if len({reply.peer for reply in request.replies}) < len(request.replies):
-        return "has more than one server line of a peer"
+        return "has more than one server line from the same peer"
     dead = [
         reply.peer for reply in request.replies if not log.group.is_alive(reply.peer, reply.tick)
     ]
-    return f"has lines of {peer_set(dead)} after the failure" if dead else None
+    return f"has lines that {peer_set(dead)} logged after failing" if dead else None
 
 
 def _value_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     if not request.successes:
-        return "has no success line of the coordinator"
+        return "has no success line from the coordinator"
     written = request.operation.value
     results = (*request.replies, *request.results)
     wrong = [result for result in results if result.ok and result.value != written]
@@ -80,7 +86,7 @@ def _holder_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     """
     creators = log.requests.creators(request.key)
     if len(creators) != log.copies:
-        return f"is about a key that {peer_set(creators)} stored"
+        return f"uses a key that was stored by {peer_set(creators)}"
     holders = {peer for peer in creators if log.group.is_alive(peer, request.tick + 1)}
     most = len(holders) if request is log.steps["1"] else log.copies
     if not holders <= request.accepted or len(request.accepted) > most:
@@ -94,7 +100,9 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     A full set of live replicas must answer with success, and none may lack the key.
     """
     if len(request.accepted) != log.copies or request.refused:
-        lacking = f", {peer_set(request.refused)} lacked it" if request.refused else ""
+        lacking = (
+            f", and {peer_set(request.refused)} did not have the key" if request.refused else ""
+        )
         return f"was answered by {peer_set(request.accepted)}{lacking}"
     return _reply_mistake(log, request)
 
@@ -106,8 +114,8 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     "replicas",
     1,
     "Three different replicas of every key",
-    "Each create is logged as a success by exactly three different live replicas, once each, and "
-    "nothing else is created.",
+    "Exactly three different live replicas must log each create as a success, once each. No other "
+    "key may be created.",
 )
 def created(log: CourseLog) -> RuleResult:
     """Check that each key was created on the right number of replicas, and no other key was."""
@@ -120,7 +128,7 @@ def created(log: CourseLog) -> RuleResult:
     unmatched = [result for result in log.requests.unmatched if result.kind == "create"]
     seen = _replicas_seen(creates, wrong)
     if unmatched:
-        seen += f", and {pluralize(len(unmatched), 'line')} about creates of no client"
+        seen += f", and {pluralize(len(unmatched), 'line')} about creates that no client requested"
     return RuleResult(
         bool(creates) and not wrong and not unmatched,
         f"{pluralize(log.copies, 'replica')} of each key, each logging its success once",
@@ -134,8 +142,8 @@ def created(log: CourseLog) -> RuleResult:
     "replicas",
     2,
     "Every replica deletes its copy",
-    "Each delete is logged as a success by exactly the replicas that stored the key, once each; "
-    "points by share of the deletes.",
+    "Each replica that stored the key must log the delete as a success once, and no other peer "
+    "may do so. The points depend on the share of correct deletes.",
 )
 def deleted(log: CourseLog) -> RuleResult:
     """Score the share of deletes that were logged by exactly the peers that stored the key."""
@@ -147,7 +155,7 @@ def deleted(log: CourseLog) -> RuleResult:
             wrong.append(request)
     return RuleResult(
         (len(deletes) - len(wrong), len(deletes)),
-        "a success line of each replica that stored the key, once each",
+        "exactly one success line from each replica that stored the key",
         _replicas_seen(deletes, wrong),
         _lines(wrong),
         keys=_keys(wrong),
@@ -158,8 +166,8 @@ def deleted(log: CourseLog) -> RuleResult:
     "coordinator",
     1,
     "One correct answer to every {test}",
-    "The coordinator of each {test} answers exactly once, with success, and not before a quorum of "
-    "replicas did.",
+    "The coordinator of each {test} must answer exactly once, with success. It must not answer "
+    "before a quorum of replicas has succeeded.",
 )
 def all_succeed(log: CourseLog) -> RuleResult:
     """Check that each create or delete got one success from its coordinator, after a quorum.
@@ -171,12 +179,13 @@ def all_succeed(log: CourseLog) -> RuleResult:
         (request, mistake) for request in requests if (mistake := _success_mistake(log, request))
     ]
     details = join_words(
-        (f"for key {request.key} it {mistake}" for request, mistake in mistakes), 4
+        (f"the operation on key {request.key} {mistake}" for request, mistake in mistakes), 4
     )
     return RuleResult(
         bool(requests) and not mistakes,
-        "one success of the coordinator for each, after a quorum of replicas",
-        f"that for {len(requests) - len(mistakes)} of {len(requests)}"
+        "one success line from the coordinator of each operation, after a quorum of replicas has "
+        "succeeded",
+        f"this for {len(requests) - len(mistakes)} of {len(requests)} operations"
         + (f" ({details})" if details else ""),
         _lines(request for request, _ in mistakes),
         keys=_keys(request for request, _ in mistakes),
@@ -187,13 +196,15 @@ def all_succeed(log: CourseLog) -> RuleResult:
     "invalid.replicas",
     2,
     "No replica deletes a key that does not exist",
-    "Three different replicas log that they cannot delete the invalid key, and none that it can.",
+    "Three different replicas must log that the delete of the invalid key failed. No replica may "
+    "log a success.",
 )
 def refused_by_replicas(log: CourseLog) -> RuleResult:
     """Check that each replica logs exactly one failure when a nonexistent key is deleted."""
     requests = log.requests.for_key("delete", INVALID_KEY)
     seen = (
-        f"fail lines of {peer_set(request.refused)}, success lines of {peer_set(request.accepted)}"
+        f"fail lines from {peer_set(request.refused)}, success lines from "
+        f"{peer_set(request.accepted)}"
         for request in requests
     )
     return RuleResult(
@@ -204,7 +215,8 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
             and not _reply_mistake(log, request)
             for request in requests
         ),
-        f"a fail line each of {pluralize(log.copies, 'different replica')} and no success",
+        f"one fail line from each of {pluralize(log.copies, 'different replica')}, and no success "
+        "line",
         join_words(seen, 4) or "no delete of the invalid key in the log",
         _lines(requests),
         keys=(INVALID_KEY,),
@@ -215,7 +227,7 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
     "invalid.coordinator",
     1,
     "The client learns that the key does not exist",
-    "The coordinator answers the delete of the invalid key exactly once, with a fail.",
+    "The coordinator must answer the delete of the invalid key exactly once, with a fail line.",
 )
 def refused_by_coordinator(log: CourseLog) -> RuleResult:
     """Check that the coordinator's only result for deleting a nonexistent key is one failure."""
@@ -227,7 +239,7 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
     return RuleResult(
         bool(requests)
         and all(len(request.failures) == 1 and not request.successes for request in requests),
-        "exactly one fail line of the coordinator and no success",
+        "exactly one fail line from the coordinator, and no success line",
         join_words(seen, 4) or "no delete of the invalid key in the log",
         _lines(requests),
         keys=(INVALID_KEY,),
@@ -246,9 +258,13 @@ def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequ
     if not requests:
         return "no such operation in the log"
     details = join_words(
-        (f"key {request.key} by {peer_set(request.accepted)}" for request in wrong), 4
+        (
+            f"key {request.key} has success lines from {peer_set(request.accepted)}"
+            for request in wrong
+        ),
+        4,
     )
-    seen = f"that for {len(requests) - len(wrong)} of {len(requests)}"
+    seen = f"this for {len(requests) - len(wrong)} of {len(requests)} operations"
     return f"{seen} ({details})" if details else seen
 
 
@@ -273,8 +289,8 @@ def _stepwise(
     details = join_words((f"step {step} {mistake}" for step, mistake in mistakes.items()), 7)
     return RuleResult(
         (good, len(steps)),
-        f"in steps {join_words(steps, 7)} {expected}",
-        f"that in {good} of {len(steps)}" + (f": {details}" if details else ""),
+        f"{expected} in steps {join_words(steps, 7)}",
+        f"this in {good} of {len(steps)} steps" + (f": {details}" if details else ""),
         _lines(wrong),
         sorted({request.coordinator for request in wrong}),
         _keys(wrong),
@@ -285,8 +301,8 @@ def _stepwise(
     "value",
     8,
     "{Test}s answer with the right value",
-    "Steps 1, 2, 3.2 and 4 succeed, and each of their success lines has exactly the value that was "
-    "written; a quarter of the points for each.",
+    "Steps 1, 2, 3.2 and 4 must succeed, and each of their success lines must have exactly the "
+    "value that was written. Each step is worth a quarter of the points.",
 )
 def value(log: CourseLog) -> RuleResult:
     """Check that reads or updates succeed with the value that was written.
@@ -294,7 +310,7 @@ def value(log: CourseLog) -> RuleResult:
     The course's read and update tests each have four requests that must succeed. Each earns a
     share.
     """
-    expected = "success with exactly the value written"
+    expected = "a success with exactly the written value"
     return _stepwise(log, BEFORE + AFTER, _value_mistake, expected)
 
 
@@ -324,8 +340,8 @@ def stored(log: CourseLog) -> RuleResult:
     "replicas",
     4,
     "The replicas that hold the key answer",
-    "In step 1 exactly the three replicas that stored the key answer, once each; in step 2 those "
-    "of them that are alive, and at most one new replica.",
+    "In step 1, exactly the three replicas that stored the key must answer, once each. In step 2, "
+    "the replicas that are still alive must answer, and at most one new replica may answer too.",
 )
 def holders_answer(log: CourseLog) -> RuleResult:
     """Check that each live replica of the key answers, both before and after one replica crashes.
@@ -333,7 +349,7 @@ def holders_answer(log: CourseLog) -> RuleResult:
     Each of the two requests earns half of the points.
     """
     return _stepwise(
-        log, BEFORE, _holder_mistake, "an answer of each live replica that stored the key"
+        log, BEFORE, _holder_mistake, "an answer from each live replica that stored the key"
     )
 
 
@@ -341,15 +357,15 @@ def holders_answer(log: CourseLog) -> RuleResult:
     "repair",
     6,
     "There are three replicas again",
-    "In steps 3.2 and 4 exactly three different live replicas answer, once each, and none of those "
-    "asked lacks the key.",
+    "In steps 3.2 and 4, exactly three different live replicas must answer, once each. Every "
+    "replica that is asked must have the key.",
 )
 def repair(log: CourseLog) -> RuleResult:
     """Check that the key has its full number of replicas again after some of them crashed.
 
     Two requests follow the repair. Each earns half of the points if that many replicas succeed.
     """
-    expected = f"success lines of exactly {pluralize(log.copies, 'different live replica')}"
+    expected = f"success lines from exactly {pluralize(log.copies, 'different live replica')}"
     return _stepwise(log, AFTER, _repair_mistake, expected)
 
 
@@ -357,15 +373,15 @@ def repair(log: CourseLog) -> RuleResult:
     "coordinator",
     6,
     "One correct answer to every {test}",
-    "The coordinator of each step answers exactly once: with success only after a quorum of "
-    "replicas succeeded, with a fail only without one.",
+    "The coordinator of each step must answer exactly once. It may report success only after a "
+    "quorum of replicas has succeeded, and failure only if no quorum has succeeded.",
 )
 def correct_answers(log: CourseLog) -> RuleResult:
     """Score the share of the test's six requests that the coordinator answers correctly.
 
     It must answer once, and its answer must agree with the replies of the replicas.
     """
-    expected = "one answer of its coordinator that agrees with those of the replicas"
+    expected = "one answer from the coordinator that agrees with the replicas' answers"
     return _stepwise(log, tuple(log.steps), coordinator_mistake, expected)
 
 
@@ -373,15 +389,18 @@ def correct_answers(log: CourseLog) -> RuleResult:
     "must-fail",
     7,
     "Without a quorum the {test} fails",
-    "In step 3.1 only one replica is left, so the coordinator must answer with a fail and never "
-    "with success.",
+    "In step 3.1, only one replica is left. So the coordinator must log a fail line, and no "
+    "success line.",
 )
 def must_fail(log: CourseLog) -> RuleResult:
     """Check that a request fails when only one replica of its key is still alive.
 
     The coordinator must log exactly one failure and no success. The replica's lines are ignored.
     """
-    request, expected = log.steps["3.1"], "exactly one fail line of the coordinator and no success"
+    request, expected = (
+        log.steps["3.1"],
+        "exactly one fail line from the coordinator, and no success line",
+    )
     if request is None:
         return RuleResult(False, expected, "no such operation in the log")
     failed, succeeded = len(request.failures), len(request.successes)
@@ -399,8 +418,8 @@ def must_fail(log: CourseLog) -> RuleResult:
     "stabilisation",
     3,
     "Only missing copies are made",
-    "Stabilisation makes exactly the missing copies; points by the share of the logged copies that "
-    "were needed.",
+    "Stabilisation must make exactly the copies that are missing. The points depend on the share "
+    "of logged copies that were needed.",
 )
 def stabilisation(log: CourseLog) -> RuleResult:
     """Check that the store copies keys after a crash only to replace the copies that were lost.
@@ -421,7 +440,7 @@ def stabilisation(log: CourseLog) -> RuleResult:
         seen = "no logged copies and " + ("repaired replicas" if repaired else "no repair")
     return RuleResult(
         earned if lost else False,
-        f"no copies beyond the {lost} that the failures destroyed",
+        f"new copies only to replace the {lost} that were lost in the failures",
         seen,
         redundant,
         sorted({result.peer for result in redundant}),
@@ -433,8 +452,8 @@ def stabilisation(log: CourseLog) -> RuleResult:
     "invalid",
     3,
     "A key that does not exist is refused",
-    "At least a quorum of different replicas and, exactly once, the coordinator answer step 5 with "
-    "a fail, and no peer with success.",
+    "In step 5, at least a quorum of different replicas must log a fail line, and the coordinator "
+    "must log exactly one fail line. No peer may log a success.",
 )
 def invalid(log: CourseLog) -> RuleResult:
     """Check that the coordinator and a quorum of replicas refuse a request for a nonexistent key.
@@ -442,7 +461,10 @@ def invalid(log: CourseLog) -> RuleResult:
     A quorum is enough, because one of the key's replicas may have crashed earlier in the run.
     """
     request = log.steps["5"]
-    expected = "fail lines of a quorum of replicas, one of the coordinator, and no success"
+    expected = (
+        "fail lines from a quorum of replicas, one fail line from the coordinator, and no success "
+        "line"
+    )
     if request is None:
         return RuleResult(False, expected, "no such operation in the log", keys=(INVALID_KEY,))
     quorum = min(log.conditions.quorum(request.operation.kind), log.group.peers)
@@ -450,8 +472,9 @@ def invalid(log: CourseLog) -> RuleResult:
     return RuleResult(
         len(request.refused) >= quorum and len(request.failures) == 1 and not successes,
         expected,
-        f"fail lines of {peer_set(request.refused)} as replicas, {len(request.failures)} of the "
-        f"coordinator, {pluralize(successes, 'success line')}",
+        f"replica fail lines from {peer_set(request.refused)}, "
+        f"{pluralize(len(request.failures), 'fail line')} from the coordinator, and "
+        f"{pluralize(successes, 'success line')}",
         request.lines(),
         keys=(INVALID_KEY,),
     )

@@ -60,7 +60,7 @@ class StrictRule(NamedTuple):
         # A program that does nothing breaks few rules, but must not earn points for that.
         if points and log.is_idle:
             activity = (
-                "adds another one" if log.test in MEMBERSHIP_TESTS else "answers an operation"
+                "adds another peer" if log.test in MEMBERSHIP_TESTS else "answers an operation"
             )
             points, found = 0, RuleResult(False, f"at least one peer that {activity}", "none")
         passed = points == self.points
@@ -104,11 +104,11 @@ def silence(log: CourseLog) -> RuleResult:
     """Check that no peer logs anything after it fails. A log without failures earns nothing."""
     lines = log.group.after_failure
     peers = sorted({record.peer for record in lines})
-    seen = f"{pluralize(len(lines), 'line')} of {peer_set(peers)}" if lines else "none"
+    seen = f"{pluralize(len(lines), 'line')} from {peer_set(peers)}" if lines else "none"
     if not log.group.failures:
         seen = "no failure in the log"
     earned = bool(log.group.failures) and not lines
-    return RuleResult(earned, "no line of a peer after its failure", seen, lines, peers)
+    return RuleResult(earned, "no line from a peer after it has failed", seen, lines, peers)
 
 
 @strict_rule(
@@ -119,10 +119,12 @@ def silence(log: CourseLog) -> RuleResult:
 )
 def end(log: CourseLog) -> RuleResult:
     """Check that the log shows no sign that the program stopped early."""
-    expected, seen = "a log that reaches the end of the run", "that"
+    expected, seen = "a log that reaches the end of the run", "such a log"
     if log.stopped_at is not None and log.time_is_due:
-        expected = f"the time line of peer {TIME_KEEPER} at tick {TIME_LINE_INTERVAL}"
+        expected = (
+            f"the line in which peer {TIME_KEEPER} logs the time at tick {TIME_LINE_INTERVAL}"
+        )
         seen = f"no such line; the log ends at tick {log.stopped_at}"
     elif log.stopped_at is not None:
-        seen = f"its last line at tick {log.stopped_at}"
+        seen = f"a log that ends at tick {log.stopped_at}"
     return RuleResult(log.stopped_at is None, expected, seen, log.records.of(TimeRecord)[-1:])
