@@ -70,7 +70,7 @@ class CountedLog:
         peers, pairs = self._peers, int(np.count_nonzero(self._joined))
         others = np.count_nonzero(self._joined, axis=1) - self._joined.diagonal()
         passed = pairs == peers**2 or int(np.count_nonzero(others == peers - 1)) == peers
-        reason = f"{peers**2} different pairs of a peer and a member that joined", str(pairs)
+        reason = f"{peers**2} different (peer, joined member) pairs", str(pairs)
         return official_result(f"{test}.join", passed, reason, decided=None)
 
     def _single_failure_results(
@@ -80,7 +80,10 @@ class CountedLog:
         is_one = len(self._failed) == 1
         seen = int(self._named[self._failed[0]]) if is_one else 0
         noticed = f"at least {self._peers - 1} lines that remove the failed peer", str(seen)
-        false = "no removal but that of the failed peer", pluralize(self._removals - seen, "other")
+        false = (
+            "only the failed peer to be removed",
+            pluralize(self._removals - seen, "other removal"),
+        )
         if not is_one:
             noticed = false = "one failed peer", str(len(self._failed))
         return (
@@ -97,11 +100,11 @@ class CountedLog:
         exact = min(expected, int(np.count_nonzero(self._removals - named == wanted)))
 
         def result(rule: str, good: int, wants: str) -> OfficialResult:
-            reason = f"for each of {expected} failed peers {wants}", f"that for {good}"
+            reason = f"{wants} for each of {expected} failed peers", f"this for {good} of them"
             return official_result(f"multi.{rule}", 10 * good // expected, reason, decided=None)
 
         return (
-            result("completeness", noticed, f"at least {survivors} lines that remove it"),
+            result("completeness", noticed, f"at least {survivors} removal lines"),
             result("accuracy", exact, f"exactly {wanted} removals of other peers"),
         )
 

@@ -49,12 +49,13 @@ def grading_note(scenario: Scenario) -> str:
         )
     if scenario.single_failure is not None and scenario.crud_test is not None:
         return (
-            "This scenario has both a failure and a CRUD test; the course grades it as a "
-            "membership scenario only."
+            "This scenario has both a failure test and a CRUD test. The course grades only the "
+            "membership part."
         )
     if scenario.peers != 10:
         return (
-            "The course's rules are made for 10 peers; for other numbers of peers they are scaled."
+            "The course's rules are made for 10 peers. Ringscope scales them for other numbers of "
+            "peers."
         )
     return ""
 
@@ -116,7 +117,9 @@ def void_if_not_repeatable(
 
 def _without_points(check: Check, complaint: str) -> OfficialResult:
     lost = Check(check.id, check.title, 0, check.max, False, f"{complaint}.")
-    return OfficialResult(lost, 0, "peers that are separate and repeatable", complaint)
+    return OfficialResult(
+        lost, 0, "peers that share no state and behave the same in every run", complaint
+    )
 
 
 def combine(seed: int, sections: Iterable[tuple[Section, Section]]) -> Report:

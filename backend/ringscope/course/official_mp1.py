@@ -93,12 +93,12 @@ def _join(
     expected = peers * peers
     if len(pairs) == expected:
         reason = (
-            f"Each of the {peers} peers logged that each of them joined: {expected} different "
+            f"Each of the {peers} peers logged a join for every peer: {expected} different "
             f"pairs{ticks_of(joins)}."
         )
         return official_result(f"{test}.join", True, reason, joins[-1:], decided=decided)
     if edition.needs_own_join:
-        lost = f"exactly {expected} joins, each peer's own among them", str(len(pairs))
+        lost = f"exactly {expected} joins, including each peer's own join", str(len(pairs))
         return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
     others = _others_by_logger(joins, peers)
     complete = sum(1 for seen in others.values() if seen == peers - 1)
@@ -108,8 +108,8 @@ def _join(
     lacking = [f"{logger} logged {seen}" for logger, seen in others.items() if seen != peers - 1]
     detail = f"; {', '.join(lacking[:3])}" if lacking else ""
     lost = (
-        f"{expected} different pairs of a peer and a member that joined (or exactly {peers - 1} "
-        f"others from each of {peers} peers)",
+        f"{expected} different (peer, joined member) pairs, or {peers} peers that each logged "
+        f"exactly {peers - 1} other members",
         f"{len(pairs)} pairs and {pluralize(complete, 'such peer')}{detail}",
     )
     return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
@@ -145,7 +145,9 @@ def _completeness(
     reason: str | tuple[str, str] = f"{expected} {failed}", f"{len(seen)}{ticks_of(seen)}"
     if len(split_words(failed)) != 1:
         named = _failed_count(failed)
-        reason = f"Expected {expected}, but the log names {named}; the rule needs exactly one."
+        reason = (
+            f"Expected {expected}, but the log has {named}. The rule needs exactly one failed peer."
+        )
     decided = max((line.tick for line in seen), default=None) if passed else None
     seen = _by_tick(seen)
     return official_result(f"{test}.completeness", passed, reason, seen, decided=decided)
@@ -170,12 +172,13 @@ def _accuracy(
     elif false_removals:
         first = _by_tick(false_removals)[0].text.strip()
         reason = (
-            f"no removal but that of {failed}",
-            f"{pluralize(len(false_removals), 'other')}{ticks_of(false_removals)}, first {first!r}",
+            f"only {failed} to be removed",
+            f"{pluralize(len(false_removals), 'other removal')}{ticks_of(false_removals)}; the "
+            f"first is {first!r}",
         )
     else:
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
-        reason += "" if passed else " The rule wants at least one."
+        reason += "" if passed else " The rule needs at least one such line."
     evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
     return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
 
@@ -193,13 +196,17 @@ def _multi_completeness(
     victims = split_words(failed)[: expected + 1 if is_capped else None]
     counts = _lines_with(victims, removals, peers)
     good = sum(1 for victim in victims if counts[victim] >= survivors)
-    lacking = [f"{victim} by {seen}" for victim, seen in counts.items() if seen < survivors]
+    lacking = [
+        f"{victim} in {pluralize(seen, 'line')}"
+        for victim, seen in counts.items()
+        if seen < survivors
+    ]
     reason = (
         f"each of {pluralize(expected, 'failed peer')} to be removed in at least "
         f"{pluralize(survivors, 'line')}",
-        f"that for {good}"
-        + (f"; removed too rarely: {', '.join(lacking[:5])}" if lacking else "")
-        + ("" if failed else "; the log names no failed peer"),
+        f"this for {good} of them"
+        + (f"; removed in too few lines: {', '.join(lacking[:5])}" if lacking else "")
+        + ("" if failed else "; the log has no failed peer"),
     )
     points = _share(good, expected)
     decided = max((line.tick for line in removals), default=None) if points >= 10 else None
@@ -232,7 +239,7 @@ def _multi_accuracy(
     false_removals = _unrelated_lines(split_words(failed), removals, peers)
     reason = (
         f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer",
-        f"that for {good} of {expected}"
+        f"this for {good} of {expected} failed peers"
         + (f"; {', '.join(wrong[:5])}" if wrong else "")
         + (f"; false removal {false_removals[0].text.strip()!r}" if false_removals else ""),
     )

@@ -104,7 +104,7 @@ def _success_per_key(
     reason: str | tuple[str, str]
     if passed and not operations:
         reason = (
-            f"The log has no {verb} operations; the rule counts 0 = {RESULT_LINES} × 0 and passes."
+            f"The log has no {verb} operations, so the rule expects 0 success lines and passes."
         )
     elif passed:
         reason = (
@@ -258,7 +258,7 @@ class _SixOperations:
         if start is None or (following is not None and end is None):
             return (
                 f"six {self.test} operations in the log",
-                f"{len(self.times)}, so the rule has no window for check {part}",
+                f"{len(self.times)}, so the rule cannot tell which ticks belong to check {part}",
             )
         window = f"from tick {start}" + (f" to {end - 1}" if end is not None else " on")
         expected = " or ".join(map(str, allowed))

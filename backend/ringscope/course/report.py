@@ -176,9 +176,9 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
     for impossible counts, or if `confidence` is not strictly between 0 and 1.
     """
     if not 0 <= passed <= total:
-        raise ValueError(f"{passed} of {total} cannot have passed")
+        raise ValueError(f"the number of passed runs must be from 0 to {total}, not {passed}")
     if not 0 < confidence < 1:
-        raise ValueError(f"a confidence lies between 0 and 1, not {confidence}")
+        raise ValueError(f"the confidence must be between 0 and 1, not {confidence}")
     if total == 0:
         return 0.0, 1.0
     from statistics import NormalDist  # Imported late, because most commands do not need it.

@@ -21,15 +21,15 @@ class OfficialRule(NamedTuple):
 
 
 def _simple_rule(points: int, title: str, wants: str) -> OfficialRule:
-    return OfficialRule(points, title, f"The grader wants {wants}", wants)
+    return OfficialRule(points, title, f"The grader expects {wants}", wants)
 
 
 def _join(points: int, scenario: str) -> OfficialRule:
     return _simple_rule(
         points,
         f"{scenario}: all peers join",
-        "exactly 100 different pairs of a peer and a member that it logged as "
-        "joined; or else each of ten peers with exactly nine others.",
+        "exactly 100 different (peer, joined member) pairs in the log, or ten peers that each log "
+        "the joins of exactly nine others.",
     )
 
 
@@ -45,8 +45,8 @@ def _all_written(test: str, more: str = "") -> OfficialRule:
     return _simple_rule(
         3,
         f"{test.capitalize()} three replicas of every key",
-        f"four {test} success lines for each {test} operation, three of replicas "
-        f"and one of the coordinator, in all and for each key.{more}",
+        f"four {test} success lines for each {test} operation: three from replicas and one from "
+        f"the coordinator. Both the total and the count for each key must be right.{more}",
     )
 
 
@@ -57,38 +57,38 @@ def _steps(test: str) -> dict[str, OfficialRule]:
         f"{test}.1": OfficialRule(
             3,
             f"{verb} a key",
-            f"After the first {test} the grader wants 3 or 4 success lines with its key and value "
-            "before the second one.",
+            f"Between the first and the second {test}, the grader expects 3 or 4 success lines "
+            f"with the key and value of the first {test}.",
         ),
         f"{test}.2": OfficialRule(
             9,
-            f"{verb} it after one replica failed",
-            "With one replica down the grader wants exactly 3 success lines of the second "
-            f"{test}, two of replicas and one of the coordinator, before the third one.",
+            f"{verb} the key after one replica failed",
+            f"One replica is down. Between the second and the third {test}, the grader expects "
+            "exactly 3 success lines: two from replicas and one from the coordinator.",
         ),
         f"{test}.3.1": OfficialRule(
             9,
-            f"{verb} it just after two replicas failed: must fail",
-            f"With two replicas down the {test} must fail: the grader wants exactly 1 fail line "
-            f"about its key before the fourth {test}, 50 ticks later.",
+            f"{verb} the key just after two replicas failed: must fail",
+            f"Two replicas are down, so the {test} must fail. The grader expects exactly 1 fail "
+            f"line about its key before the fourth {test}, which starts 50 ticks later.",
         ),
         f"{test}.3.2": OfficialRule(
             10,
-            f"{verb} it again after stabilisation",
-            f"After stabilisation the grader wants 3 or 4 success lines of the fourth {test} "
-            "before the fifth one, 10 ticks later.",
+            f"{verb} the key again after stabilisation",
+            f"The fourth {test} comes after stabilisation. The grader expects 3 or 4 success "
+            f"lines for it before the fifth {test}, which starts 10 ticks later.",
         ),
         f"{test}.4": OfficialRule(
             6,
-            f"{verb} it after a peer without a replica failed",
-            "After the failure of a peer without a replica the grader wants 3 or 4 success lines "
-            f"from the fifth {test} on.",
+            f"{verb} the key after a non-replica failed",
+            f"A peer that is not a replica of the key fails. From the fifth {test} on, the grader "
+            "expects 3 or 4 success lines.",
         ),
         f"{test}.5": OfficialRule(
             3,
             f"{verb} a key that does not exist",
-            "For a key that does not exist the grader wants 3 or 4 fail lines about invalidKey "
-            f"from the sixth {test} on.",
+            f"The sixth {test} uses a key that does not exist. From then on, the grader expects 3 "
+            "or 4 fail lines about invalidKey.",
         ),
     }
 
@@ -100,31 +100,31 @@ RULES: Mapping[str, OfficialRule] = {
     "single.accuracy": _simple_rule(
         10,
         "One failure: no other peer is removed",
-        "no line with the word 'removed' that does not name the failed peer, and "
-        "at least one that does.",
+        "at least one line with the word 'removed', and every such line must contain the failed "
+        "peer's address.",
     ),
     "multi.join": _join(10, "Half the group fails"),
     "multi.completeness": OfficialRule(
         10,
         "Half the group fails: the others notice each failure",
-        "For each of five failed peers the grader gives 2 points if at least 5 different lines "
-        "with the word 'removed' name it.",
+        "For each of the five failed peers, the grader gives 2 points if at least 5 different "
+        "lines contain the word 'removed' and that peer's address.",
     ),
     "multi.accuracy": OfficialRule(
         10,
         "Half the group fails: no other peer is removed",
-        "For each of five failed peers the grader gives 2 points if exactly 20 different lines "
-        "with the word 'removed' do not name it.",
+        "For each of the five failed peers, the grader gives 2 points if exactly 20 different "
+        "lines contain the word 'removed' but not that peer's address.",
     ),
     "drop.join": _join(15, "One failure under message loss"),
     "drop.completeness": _completeness(15, "One failure under message loss"),
     "create.1": _all_written("create"),
-    "delete.1": _all_written("delete", " The delete of invalidKey is left out."),
+    "delete.1": _all_written("delete", " The delete of invalidKey is not counted."),
     "delete.2": _simple_rule(
         4,
         "Delete a key that does not exist",
-        "exactly four delete fail lines about invalidKey, three of replicas and "
-        "one of the coordinator.",
+        "exactly four delete fail lines about invalidKey: three from replicas and one from the "
+        "coordinator.",
     ),
     **_steps("read"),
     **_steps("update"),

@@ -9,14 +9,14 @@ from ringscope.events import NodeFailed, RunLimit
 
 #: Maps each limit to the id and the title of the defect.
 _DEFECTS: dict[RunLimit | None, tuple[str, str]] = {
-    "messages": ("flood", "Messages flood the network"),
-    "log": ("log-flood", "Lines flood the log"),
+    "messages": ("flood", "Too many messages are sent"),
+    "log": ("log-flood", "Too many lines are logged"),
     "time": ("too-slow", "The code takes too long"),
     "memory": ("too-much-memory", "The code takes too much memory"),
 }
 POINTS_SO_FAR = (
-    "The points are those up to the stop; `ringscope grade-program` has wider limits, and gives "
-    "the official ones."
+    "These are the points earned before the run was stopped. `ringscope grade-program` has higher "
+    "limits, and gives the official points."
 )
 
 
@@ -33,4 +33,4 @@ def cause_of_stop(stop: NodeFailed) -> Cause:
 def explain_stop(stop: NodeFailed) -> LostPoints:
     """Return the explanation for a check that failed because the run exceeded a limit."""
     rule, cause = "A run must stay within its limits.", cause_of_stop(stop)
-    return LostPoints(rule, "a whole run", f"a stop at tick {stop.tick}", defects=(cause,))
+    return LostPoints(rule, "a complete run", f"a stop at tick {stop.tick}", defects=(cause,))

@@ -91,7 +91,7 @@ def headline_of(reports: Sequence[Report]) -> str:
     head = verdict.capitalize()
     if len(reports) > 1:
         head += f" with {len(alike)} of {pluralize(len(reports), 'seed')}"
-        head += "" if verdict == "passed" else f", such as seed {worst.seed}"
+        head += "" if verdict == "passed" else f", for example seed {worst.seed}"
     if sections := [section for section in (worst.mp1, worst.mp2) if section.checks]:
         earned = " + ".join(str(section.total) for section in sections)
         maximum = " + ".join(str(section.max) for section in sections)
@@ -99,7 +99,7 @@ def headline_of(reports: Sequence[Report]) -> str:
     if deciding_check(worst):
         return f"{head}."
     if unchanged := unexercised_invariants(reports):
-        head += f", but {quoted(unchanged)} {verb(len(unchanged), 'was', 'were')} never at stake"
+        head += f", but {quoted(unchanged)} {verb(len(unchanged), 'was', 'were')} never exercised"
     missed = [check for check in worst.properties if check.id.endswith(".faults")]
     unchecked = [name for name in worst.unchecked if all(name != check.id for check in missed)]
     unchecked = [name for name in unchecked if not (unchanged and name.endswith(".invariant"))]
