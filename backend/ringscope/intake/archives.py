@@ -87,12 +87,14 @@ class Allowance:
         """
         limits, members, size = self.limits, self._members + members, self._unpacked + size
         if members > limits.members:
-            raise IntakeError(f"it has {members:,} members, more than {limits.members:,}")
+            raise IntakeError(
+                f"it has {members:,} files and folders, but the limit is {limits.members:,}"
+            )
         if size > limits.unpacked:
-            raise IntakeError(f"it unpacks to {size:,} bytes, more than {limits.unpacked:,}")
+            raise IntakeError(f"it unpacks to {size:,} bytes, but the limit is {limits.unpacked:,}")
         if size > max(limits.harmless, limits.ratio * self._packed):
             raise IntakeError(
-                f"it unpacks to {size:,} bytes from {self._packed:,}, as a zip bomb does"
+                f"it unpacks from {self._packed:,} to {size:,} bytes, so it may be a zip bomb"
             )
         self._members, self._unpacked = members, size
 
@@ -151,18 +153,18 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     format_name = format_of(head_of(file)) or "a zip"
     if format_name in _UNSUPPORTED_FORMATS:
         raise IntakeError(
-            f"it is {format_name} archive, which is not opened; unpack it, or make a zip"
+            f"it is {format_name} archive, which Ringscope cannot open; unpack it, or make a zip"
         )
     modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
     archive = _Archive(file, (modified, file.size), allowance.limits)
-    with _report_damage_as(f"it is not {format_name} that can be read"):
+    with _report_damage_as(f"it cannot be read as {format_name} file"):
         entries = _as_zip(archive).filelist
         allowance.take(len(entries), sum(entry.file_size for entry in entries))
         names, encoding = _decode_names(entries)
     members = []
     for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
         if escapes_folder(name):
-            raise IntakeError(f"its member {_quote(name)} leads out of it")
+            raise IntakeError(f"its entry {_quote(name)} has a path outside the archive")
         path, is_folder = clean_path(name), name.endswith(("/", "\\"))
         if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
             _check_entry(entry, name)
@@ -172,8 +174,8 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
             )
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
-            raise IntakeError(f"it has {times} members called {_quote(name)}")
-    guess = f"does not state the encoding of its names, which were read as {encoding}"
+            raise IntakeError(f"it has {times} entries called {_quote(name)}")
+    guess = f"does not state the encoding of its file names, so they were read as {encoding}"
     return members, [] if encoding == "UTF-8" else [guess]
 
 
@@ -224,10 +226,10 @@ def _check_entry(entry: zipfile.ZipInfo, name: str) -> None:
         (len(name) > MAX_PATH, f"has a name of more than {MAX_PATH:,} characters"),
         (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
         (entry.flag_bits & _ENCRYPTED, "is encrypted"),
-        (entry.compress_type not in _METHODS, "is packed in a way that is not supported"),
+        (entry.compress_type not in _METHODS, "uses a compression method that is not supported"),
     ):
         if is_wrong:
-            raise IntakeError(f"its member {_quote(name)} {reason}")
+            raise IntakeError(f"its entry {_quote(name)} {reason}")
 
 
 def _quote(name: str) -> str:

@@ -30,7 +30,7 @@ _SIGNATURES = {
     "a picture": rb"\x89PNG|\xff\xd8\xff|GIF8[79]a|RIFF.{4}WEBP|.{4}ftyphei",
     "a program": rb"\x7fELF|\xcf\xfa\xed\xfe|MZ\x90\0",
     "a shortcut": rb"L\0\0\0\x01\x14\x02|book\0\0\0\0mark",
-    "a pointer of Git LFS": rb"version \S+git-lfs\S+\r?\noid ",
+    "a Git LFS pointer": rb"version \S+git-lfs\S+\r?\noid ",
 }
 _FORMATS = {name: lazy_pattern(signature, re.DOTALL) for name, signature in _SIGNATURES.items()}
 _SIGNATURE_BYTES = 512
@@ -80,7 +80,7 @@ class DiskFile(NamedTuple):
         `OSError` if opening fails.
         """
         if self.is_outside:
-            raise IntakeError(f"{self.path.name} is a link that leads out of the folder")
+            raise IntakeError(f"{self.path.name} is a link to a file outside the folder")
         if not stat.S_ISREG(self.path.stat().st_mode):
             raise IntakeError(f"{self.path.name} is not a file")
         return open(self.path, "rb")
@@ -120,4 +120,4 @@ def format_of(data: bytes) -> str | None:
 def require_text(data: bytes) -> None:
     """Raise `IntakeError` if `data` starts like a known non-text format, such as a zip or a PDF."""
     if found := format_of(data):
-        raise IntakeError(f"it is {found}, not plain text; bring the text file itself")
+        raise IntakeError(f"it is {found}, not plain text; use the original text file")

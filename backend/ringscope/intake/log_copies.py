@@ -66,7 +66,10 @@ def restore_log(text: str) -> NotedText:
     if _WRAPS in removed or (removed and _count_intact_records(log) > _count_intact_records(text)):
         return NotedText(log, (describe_removal(removed),))
     if _FRAMEWORK_WORDS.search(text) and not _INTACT.search(text):
-        note = "has no record as the course's program writes it; if it is a copy, bring the dbg.log"
+        note = (
+            "has no line in the format of the course's program; if it is a copy, use the original "
+            "dbg.log"
+        )
         return NotedText(text, (note,))
     return NotedText(text)
 
@@ -206,13 +209,13 @@ _STEPS: tuple[tuple[str, Callable[[str], str]], ...] = (
     ("colour codes", lambda log: TERMINAL_CODES.sub("", log)),
     ("invisible characters", lambda log: log if log.isascii() else INVISIBLE.sub("", log)),
     ("escapes", _without_escapes),
-    ("changed line ends", _with_line_ends),
+    ("changed line endings", _with_line_ends),
     (_WRAPS, _without_wraps),
     ("quotes around lines", _without_line_quotes),
     ("columns", _without_columns),
-    ("margin (line numbers, time stamps or the like)", _without_margin),
-    ("changed blanks", lambda log: _SPACES.sub(" ", log)),
+    ("left margin (such as line numbers or time stamps)", _without_margin),
+    ("changed spaces", lambda log: _SPACES.sub(" ", log)),
     (_WRAPS, _without_wraps),  # These lines were wrapped before the margin was added.
-    ("changed blanks", _with_single_blanks),
+    ("changed spaces", _with_single_blanks),
     ("marks at the ends of lines", _without_right_margin),
 )

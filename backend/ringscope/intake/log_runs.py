@@ -67,7 +67,7 @@ def runs_in(file: UserFile) -> list[UserFile]:
     runs: list[UserFile] = []
     line = 1
     for number, (start, end) in enumerate(pairwise([*starts, len(text)]), 1):
-        note = f"is run {number} of {len(starts)} in its file, counted from line {line}"
+        note = f"is run {number} of {len(starts)} in its file, and starts at line {line}"
         runs.append(RestoredLog(file, start, end, (*notes, note)))
         line += text.count("\n", start, end)
     return runs
@@ -96,8 +96,8 @@ def _refuse_copy(head: bytes, limit: str) -> None:
     """
     if _restore(head).notes:
         raise IntakeError(
-            f"it is a changed copy of a log, with more than {limit}; bring the file that the "
-            "program wrote"
+            f"it is a changed copy of a log, and too large to restore (more than {limit}); use "
+            "the file that the program wrote"
         )
 
 
@@ -110,5 +110,5 @@ def _find_run_starts(text: str) -> list[int]:
             starts.append(above.start() if above else first.start() + 1)
         searched = first.start()
         if len(starts) > MAX_RUNS:
-            raise IntakeError(f"it has more than {MAX_RUNS} runs; bring a file for each run")
+            raise IntakeError(f"it has more than {MAX_RUNS} runs; put each run in its own file")
     return starts

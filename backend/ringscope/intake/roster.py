@@ -115,7 +115,7 @@ def read_roster(path: Path) -> Roster:
     except (IntakeError, csv.Error) as error:
         raise IntakeError(f"{path.name}: {error}") from None
     if not roster.students:
-        raise IntakeError(f"{path.name}: it names no student; export the grade book as CSV")
+        raise IntakeError(f"{path.name}: the file lists no students; export the grade book as CSV")
     # If students share a name and have no id, we use their login or email address as the id.
     names = Counter(student.name for student in roster.students if not student.id)
     students = [
@@ -238,8 +238,8 @@ def _parse_name_list(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
     people = [[*filter(None, row)] for row in _without_titles(rows)]
     if any(len(cells) > 2 for cells in people):
         raise IntakeError(
-            "its first rows have no heading such as Student, Name, ID or Email; export it in "
-            "English, or add one"
+            "its first rows have no column heading such as Student, Name, ID or Email; export it "
+            "in English, or add a heading"
         )
     names = ([cell for cell in cells if "@" not in cell] or cells for cells in people)
     return [

@@ -151,7 +151,9 @@ def _plan_moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[s
             folder += f"_{first.student.id}"
         *earlier, last = sorted({entry.attempt for entry in entries.values()})
         if earlier:
-            grouped.notes[folder] = [f"of {len(earlier) + 1} attempts the last counts, {last}"]
+            grouped.notes[folder] = [
+                f"there are {len(earlier) + 1} attempts, and the last one counts ({last})"
+            ]
         counted = {path: entry for path, entry in entries.items() if entry.attempt == last}
         times = Counter(entry.name for entry in counted.values())
         for path, entry in counted.items():

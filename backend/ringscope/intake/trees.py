@@ -179,7 +179,8 @@ def uploaded_tree(files: Mapping[str, Path], limits: ZipLimits | None = None) ->
         name = clean_path(given)
         if not 0 < len(name) <= MAX_PATH or escapes_folder(given):
             raise IntakeError(
-                f"the name {given[:100]!r} of an uploaded file is not a path within a folder"
+                f"cannot upload {given[:100]!r}: the file name must be a relative path inside the "
+                "folder"
             )
         if name in tree.files:
             raise IntakeError(f"two uploaded files are called {name[:100]!r}")
@@ -206,12 +207,14 @@ def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
         here = Path(folder).relative_to(root)
         tree.folders.update((here / name).as_posix() for name in subfolders)
         for name in filter(lambda name: Path(folder, name).is_symlink(), subfolders):
-            tree.problems[(here / name).as_posix()] = "it is a link, which is not followed"
+            tree.problems[(here / name).as_posix()] = (
+                "it is a link, and Ringscope does not follow links to folders"
+            )
         for name in sorted(name for name in names if not is_hidden(name)):
             path = Path(folder, name)
             tree.files[(here / name).as_posix()] = DiskFile(path, _links_outside(path, root))
         if len(tree.files) > MAX_FILES:
-            raise IntakeError(f"it has more than {MAX_FILES:,} files; name a folder within it")
+            raise IntakeError(f"it has more than {MAX_FILES:,} files; pass one of its subfolders")
 
 
 def _links_outside(path: Path, root: Path) -> bool:
@@ -262,9 +265,9 @@ def _unpack(
 ) -> None:
     """Add the members of the archive at `path` to `folder`."""
     if depth > allowance.limits.depth:
-        raise IntakeError(f"it has more than {allowance.limits.depth} levels of archives")
+        raise IntakeError(f"it has archives nested more than {allowance.limits.depth} levels deep")
     if folder in tree.folders:
-        raise IntakeError("it has the name of a folder beside it")
+        raise IntakeError("a folder next to it has the same name")
     members, notes = list_members(file, allowance)
     if notes:
         tree.notes[folder] = [f"{path.rpartition('/')[2]} {note}" for note in notes]

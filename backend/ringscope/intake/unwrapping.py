@@ -56,7 +56,7 @@ def unwrap(text: str) -> NotedText:
     removed = ["colour codes"] if plain != text_alone else []
     if len(OTHER_BREAK.findall(plain)) > max(plain.count("\n"), plain.count("\r")):
         plain = OTHER_BREAK.sub("\n", plain)
-        removed.append("changed line ends")
+        removed.append("changed line endings")
     lines = re.split(r"\r{0,2}\n|\r", plain)
     non_blank = [*filter(str.strip, lines)]
     for description, clean in 2 * _WRAPPERS:  # Two passes, since wrappers can nest in any order.
@@ -133,7 +133,7 @@ _WRAPPERS: tuple[tuple[str, Callable[[list[str]], list[str]]], ...] = (
     ("shell prompt", _without_prompts),
     ("marks at the ends of lines", _without_end_marks),
     ("file names", partial(_without_margin, _FILE_NAME)),
-    ("marks of a diff", partial(_without_margin, _ADDED)),
+    ("diff markers", partial(_without_margin, _ADDED)),
     ("quote marks", partial(_without_margin, _QUOTE)),
     ("time stamps", partial(_without_margin, _TIME)),
     ("line numbers", _without_numbers),
