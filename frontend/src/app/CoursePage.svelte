@@ -125,20 +125,21 @@
     <p class="quiet">
       {node
         ? "Every peer runs this node in the course's scenarios"
-        : "The built-in store plays each of the seven scenarios"}, and the course's own rules grade its log. A row opens
-      its run; that of a lost check says why.
-      {#if isCpp}The rows use Ringscope's driver and one seed. The course's own driver decides the points.{/if}
+        : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a row
+      to open its run. If the check failed, the run also shows why.
+      {#if isCpp}The rows use Ringscope's driver and one seed. The final points come from the course's own driver.{/if}
     </p>
     {#if uploaded.length}
       <p class="notice">
-        This is not the course's grade: an upload takes the place of its {joinWords(uploaded)}.
+        This is not the course's grade: an upload has replaced the course's {joinWords(uploaded)}.
       </p>
     {/if}
     {#if served?.error}
       <p class="notice bad wrap" role="alert">This is the grade of an earlier version. {served.error}</p>
     {:else if served?.node && served.node !== node}
       <p class="notice">
-        You have saved {file} since. <a {...link({ name: "course", node: served.node })}>Grade the new version</a>
+        You have saved a newer version of {file}.
+        <a {...link({ name: "course", node: served.node })}>Grade the new version</a>
       </p>
     {/if}
   </div>

@@ -39,7 +39,8 @@
   <section class="box" aria-labelledby="learn">
     <h2 id="learn"><a {...link(LESSONS)}>Learn</a></h2>
     <p class="quiet">
-      Short lessons that play a run, explain it, and ask what will happen next: from joining to a network partition.
+      Short lessons show a run, explain it, and ask what will happen next. Topics range from joining to network
+      partitions.
     </p>
     <p class="row way">
       {#if nextLesson}
@@ -55,14 +56,14 @@
   <section class="box" aria-labelledby="grade-logs">
     <h2 id="grade-logs"><a {...link(gradeRoute(null))}>Grade logs</a></h2>
     <p class="quiet">
-      Drop the <code>dbg.log</code> of any program here, or those of a whole class. Each lost point is explained and replayed.
+      Drop the <code>dbg.log</code> of any program here, or the logs of a whole class. Each lost point is explained and replayed.
     </p>
     <div class="row way"><ChooseLogs /></div>
   </section>
   <section class="box" aria-labelledby="explore">
     <h2 id="explore"><a href="#scenarios">Explore</a></h2>
     <p class="quiet">
-      Inject more than twenty kinds of faults, rewind, and branch at any tick; or let a search find what breaks
+      Inject more than twenty kinds of faults, rewind, and branch at any tick. Or search for faults that break
       {servedNode?.source ?? "the store"}.
     </p>
     <p class="row way">
@@ -72,7 +73,7 @@
         {/if}
       {:else}
         <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(SCENARIO)}>
-          Play “{SCENARIO}”
+          Run “{SCENARIO}”
         </button>
         <FindFailure name="ten-peers" text={"MAX_NNB: 10\nTICKS: 200\n"} />
         <a class="button" {...link(experimentRoute())}>Experiment</a>

@@ -42,7 +42,7 @@
     } catch (error) {
       // Other errors are left to the upload below. For this error, the upload would prompt for the token a second time.
       if (error instanceof ApiError && error.problem.status === UNAUTHORIZED)
-        return showToast(error.message, "Not read", "bad");
+        return showToast(error.message, "Could not read the file", "bad");
     }
     choices = found;
     if (found.length === 1) open(found[0]!);

@@ -19,7 +19,7 @@
   <Header />
   <main class="message">
     <h1>This page could not be loaded</h1>
-    <p>The server does not answer, or has been updated meanwhile.</p>
+    <p>The server does not answer, or it was updated after you opened this page.</p>
     <button class="primary" onclick={() => location.reload()}>Load it again</button>
   </main>
 {/await}

@@ -54,16 +54,16 @@
     {#if selected.length === 2}
       <a {...link({ name: "compare", a: selected[0]!, b: selected[1]!, tick: null })}>Compare the two</a>
     {:else if shown.length > 1}
-      <span class="quiet small">{selected.length ? "Tick another one" : "Tick two"} to compare them</span>
+      <span class="quiet small">{selected.length ? "Select one more run" : "Select two runs"} to compare them</span>
     {/if}
   </div>
   {#if runs === null}
     <p class="empty" aria-busy="true">Loading…</p>
   {:else if !runs.length}
     <p class="empty">
-      No run yet. Start a scenario above. Runs are kept {IS_SITE
+      No runs yet. Start a scenario above. Runs are kept {IS_SITE
         ? "in this browser"
-        : "here, also after a restart of the server"}.
+        : "here, even after the server restarts"}.
     </p>
   {:else}
     <ul>

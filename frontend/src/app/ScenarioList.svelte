@@ -12,11 +12,11 @@
   let { scenarios }: { scenarios: readonly ScenarioInfo[] | null } = $props();
 
   const GROUPS: readonly [ScenarioGroup, string, string][] = [
-    ["served", "Your nodes", "Played anew whenever you save them."],
-    ["course", "Course", "As the assignments' graders run them."],
-    ["ours", "Beyond the course", "Each shows something that the assignments omit."],
+    ["served", "Your nodes", "Your nodes run again whenever you save them."],
+    ["course", "Course", "The course's graders run these scenarios."],
+    ["ours", "Beyond the course", "Each shows something that the assignments do not cover."],
     ["fault", "Faults", "Small runs, one for each kind of fault."],
-    ["node", "Example nodes", "Protocols in a page of Python, as you can write them."],
+    ["node", "Example nodes", "Each is a protocol in about a page of Python. You can write your own."],
     ["uploaded", "Saved here", "Scenarios that were saved or uploaded."],
   ];
   const draft = newDraft();

@@ -19,12 +19,12 @@
   const BROKEN = problem(
     0,
     "This link contains no run",
-    "It may be truncated. Ask the sender for a new one, or for the run's .conf.",
+    "The link may be incomplete. Ask the sender for a new link, or for the run's .conf file.",
   );
 
   const [BAD_REQUEST, UNPROCESSABLE] = [400, 422];
   const CHANGED = "The link may come from another version of Ringscope, or be damaged.";
-  const OTHER_RULES = "The link comes from another version of Ringscope, which may compute another run.";
+  const OTHER_RULES = "The link comes from another version of Ringscope, so the run here may be different.";
 
   async function play(shared: SharedRun) {
     const route = parseUrl(`${ROOT}/runs/shared`, shared.view) as RunRoute;
@@ -68,13 +68,13 @@
     {#if code && !IS_SITE}
       {@const { node, source } = code}
       <p>
-        The link carries this code, but a server never runs code from a link. Read it before you serve it: there it has
-        all your rights.
+        The link contains this code, but a server never runs code from a link. Read the code before you serve it,
+        because it will run with all your permissions.
       </p>
       <button onclick={() => download(`${node}.py`, new Blob([source]))}>Download {node}.py</button>
     {/if}
   {:else}
     <h1>Opening the shared run</h1>
-    <p class="quiet">It is computed up to the shared tick.</p>
+    <p class="quiet">Ringscope is computing the run up to the shared tick.</p>
   {/if}
 </main>

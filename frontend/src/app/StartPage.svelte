@@ -55,12 +55,12 @@
     {#if servedNode}
       <h1 class="headline wrap">Watch {servedNode.source} run</h1>
       <p class="quiet">
-        Every peer runs your code, and runs it anew when you save. Load a scenario, watch it live, crash peers with a
+        Every peer runs your code, and runs it again when you save. Load a scenario, watch it live, crash peers with a
         click, and see which checks pass.
       </p>
       {#if servedNode.error}
         <div class="notice bad" role="alert">
-          <strong>Your last save does not load, so the version before it plays.</strong>
+          <strong>The version that you saved last cannot be loaded, so the peers run the previous version.</strong>
           <pre class="small">{servedNode.error}</pre>
         </div>
       {/if}
@@ -73,7 +73,8 @@
     {/if}
     {#if IS_SITE}
       <p>
-        All of it runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read the
+        Everything runs in your browser. <a {...link({ name: "write", node: null })}>Write your own node</a>, or read
+        the
         <a href="{ROOT}/manual/index.html">manual</a>.
       </p>
     {/if}
@@ -83,14 +84,14 @@
         <a {...link(COURSE)}><Icon name="check" /> Grade {servedNode?.source ?? "all seven"}</a>
       {:else}
         <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(servedNode.name)}>
-          <Icon name="play" size={0.875} /> Play {servedNode.source}
+          <Icon name="play" size={0.875} /> Run {servedNode.source}
         </button>
       {/if}
       {#if playing}<a class="watch" {...link(runRoute(playing.id))}>
           <Icon name="play" size={0.875} /> Watch {playing.label || playing.name}
         </a>{/if}
     </div>
-    <p class="quiet small hint">Or drop it on this page. Logs, lessons and zips work, too.</p>
+    <p class="quiet small hint">Or drop the file on this page. You can also drop logs, lessons and zip files.</p>
     {#if !IS_SITE}<OwnCode />{/if}
     <div class="picture"><HeroRing /></div>
   </section>

@@ -30,7 +30,7 @@
       </p>
     </li>
   {:else}
-    <li class="empty">A question appears here when the class has voted and you have revealed its answer.</li>
+    <li class="empty">A question appears here after the class has voted and you have revealed its answer.</li>
   {/each}
 </ol>
 <p class="apart">

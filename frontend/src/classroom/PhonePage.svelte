@@ -26,9 +26,11 @@
   </p>
   <h1 class="wrap" aria-live="polite">
     {#if !ballot}{!code ? "Join a lecture" : refusal ? "No such lecture" : "Joining…"}
-    {:else if ballot.over}{ballot.revealed ? `You had ${ballot.score} of ${ballot.revealed} right.` : "That was all."}
+    {:else if ballot.over}{ballot.revealed
+        ? `You got ${ballot.score} of ${ballot.revealed} right.`
+        : "The lecture has ended."}
     {:else if poll}<Prose plain text={poll.ask} />
-    {:else}You are in.{/if}
+    {:else}You have joined.{/if}
   </h1>
   {#if ballot && poll && !ballot.over}
     {@const isOpen = poll.right === null && !closed}
@@ -42,10 +44,14 @@
     <div role="status">
       {#if isOpen}
         <p class="quiet">
-          {pending ? "Sending…" : chosen === null ? "Tap your guess." : "Counted. You can still change it."}
+          {pending
+            ? "Sending…"
+            : chosen === null
+              ? "Tap your guess."
+              : "Your vote was counted. You can still change it."}
         </p>
       {:else if closed}
-        <p class="quiet">The vote has ended. Watch what happens on the wall.</p>
+        <p class="quiet">The vote has ended. Watch what happens on the big screen.</p>
       {:else}
         <div class="notice" class:good={chosen === poll.right} class:bad={chosen !== null && chosen !== poll.right}>
           <strong>{chosen === null ? "The vote has ended." : chosen === poll.right ? "Right." : "Wrong."}</strong>
@@ -56,13 +62,13 @@
   {:else if ballot}
     <p class="quiet">
       {ballot.over
-        ? "If the lecture goes on, its questions appear here."
-        : "Look at the wall. Questions appear here by themselves."}
+        ? "If the lecture continues, its questions appear here."
+        : "Look at the big screen. Questions appear here automatically."}
     </p>
   {:else if !code || refusal}
     <form class="stack" onsubmit={join}>
       <label>
-        The code at the end of the address on the wall<input
+        The code at the end of the address on the big screen<input
           required
           autocapitalize="none"
           autocomplete="off"

@@ -13,7 +13,7 @@
 {#if IS_LOCALHOST && !IS_SITE}
   <p class="notice doubtful">
     Phones cannot reach {location.hostname}. Start the server with a token and <code>--host 0.0.0.0</code>, then open
-    this page by the address that this computer has in the network.
+    this page using this computer's network address.
   </p>
 {/if}
 

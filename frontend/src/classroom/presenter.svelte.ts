@@ -60,7 +60,7 @@ class Presenter {
       this.isOffline = !status || status >= 500 || type.endsWith(":busy");
       if (this.isOffline) return;
       unsent.shift();
-      showToast(error.message, "The phones do not follow", "bad");
+      showToast(error.message, "The phones were not updated", "bad");
       if (status === 404) this.forget();
     } finally {
       this.isSyncing = false;

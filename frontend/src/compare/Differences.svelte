@@ -22,7 +22,7 @@
       return "These runs are identical: same scenario, seed and actions.";
     if (!comparison) return "";
     if (comparison.differ_at === null)
-      return `Identical up to tick ${lastTickOf(comparison.until)}, where the shorter one ends.`;
+      return `Identical up to tick ${lastTickOf(comparison.until)}, where the shorter run ends.`;
     const from = lastTickOf(comparison.differ_at);
     return from === 0
       ? "Different from the start."
@@ -173,9 +173,9 @@
       {#if pair.behind}
         Only one of the runs has reached this tick.
       {:else if !counts.length}
-        All peers and keys are equal.
+        All peers and keys are the same in both runs.
       {:else}
-        {counts.join(" and ")} differ, marked on the rings.
+        {counts.join(" and ")} differ. The rings show the differences.
       {/if}
     </p>
     {@render differenceTable("Peer", groupDifferences<string | number>(peers), (what) =>

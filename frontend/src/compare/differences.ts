@@ -54,7 +54,7 @@ function attributeDifferences(a: Snapshot, b: Snapshot, peer: number): TextPair[
 }
 
 const pace = ({ pace }: PeerView): string =>
-  pace === FULL_PACE ? "normal pace" : pace === PAUSED_PACE ? "paused" : `every ${pace} ticks`;
+  pace === FULL_PACE ? "normal speed" : pace === PAUSED_PACE ? "paused" : `one turn every ${pace} ticks`;
 
 const copyCount = ({ copies }: PeerView): string => `stores ${plural(copies, "copy", "copies")}`;
 
@@ -76,7 +76,7 @@ function listDifferences(a: ReadonlySet<number> | null, b: ReadonlySet<number> |
   const [onlyA, onlyB] = [onlyIn(a, b), onlyIn(b, a)];
   if (!onlyA.length && !onlyB.length) return [];
   const words = (more: number[], fewer: number[]) =>
-    [more.length ? `lists ${describePeers(more)}` : "", fewer.length ? `lacks ${describePeers(fewer)}` : ""]
+    [more.length ? `lists ${describePeers(more)}` : "", fewer.length ? `does not list ${describePeers(fewer)}` : ""]
       .filter(Boolean)
       .join(", ");
   return [[words(onlyA, onlyB), words(onlyB, onlyA)]];

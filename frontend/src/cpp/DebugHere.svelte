@@ -31,7 +31,11 @@
 {#if canInspectCpp(run)}
   <div class="small" data-panel="debug">
     {#if command}
-      <CopyField label="In a terminal, this stops there in gdb or lldb" what="command" text={command} />
+      <CopyField
+        label="Run this command in a terminal to stop at this point in gdb or lldb"
+        what="command"
+        text={command}
+      />
     {:else}
       <button class="link small" onclick={prepare}>{label}</button>
       {#if problem}<p class="bad" role="alert">{problem}</p>{/if}

@@ -23,7 +23,7 @@
   {#if first}<p class="banner blocking" role="alert">{first}</p>{/if}
   {#if more.length}
     <details class="banner small" data-panel="review">
-      <summary>{plural(more.length, first ? "further remark" : "warning")} of the compiler</summary>
+      <summary>{plural(more.length, first ? "more message" : "warning")} from the compiler</summary>
       {#each [...more, remarks.built] as text (text)}<p>{text}</p>{/each}
     </details>
   {/if}

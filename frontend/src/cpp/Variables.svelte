@@ -40,20 +40,20 @@
 
 <div class="stack small wrap" data-panel="variables">
   {#if variablesQuery.problem}
-    <p class="quiet">Its variables cannot be read. {variablesQuery.problem.detail}</p>
+    <p class="quiet">The peer's variables cannot be read. {variablesQuery.problem.detail}</p>
   {:else if !answer}
-    <p class="quiet" role="status">Reading its variables…</p>
+    <p class="quiet" role="status">Reading the peer's variables…</p>
   {:else if answer.variables}
     {@const { in_group, heartbeat, members, member_count, table, key_count } = answer.variables}
     <p class="quiet">
       After tick {answer.after - 1}: <code>inGroup</code> is {in_group}{#if heartbeat >= 0}, <code>heartbeat</code> is
         {heartbeat}{/if}.
     </p>
-    <Table caption="memberList ({member_count})" columns={MEMBERS} rows={members} empty="It is empty." />
+    <Table caption="memberList ({member_count})" columns={MEMBERS} rows={members} empty="The member list is empty." />
     {#if run.has.clients}
       <details open={key_count <= MAX_EXPANDED_KEYS}>
         <summary class="more">hashTable ({key_count})</summary>
-        <Table caption="hashTable" quiet columns={KEYS} rows={table} empty="It is empty." />
+        <Table caption="hashTable" quiet columns={KEYS} rows={table} empty="The hash table is empty." />
       </details>
     {/if}
     <DebugHere

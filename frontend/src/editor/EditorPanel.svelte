@@ -126,7 +126,7 @@
   </div>
   {#if draft.newLines.length}
     <div class="news small" role="status">
-      <p>The run has {plural(draft.newLines.length, "new line")}; your edits are kept.</p>
+      <p>The run has {plural(draft.newLines.length, "new line")}. Your edits are kept.</p>
       <pre>{draft.newLines.join("\n")}</pre>
       <button onclick={() => draft.mergeNewLines()}>Add to my text</button>
     </div>
@@ -147,7 +147,7 @@
   <div class="row">
     <button
       class="primary"
-      title={divergence ? `As a branch from tick ${divergence.tick}` : "As a new run"}
+      title={divergence ? `Run as a branch from tick ${divergence.tick}` : "Start a new run"}
       disabled={scenarioLoader.busy}
       onclick={() => start()}
     >
@@ -171,7 +171,8 @@
     </form>
   {/if}
   <p class="quiet help">
-    <kbd>Ctrl+Space</kbd> completes, <kbd>Alt+Enter</kbd> or ▸ goes to the tick of a line, <kbd>Tab</kbd> leaves the editor.
+    <kbd>Ctrl+Space</kbd> completes a word. <kbd>Alt+Enter</kbd> or ▸ goes to the tick of a line. <kbd>Tab</kbd> leaves the
+    editor.
   </p>
 </div>
 

@@ -99,7 +99,7 @@
   /** Return the experiment that the form describes. If the form is invalid, show the error and return null. */
   function readForm(): Design | null {
     try {
-      if (!base) throw new RangeError(`There is no scenario ${scenario}; choose another.`);
+      if (!base) throw new RangeError(`There is no scenario ${scenario}. Choose another scenario.`);
       if (fields[0].setting === fields[1].setting) throw new RangeError("Choose two different settings.");
       const factors = fields
         .filter(({ setting }) => setting)
@@ -146,7 +146,7 @@
 <Header
   keys={[
     ["←  →", "in a chart: previous, next point"],
-    ["Enter", "watch its run"],
+    ["Enter", "watch the run of this point"],
   ]}
 />
 {#if problem}
@@ -156,10 +156,10 @@
     <div class="stack intro">
       <h1>Experiment</h1>
       <p class="quiet">
-        One run may be luck. An experiment plays a scenario many times for each value of a setting, and says what the
-        setting changes.
+        The result of one run may be due to randomness. An experiment runs a scenario many times for each value of a
+        setting, and shows what the setting changes.
       </p>
-      <div class="questions" role="group" aria-label="Ready questions">
+      <div class="questions" role="group" aria-label="Example questions">
         {#each READY_QUESTIONS as question (question.ask)}
           <button
             class="box"
@@ -223,7 +223,8 @@
       {/key}
     {:else}
       <p class="message quiet">
-        Choose a question, or ask your own. Its answer and charts appear here, and each point opens its run.
+        Choose a question, or ask your own. The answer and its charts appear here. Click a point in a chart to open its
+        run.
       </p>
     {/if}
   </main>

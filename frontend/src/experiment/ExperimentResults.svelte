@@ -85,7 +85,11 @@
             Stop
           </button>{/if}
         <button aria-pressed={asTables} onclick={() => (asTables = !asTables)}>Tables</button>
-        <button disabled={!runs.length} title="A row for each run, as CSV" onclick={() => experiment.download()}>
+        <button
+          disabled={!runs.length}
+          title="Download a CSV file with one row for each run"
+          onclick={() => experiment.download()}
+        >
           Download
         </button>
       </div>
@@ -95,17 +99,18 @@
         {#if question}<h3>{question.ask}</h3>{/if}
         {#each concluded as sentence (sentence)}<p class="wrap">{sentence}</p>{/each}
         <p class="quiet small">
-          Means in this scenario. Named are only measures that every run has and whose confidence intervals do not
-          overlap.
+          These numbers are averages for this scenario. A measure is mentioned only if every run has a value for it and
+          its confidence intervals do not overlap.
         </p>
       </div>
     {/if}
     <p class="quiet">
-      Means over the seeds, with 95 % confidence intervals. Click a point to watch the run that is closest to it.
+      Each point is the average over the seeds, with a 95 % confidence interval. Click a point to watch the run that is
+      closest to it.
     </p>
   {/if}
   {#each ineffectiveFactors as { setting } (setting)}<p class="notice doubtful">
-      In this scenario these values of {settingTitle(setting)} change none of the measures.
+      In this scenario, these values of “{settingTitle(setting)}” do not change any measure.
     </p>{/each}
   <div class="charts">
     {#each varying as name (name)}
@@ -125,7 +130,7 @@
           />
         {/if}
         {#if missingCount}<p class="doubtful small">
-            It never happened in {formatNumber(missingCount)} of the runs, which are left out.
+            The chart leaves out {formatNumber(missingCount)} of the runs, where the measured event never happened.
           </p>{/if}
       </div>
     {/each}
@@ -138,7 +143,7 @@
           xTitle={measureTitle(x)}
           {onpick}
         />
-        <div class="row">{@render axis("Up", "y", y)}{@render axis("Across", "x", x)}</div>
+        <div class="row">{@render axis("Y axis", "y", y)}{@render axis("X axis", "x", x)}</div>
       </div>
     {/if}
   </div>
@@ -150,7 +155,7 @@
     </p>
   {/if}
   {#if runs.length && !hasClients}<p class="quiet">
-      For latency and outcomes, choose a scenario with operations, such as “read”.
+      To measure latency and outcomes, choose a scenario with operations, such as “read”.
     </p>{/if}
 </section>
 

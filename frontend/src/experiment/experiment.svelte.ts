@@ -78,7 +78,7 @@ export class Experiment {
       );
     } catch (error) {
       if (!this.abort.signal.aborted)
-        this.error = error instanceof ApiError ? error.message : "The connection was lost; run the experiment again.";
+        this.error = error instanceof ApiError ? error.message : "The connection was lost. Run the experiment again.";
     }
     this.isRunning = false;
   }

@@ -16,7 +16,7 @@ export const READY_SEEDS = 10;
 
 export const READY_QUESTIONS: readonly ReadyQuestion[] = [
   {
-    ask: "Does patience prevent false alarms?",
+    ask: "Does waiting longer prevent false alarms?",
     how: "Messages are lost and one peer crashes. The others wait 2 to 6 ticks before they suspect a silent peer.",
     scenario: "msgdropsinglefailure",
     setting: "T_FAIL",
@@ -25,7 +25,7 @@ export const READY_QUESTIONS: readonly ReadyQuestion[] = [
   },
   {
     ask: "Is it worth gossiping to more peers?",
-    how: "One peer crashes. In every tick each peer tells 1 to 4 others what it knows.",
+    how: "One peer crashes. In every tick each peer gossips to 1 to 4 other peers.",
     scenario: "singlefailure",
     setting: "FANOUT",
     values: "1 to 4",

@@ -20,7 +20,7 @@ const TITLES: Readonly<Record<string, string>> = {
   KEYS: "Keys that are created",
   RULES: "Version of the simulator",
   ALLOW: "Assumptions that are dropped",
-  STORE: "Sound or buggy store",
+  STORE: "Correct or buggy store",
 };
 
 /** Return a setting's title, such as "Peers (MAX_NNB)" for `MAX_NNB`. A key without a title is returned unchanged. */

@@ -21,12 +21,14 @@ const RANGE = new RegExp(String.raw`${NUMBER}\s*(?:to|\.{2,3}|[-–…])\s*${NUM
  */
 export function parseValues(text: string, maxCount: number, keepsCase = false): string[] {
   if (/(?<![\d.,])0,\d+(?![\d.]|,\d)/.test(text))
-    throw new RangeError("Write a fraction with a point, as in 0.1, and a list with blanks, as in 0, 1.");
+    throw new RangeError(
+      "Write a decimal number with a point, as in 0.1. In a list, put a space after each comma, as in 0, 1.",
+    );
   const expanded = text.normalize("NFKC").replace(RANGE, (range, from: string, to: string, by?: string) => {
     const step = Number(by ?? 1);
     const count = Math.floor((+to - +from) / step + EPSILON) + 1;
     if (!step || count < 2)
-      throw new RangeError(`“${range}” is no range; write for example 2 to 10, or 0 to 0.5 by 0.1.`);
+      throw new RangeError(`“${range}” is not a valid range. Write, for example, “2 to 10” or “0 to 0.5 by 0.1”.`);
     return Array.from({ length: Math.min(count, maxCount + 1) }, (_, i) =>
       Number((+from + i * step).toPrecision(12)),
     ).join(" ");
@@ -39,7 +41,7 @@ export function parseValues(text: string, maxCount: number, keepsCase = false): 
     ...new Set(words.map((word) => (!isNaN(+word) ? String(+word) : keepsCase ? word : word.toUpperCase()))),
   ];
   if (!values.length || values.length > maxCount)
-    throw new RangeError(`Give 1 to ${maxCount} values, such as 2, 4, 8.`);
+    throw new RangeError(`Enter 1 to ${maxCount} values, such as 2, 4, 8.`);
   return areNumbers(values) ? values.sort((a, b) => +a - +b) : values;
 }
 

@@ -33,7 +33,7 @@
   /** Return why a fault that needs `fewest` live members cannot be injected at the cursor, or null if it can. */
   const findObstacle = (fewest: number): string | null =>
     run.disabledReason ??
-    (memberCount < fewest ? `This needs ${plural(fewest, "live member")}, and the group has ${memberCount}.` : null);
+    (memberCount < fewest ? `This needs ${plural(fewest, "live member")}, but the group has ${memberCount}.` : null);
 
   async function toggle(index: number) {
     const clicked = lastingFaults[index]!.active?.ends;
@@ -55,7 +55,8 @@
 <div class="row small" role="group" aria-label="Break it">
   <button
     disabled={findObstacle(1) !== null}
-    title={findObstacle(1) ?? "The selected peer, else a replica of the key that the ring follows"}
+    title={findObstacle(1) ??
+      "Crash the selected peer. If no peer is selected, crash a replica of the key shown on the ring"}
     onclick={crash}
   >
     Crash a peer

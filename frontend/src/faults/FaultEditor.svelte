@@ -84,7 +84,7 @@
       title="Starts {fault.demo}.conf as a new run"
       onclick={() => scenarioLoader.scenario(fault.demo)}
     >
-      <Icon name="play" size={0.75} /> Play the demo{servedFiles.named.length ? " with the built-in store" : ""}
+      <Icon name="play" size={0.75} /> Run the demo{servedFiles.named.length ? " with the built-in store" : ""}
     </button>
   {/if}
   <datalist id="{id}-peers"><option value="ALL"></option><option value="OTHERS"></option></datalist>

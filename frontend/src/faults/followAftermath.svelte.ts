@@ -87,7 +87,7 @@ export function followAftermath(run: Run): () => Aftermath | null {
     const hasEarlier = run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < intervention.first);
     if (!isBad && hasEarlier && run.hasEnded && run.status[0]?.tone === "bad") return null;
     const [lost] = checksLost({ comparison, grade });
-    const aside = isAfterGrade && run.isGraded ? " The grade was final before that." : "";
+    const aside = isAfterGrade && run.isGraded ? " The grade was already final at that time." : "";
     return { text: text + aside, isBad, isOver, why: lost && whyCheck(lost, run.keptGrade?.tick) };
   });
   return () => aftermath;

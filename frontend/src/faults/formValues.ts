@@ -123,7 +123,7 @@ function checkField(
     case "peer":
       return { fits: number >= 1 && number <= size, needed: `A peer from 1 to ${size}` };
     case "newcomer": {
-      const needed = `${size + 1} for a new peer, or a peer that has left`;
+      const needed = `${size + 1} for a new peer, or the number of a peer that has left`;
       return { fits: number === size + 1 || peers[number - 1]?.state === "left", needed };
     }
     case "peers": {
@@ -135,7 +135,7 @@ function checkField(
     case "groups":
       return {
         fits: areGroups(text, size),
-        needed: `Peers from 1 to ${size}, each once, groups separated by |, such as 1-5 | 6-10`,
+        needed: `Groups of peers from 1 to ${size}, separated by |, such as 1-5 | 6-10. Use each peer only once`,
       };
     case "probability":
       return {

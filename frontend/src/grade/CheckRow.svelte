@@ -52,8 +52,8 @@
       {/if}
       {#if evidence.length}
         <p class="small quiet">
-          Log lines{explanation?.more ? `, and ${plural(explanation.more, "similar line")}` : ""}{replay
-            ? "; a line's number opens the log around it"
+          Log lines{explanation?.more ? ` (${plural(explanation.more, "similar line")} not shown)` : ""}{replay
+            ? ". Click a line number to see that part of the log"
             : ""}:
         </p>
         <ol class="small">
@@ -86,7 +86,7 @@
           {/each}
         </ol>
       {:else}
-        <p class="small quiet">No log line is relevant.</p>
+        <p class="small quiet">No line of the log is related to this check.</p>
       {/if}
     </div>
   {/if}

@@ -38,7 +38,7 @@
   <div>
     <h1 class="headline">{plural(submissions.length, "submission")}</h1>
     {#if rules}<p class="quiet">{rules}</p>{/if}
-    {#if ungradedCount}<p class="quiet">{ungradedCount} of them could not be graded; see their rows.</p>{/if}
+    {#if ungradedCount}<p class="quiet">{ungradedCount} of them could not be graded. Their rows say why.</p>{/if}
   </div>
   <ChooseLogs />
 </div>

@@ -84,7 +84,7 @@
       </label>
       {#if kinds.length > 1}
         <label>
-          Of assignment
+          Assignment
           <select bind:value={assignment} required={decision !== "dropped"}>
             {#each kinds as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
           </select>
@@ -93,19 +93,19 @@
       <label>
         Decision
         <select bind:value={decision}>
-          <option value="points">Other points</option>
+          <option value="points">Change the points</option>
           <option value="excused">Excused</option>
-          <option value="dropped">Has dropped</option>
+          <option value="dropped">Dropped the course</option>
         </select>
       </label>
       {#if decision === "points"}
         <label>
-          Points of {fullMarks}
+          Points out of {fullMarks}
           <input
             class="points"
             inputmode="decimal"
             pattern={POINTS_PATTERN}
-            title="Such as 67.5"
+            title="A number, such as 67.5"
             bind:value={points}
             required
           />
@@ -118,8 +118,8 @@
     </form>
     {#if corrections.length}
       <p class="quiet small">
-        <button onclick={save}>Download corrections.csv</button> Drop it with the next upload of this class, and they hold
-        there too.
+        <button onclick={save}>Download corrections.csv</button> Include this file in the next upload of this class to apply
+        the same corrections again.
       </p>
     {/if}
   </div>

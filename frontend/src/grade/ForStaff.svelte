@@ -73,7 +73,8 @@
     <details>
       <summary>Similar solutions ({programGrading.book.similar.length})</summary>
       <p class="quiet small">
-        The share of the shorter solution that both have, without the template. It is no proof: read both.
+        The percentage shows how much of the shorter solution is also in the other solution, not counting the template.
+        It does not prove copying, so read both solutions.
       </p>
       <ul>
         {#each programGrading.book.similar as pair (pair)}<li class="wrap">
@@ -83,5 +84,5 @@
     </details>
   {/if}
 {:catch}
-  <p class="quiet">Similar solutions could not be loaded; reload the page.</p>
+  <p class="quiet">Similar solutions could not be loaded. Reload the page.</p>
 {/await}

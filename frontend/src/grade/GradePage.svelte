@@ -60,8 +60,8 @@
     <section class="zone" aria-labelledby="zone-title">
       <h1 class="headline" id="zone-title">Grade a <code>dbg.log</code></h1>
       <p>
-        Drop a log, several logs, a folder or a zip anywhere on this page, written by any program. Each lost point is
-        explained with the lines of the log, and the log can be replayed.
+        Drop a log, several logs, a folder or a zip anywhere on this page. The logs can come from any program. Ringscope
+        explains each lost point with lines from the log, and you can replay the log.
       </p>
       <ChooseLogs primary />
     </section>
@@ -70,25 +70,25 @@
       <dl>
         <dt>One log</dt>
         <dd>
-          A <code>dbg.log</code>, or a log named after its scenario, such as <code>read.log</code>. For other names the
-          scenario is guessed from the lines, and you can choose another.
+          A <code>dbg.log</code>, or a log named after its scenario, such as <code>read.log</code>. For other file
+          names, Ringscope guesses the scenario from the log's lines. You can then choose another scenario.
         </dd>
         <dt>One submission</dt>
         <dd>
           Some of <code>create.log delete.log read.log update.log</code> and
-          <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log counts as in the
-          course's grader.
+          <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log is treated in the same
+          way as in the course's grader.
         </dd>
         <dt>A program</dt>
         <dd>A folder or zip with C++ sources and their Makefile, if this server builds programs.</dd>
         <dt>A class</dt>
         <dd>
-          A folder or an archive of submissions, or the download of Canvas, Moodle, Blackboard, Brightspace or
-          Gradescope: you get a table of all submissions and the checks that were lost most often.
+          A folder or an archive of submissions, or a download from Canvas, Moodle, Blackboard, Brightspace or
+          Gradescope. You get a table of all submissions and the checks that were lost most often.
         </dd>
       </dl>
       <p class="quiet small">
-        Logs stay {IS_SITE ? "in this browser" : "on this server"}. It deletes the oldest ones when it needs the space.
+        Logs stay {IS_SITE ? "in this browser" : "on this server"}. The oldest logs are deleted when space is needed.
       </p>
       {#if IS_SITE}<NeedsServer what="Grading C++ programs" />{/if}
     </section>
@@ -112,7 +112,7 @@
   {:else if submissions.length}
     <ClassView {submissions} {route} {grading} onchange={(changed) => (grading = upload.newest = changed)} />
   {:else}
-    <p class="empty">It contains no logs. <a {...link(gradeRoute(null))}>Grade other logs</a></p>
+    <p class="empty">The upload contains no logs. <a {...link(gradeRoute(null))}>Grade other logs</a></p>
   {/if}
 </main>
 

@@ -44,7 +44,9 @@
 </script>
 
 {#snippet check({ id, title }: FailingCheck)}
-  <button class="link" title="Filter these submissions" onclick={() => onpick(id)}>{title}</button>
+  <button class="link" title="Show only the submissions that lost this check" onclick={() => onpick(id)}>
+    {title}
+  </button>
   <span class="quiet mono small wrap">{id}</span>
 {/snippet}
 {#snippet by({ lost, of }: FailingCheck)}

@@ -40,7 +40,7 @@
 
 <section class="stack box" aria-label="Table for {table.platform}">
   <div class="apart">
-    <h2>Back to {table.platform}</h2>
+    <h2>Export to {table.platform}</h2>
     <button onclick={save} disabled={!!table.problem}>For {table.platform}</button>
   </div>
   {#if handedIn.length > 1 || table.choices.length}
@@ -56,7 +56,7 @@
       {/if}
       {#each table.choices.length ? exported : [] as kind (kind)}
         <label>
-          Column of {kind.toUpperCase()}
+          Column for {kind.toUpperCase()}
           <select value={columnOf(kind)} onchange={(event) => chooseColumn(kind, event.currentTarget.value)}>
             <option value="" disabled>Choose one</option>
             {#each table.choices as title (title)}<option value={title}>{title}</option>{/each}

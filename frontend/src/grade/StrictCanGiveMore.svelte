@@ -3,6 +3,6 @@
 </script>
 
 <p class="quiet small">
-  <strong>Why can Strict give more points?</strong> It checks more, but divides the same total into smaller parts. One mistake
-  can cost a whole official check and only a small strict one.
+  <strong>Why can Strict give more points?</strong> The strict rubric checks more, but it divides the same total into smaller
+  parts. So one mistake can cost a large official check, but only a small strict check.
 </p>

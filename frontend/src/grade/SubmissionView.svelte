@@ -132,7 +132,7 @@
 {#if regradableLog}
   <details class="box guess" open={submission.error !== null}>
     <summary>
-      {onlyLog ? `Graded as a log of ${onlyLog.test}. Choose another scenario` : "Which scenario is this log of?"}
+      {onlyLog ? `Graded as a log of ${onlyLog.test}. Choose another scenario` : "Which scenario produced this log?"}
     </summary>
     <ScenarioChoice
       current={onlyLog?.test ?? null}

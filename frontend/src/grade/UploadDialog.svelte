@@ -32,7 +32,7 @@
       ></progress>
       <p class="quiet small" aria-live="polite">
         {#if phase.name === "packing"}{phase.done} of {phase.of} files
-        {:else if phase.name === "building"}{phase.done} of {plural(phase.of, "program")} graded; each takes some ten seconds
+        {:else if phase.name === "building"}{phase.done} of {plural(phase.of, "program")} graded. Each takes about ten seconds
         {:else if phase.name === "sending"}{Math.round(phase.share * 100)} % sent
         {:else}Upload complete; grading…{/if}
       </p>

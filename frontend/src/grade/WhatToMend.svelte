@@ -6,8 +6,8 @@
   let { causes }: { causes: readonly ToMend[] } = $props();
 </script>
 
-<section class="stack" aria-label="What to mend">
-  <h2>What to mend</h2>
+<section class="stack" aria-label="What to fix">
+  <h2>What to fix</h2>
   <ol>
     {#each causes as { cause, scenario, checks, points, shared }, index (index)}
       <li class="wrap">
@@ -15,7 +15,7 @@
           <strong>{cause.title}</strong>: <strong class="bad">{plural(points, "point")}</strong>
           <span class="quiet small">
             in {checks.join(", ")}{shared
-              ? `; ${shared === points ? "all" : shared} of them have another cause too`
+              ? `; ${shared === points ? "all" : shared} of these points were also lost for another reason`
               : ""}
           </span>
         </p>
@@ -23,7 +23,7 @@
         {#if cause.reasons.length === 1}
           <p><strong>Cause:</strong> {cause.reasons[0]}.</p>
         {:else if cause.reasons.length}
-          <p><strong>The cause is uncertain.</strong> The log fits each of these:</p>
+          <p><strong>The cause is uncertain.</strong> Each of these causes could explain the log:</p>
           <ul>
             {#each cause.reasons as reason (reason)}<li>{reason}</li>{/each}
           </ul>

@@ -29,7 +29,7 @@ async function collectFiles(entries: FileSystemEntry[]): Promise<FileWithPath[]>
   const found: FileWithPath[] = [];
   const queue = [...entries];
   for (let entry = queue.shift(); entry; entry = queue.shift()) {
-    if (found.length === MAX_FILES) throw new RangeError(`It contains more than ${MAX_FILES} files.`);
+    if (found.length === MAX_FILES) throw new RangeError(`The upload contains more than ${MAX_FILES} files.`);
     if (isFolder(entry)) queue.push(...(await readFolder(entry)));
     else found.push({ path: entry.fullPath.replace(/^\//, ""), file: await fileOf(entry as FileSystemFileEntry) });
   }

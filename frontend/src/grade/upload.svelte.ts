@@ -30,7 +30,7 @@ const POLL_INTERVAL_MS = 500;
 const INVALID = 422;
 /** The status of a problem that does not come from an HTTP error response. */
 const NO_STATUS = 0;
-const UNREADABLE = "The files could not be read; choose them again.";
+const UNREADABLE = "The files could not be read. Choose them again.";
 
 class Upload {
   phase: Phase = $state.raw({ name: "idle" });
@@ -63,8 +63,8 @@ class Upload {
         throw new ApiError(
           problem(
             NO_STATUS,
-            "No code",
-            `A server never takes code from an upload. On your own machine, run: ringscope serve ${shellWord(all[0]!.path)}`,
+            "Nodes cannot be uploaded",
+            `A server never runs a node from an upload. On your own machine, run: ringscope serve ${shellWord(all[0]!.path)}`,
           ),
         );
       const content = await contentOf(all);
@@ -163,7 +163,7 @@ class Upload {
     const reason =
       error instanceof ApiError
         ? error.problem
-        : problem(NO_STATUS, "Not read", error instanceof RangeError ? error.message : UNREADABLE);
+        : problem(NO_STATUS, "Could not read the files", error instanceof RangeError ? error.message : UNREADABLE);
     this.phase = { name: "rejected", problem: reason };
   }
 

@@ -9,7 +9,7 @@
 {#if code.gaps.length}
   <details class="small">
     <summary>{codeCounts(code)}</summary>
-    <ul aria-label="What the search has left out">
+    <ul aria-label="Code that the search did not cover">
       {#each code.gaps as gap, i (i)}
         <li class="wrap"><span class="quiet">{gapLocation(gap)}, {gapKind(gap)}:</span> <code>{gap.text}</code></li>
       {/each}

@@ -88,15 +88,15 @@
   {again ? "Find another failure" : "Find a failure"}
 </button>
 {#if open}
-  <Modal title="Find a failure of {name}" width="40rem" onclose={close}>
+  <Modal title="Find a failure in {name}" width="40rem" onclose={close}>
     <p class="quiet">
-      Plays this scenario again and again, with random crashes, network faults and requests, until
+      The search runs this scenario again and again, with random crashes, network faults and requests, until
       {isNode
         ? "the node breaks one of its rules"
         : strict
-          ? "the store breaks a promise"
-          : "a client gets a wrong answer, such as an old value"}. Then it takes away every step that the failure does
-      not need.
+          ? "the store violates a guarantee"
+          : "a client gets a wrong answer, such as an old value"}. Then it removes every step that is not needed to
+      cause the failure.
     </p>
     {#if !onfound && !isNode}
       <label class="choice">
@@ -106,14 +106,14 @@
           onchange={() => failureSearch.start(name, text, strict || isNode)}
         />
         <span>
-          Look only for bugs. Skip failures that this store is known to allow, as after a long split of the network or a
-          crash of all copies of a key.
+          Look only for bugs. Skip failures that this store is known to allow, for example after a long network split,
+          or after all replicas of a key crash.
         </span>
       </label>
     {/if}
     {#if failureSearch.assumptions.length}
       <fieldset>
-        <legend>The node assumes this. Untick a line to see what breaks without it.</legend>
+        <legend>The node makes these assumptions. Clear a checkbox to see what breaks without that assumption.</legend>
         {#each failureSearch.assumptions as assumption (assumption.name)}
           <label class="choice">
             <input
@@ -132,12 +132,13 @@
       <div class="apart">
         <p aria-live="polite">
           {#if !search?.tried && failureSearch.running !== false}Starting…
-          {:else if search?.shrinking}Found a failure; making it shorter: {plural(search.lines, "step")} left…
+          {:else if search?.shrinking}Found a failure. Removing unnecessary steps: {plural(search.lines, "step")} left…
           {:else if failureSearch.running}Searching…
           {:else if search?.findings.length}{plural(search.findings.length, "failure")} found.
           {:else if !search?.tried || search.broke || search.error}The search has ended without a result.
           {:else if search.lacking.length}Not passed: no run has checked {search.lacking.join(", ")}.
-          {:else}Nothing found in these runs. That is no proof: others may fail.{/if}
+          {:else}No failure was found in these runs. This does not prove that the code is correct, because other runs
+            may fail.{/if}
           {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}
         </p>
         {#if failureSearch.running}
@@ -149,7 +150,7 @@
       {#if search?.state === "failed"}<p class="notice bad" role="alert">{capitalize(search.error ?? "")}</p>{/if}
     {/if}
     {#if search?.coverage.length && !search.findings.length && !search.shrinking}
-      <ul class="quiet small" aria-label="What the search has reached">
+      <ul class="quiet small" aria-label="What the search covered">
         {#each search.coverage as line (line)}<li>{line}</li>{/each}
       </ul>
       <CodeGaps code={search.code} />
@@ -162,7 +163,7 @@
             <span class="wrap">{finding.broken.text}</span>
             {#if finding.broken.excuse}<span class="quiet">{explainExemption(finding.broken.excuse)}</span>{/if}
             {#if finding.actions.length && finding.is_repeatable}<span class="quiet small">
-                These steps cause it, each at its tick:
+                These steps cause the failure. Each line shows the tick of the step:
               </span>{/if}
             <code class="quiet">
               {#each finding.actions as line, i (i)}{line}<br />{/each}

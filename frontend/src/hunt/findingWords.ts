@@ -7,10 +7,10 @@ const FAILURES: Readonly<Record<string, string>> = {
   replicas: "A key is not on the peers that should have it",
   completeness: "A crash or a join was not noticed",
   detection: "A crash was noticed too late",
-  accuracy: "A live peer was taken for dead",
+  accuracy: "A live peer was considered dead",
   agreement: "The peers disagree on who is alive",
   invariant: "A rule of the node was broken",
-  eventually: "What the node expects did not happen",
+  eventually: "A liveness condition of the node was not met",
   convergence: "The copies of a key stay different",
   code: "The node's code raised an error",
 };
@@ -21,7 +21,7 @@ const FAILURES: Readonly<Record<string, string>> = {
  * The title includes the property's name, because the run's page lists the property under that name.
  */
 export const failureTitle = (property: string): string =>
-  property in FAILURES ? `${FAILURES[property]} (${property})` : `A promise was broken (${property})`;
+  property in FAILURES ? `${FAILURES[property]} (${property})` : `A guarantee was violated (${property})`;
 
 /**
  * Return a note that a failure is a known limit of the store, not a bug.
@@ -29,4 +29,4 @@ export const failureTitle = (property: string): string =>
  * @param exemption A sentence that describes the circumstances in which the guarantee does not apply.
  */
 export const explainExemption = (exemption: string): string =>
-  `This is a known limit, not a bug. ${exemption} The store promises nothing in that case.`;
+  `This is a known limit, not a bug. ${exemption} The store gives no guarantee in that case.`;

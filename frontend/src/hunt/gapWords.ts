@@ -21,6 +21,6 @@ export const gapLocation = ({ file, line, last_line }: Gap): string =>
 
 /** Return a summary of how many lines ran, and how many conditions were seen both true and false. */
 export function codeCounts({ lines, reached_lines, conditions, varied_conditions }: CodeCoverage): string {
-  const varied = conditions ? ` Conditions both true and false: ${varied_conditions} of ${conditions}.` : "";
+  const varied = conditions ? ` Conditions tested as both true and false: ${varied_conditions} of ${conditions}.` : "";
   return `Lines reached: ${reached_lines} of ${lines}.${varied}`;
 }

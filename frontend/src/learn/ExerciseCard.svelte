@@ -53,13 +53,15 @@
     <Prose text={player.done && isLast ? exercise.outlook : step.text} />
     <p><strong>Goal:</strong> {step.goal}</p>
     {#if nodeOnPage.run?.info}<p class="quiet small">
-        This step plays its own scenario, with {plural(nodeOnPage.run.info.peers, "peer")}, and not the file's.
+        This step runs its own scenario with {plural(nodeOnPage.run.info.peers, "peer")}, not the scenario in your file.
       </p>{/if}
     <details bind:open={view.hint}><summary>Hint</summary><Prose text={step.hint} /></details>
     {#if step.solution}
       <details bind:open={view.solution}>
         <summary>A solution</summary>
-        <p class="quiet small">Add these methods to the earlier solutions, or replace those of the same name.</p>
+        <p class="quiet small">
+          Add these methods to the earlier solutions, and replace any methods that have the same name.
+        </p>
         <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
         <pre tabindex="0">{step.solution.replace(/^(?=.)/gm, "    ")}</pre>
       </details>

@@ -26,8 +26,8 @@
     const [result, step] = [player.results[player.index], `Step ${player.index + 1}`];
     if (error || !result) return { text: `${step} is ${error ? "not checked" : "being checked"}.`, tone: "plain" };
     return result.passed
-      ? { text: `${step} is passed.`, tone: "good" }
-      : { text: `${step} is not passed yet.`, tone: "doubtful" };
+      ? { text: `${step} has passed.`, tone: "good" }
+      : { text: `${step} has not passed yet.`, tone: "doubtful" };
   });
   servedFiles.follow();
 
@@ -65,13 +65,12 @@
         <code>{exercise.node}.py</code>. If you started the server, stop it with Ctrl+C. Then, on your own machine:
       </p>
       <div class="stack commands">
-        <CopyField label="Write a skeleton" what="first command" text="ringscope new {exercise.node}" />
-        <CopyField label="Serve it" what="second command" text="ringscope serve {exercise.node}.py" />
+        <CopyField label="Create a starter file" what="first command" text="ringscope new {exercise.node}" />
+        <CopyField label="Serve the file" what="second command" text="ringscope serve {exercise.node}.py" />
       </div>
       <p>
-        At the same address this page continues by itself. Else open the new one, and choose this lesson under <em>
-          Learn
-        </em>.
+        If the new server has the same address, this page continues automatically. Otherwise, open the new address and
+        choose this lesson under <em> Learn </em>.
       </p>
     {/if}
     <p><a {...link(LESSONS)}>All lessons</a></p>

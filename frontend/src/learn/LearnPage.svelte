@@ -63,13 +63,15 @@
 <main class="stack">
   <h1 class="headline">Learn by watching</h1>
   <p class="quiet intro">
-    Each lesson plays a small run, explains it, and asks what will happen next; the simulator shows whether you are
+    Each lesson shows a small run, explains it, and asks what will happen next. The simulator shows whether you are
     right. You can leave at any time, inject a fault, and come back.
   </p>
   {#if problem}
     <div class="notice bad"><ErrorPanel {problem} again={load} home={false} /></div>
   {:else if lessons}
-    <p class="quiet small">{lessons.length} lessons, about {minutes} minutes in all. Each builds on the ones before.</p>
+    <p class="quiet small">
+      {lessons.length} lessons, about {minutes} minutes in total. Each lesson builds on the earlier lessons.
+    </p>
   {:else}
     <p class="quiet small">Loading…</p>
   {/if}
@@ -109,7 +111,7 @@
   <div>
     <ChooseFiles
       text="Open a lesson"
-      label="Choose the .toml of a lesson"
+      label="Choose a lesson's .toml file"
       accept=".toml,.txt"
       onchoose={([file]) => void openLesson(file!)}
     />

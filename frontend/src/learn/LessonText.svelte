@@ -63,7 +63,9 @@
     {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
     <div class="apart">
       <p class="quiet small">
-        {draft.stored.text === null ? "" : "This text is kept, but not applied yet. It will replace all scenes."}
+        {draft.stored.text === null
+          ? ""
+          : "This text is saved, but not applied yet. When you apply it, it replaces all scenes."}
       </p>
       <div class="row">
         {#if draft.stored.text !== null}<button onclick={revert}>Revert</button>{/if}

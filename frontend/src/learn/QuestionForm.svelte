@@ -36,7 +36,7 @@
       Ask about
       <select bind:value={() => topic, (chosen) => change(templates[chosen]!.question)}>
         {#each templates as { label }, i (i)}<option value={i}>{label}</option>{/each}
-        <option value={-1} disabled>Conditions of your own</option>
+        <option value={-1} disabled>Your own conditions</option>
       </select>
     </label>
     <label>Question <input required bind:value={() => question.ask, (ask) => change({ ask })} /></label>
@@ -55,7 +55,7 @@
           />
         </label>
         <label>
-          Tell those who chose it <input
+          Feedback for this answer <input
             placeholder="optional"
             bind:value={() => choice.because, (because) => changeChoice(i, { because })}
           />
@@ -82,7 +82,7 @@
     </div>
     {#if draft.refusal}<p class="notice bad wrap" role="alert">{draft.refusal.detail}</p>{/if}
     <div class="apart">
-      <p class="quiet">The simulator plays the run and marks the right answer.</p>
+      <p class="quiet">The simulator runs the scenario and marks the right answer.</p>
       <div class="row">
         {#if saved}<button type="button" onclick={() => save(null)}>Remove the question</button>{/if}
         <button class="primary" type="submit">{draft.busy ? "Checking…" : "Check and save"}</button>

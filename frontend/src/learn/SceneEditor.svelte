@@ -37,7 +37,7 @@
   async function drop() {
     const [edited, before, dropped] = [draft, draft.source, headline.replaceAll("`", "")];
     if (await edited.apply(edited.withoutStep(index)))
-      showToast(dropped, "Scene dropped", "good", { name: "Undo", run: () => void edited.apply(before) });
+      showToast(dropped, "Scene deleted", "good", { name: "Undo", run: () => void edited.apply(before) });
   }
 </script>
 
@@ -75,7 +75,7 @@
   {/if}
   <div class="row">
     <button onclick={() => (asking = !draft.busy)}>{question ? "Change the question" : "Add a question"}</button>
-    <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Drop this scene</button>
+    <button disabled={draft.source.steps.length === 1} onclick={() => draft.busy || drop()}>Delete this scene</button>
   </div>
   {#each draft.checked.lesson.steps[index]?.warnings ?? [] as warning, i (i)}
     <p class="notice doubtful wrap" role="status">{warning}</p>
@@ -91,9 +91,9 @@
     {draft.busy
       ? "Checking…"
       : draft.isKept
-        ? "This browser keeps your draft."
-        : "The storage of this browser is full: the draft is not kept."}
-    <em>Done</em> makes it a lesson with a link to share.
+        ? "Your draft is saved in this browser."
+        : "Your draft is not saved, because this browser's storage is full."}
+    Press <em>Done</em> to turn the draft into a lesson with a link that you can share.
   </p>
 </div>
 {#if asking}<QuestionForm {draft} {index} onclose={() => ((asking = false), draft.busy || void draft.check())} />{/if}

@@ -38,7 +38,7 @@
     {#if !isCustom(name)}
       <WallAddress {url} />
     {:else if IS_SITE}
-      <NeedsServer what="A short address" />
+      <NeedsServer what="Making a short address" />
     {:else}
       <p class="row">
         <button class="primary" onclick={shorten}>Make a short address</button> with a QR code, on this server

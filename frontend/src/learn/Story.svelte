@@ -48,13 +48,13 @@
   } = $props();
 
   const KEYS: KeyHelp = [
-    ["→  Space  Page ↓", "next; at a question: see what happens"],
+    ["→  Space  Page ↓", "go to the next scene; at a question, see what happens"],
     ["←  Page ↑", "back"],
-    ["1 … 9", "chapter; at a question: choose"],
-    ["Home  End", "first, last scene"],
-    ["a", "autoplay on, off"],
+    ["1 … 9", "go to a chapter; at a question, choose an answer"],
+    ["Home  End", "go to the first or last scene"],
+    ["a", "turn autoplay on or off"],
     ["g", "guess first"],
-    ["p", "present in full screen; a click continues"],
+    ["p", "present in full screen; click to continue"],
     ["Esc", "end the presentation"],
     ["w", "open the workbench here"],
   ];
@@ -168,7 +168,7 @@
           {#if !lesson}<button
               class="bare"
               aria-pressed={quizMode}
-              title="Answer a question before each turning point (G)"
+              title="Answer a question before each important event (G)"
               onclick={() => (player.quizMode = !quizMode)}
             >
               Guess first

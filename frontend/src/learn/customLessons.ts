@@ -10,7 +10,7 @@ import { saveProgress } from "./progress";
 const BROKEN = problem(
   0,
   "This link contains no lesson",
-  "It may be truncated. Ask the sender for a new one, or for the lesson's file.",
+  "The link may be incomplete. Ask the sender for a new link, or for the lesson's file.",
 );
 
 /** The most recently edited lesson. It is cached so that the server does not have to resolve it again. */

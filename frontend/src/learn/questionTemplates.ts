@@ -38,9 +38,9 @@ export function questionTemplates(steps: readonly LessonStep[], index: number): 
       `Operation ${operation}${which}: ${caption}`,
       `${context}What answer will the client${which} get?`,
       {
-        [`operation ${operation} succeeds`]: "That it is done",
-        [`operation ${operation} fails`]: "That it is not possible",
-        [`operation ${operation} times out`]: "None in time",
+        [`operation ${operation} succeeds`]: "The operation succeeded",
+        [`operation ${operation} fails`]: "The operation failed",
+        [`operation ${operation} times out`]: "No answer in time",
       },
     );
   };

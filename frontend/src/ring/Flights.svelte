@@ -100,7 +100,7 @@
 
 <canvas bind:this={canvas} aria-hidden="true"></canvas>
 {#if thinned > 1 && !plain}
-  <p class="quiet small">1 of {thinned} messages drawn</p>
+  <p class="quiet small">1 in {thinned} messages is drawn</p>
 {/if}
 
 <style>

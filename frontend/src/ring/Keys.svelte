@@ -105,7 +105,9 @@
       r={frame.rim}
       role="button"
       tabindex="0"
-      aria-label="{keys.length} keys. {selected ? `Key ${selected.key} is selected.` : 'The arrow keys select one.'}"
+      aria-label="{keys.length} keys. {selected
+        ? `Key ${selected.key} is selected.`
+        : 'Use the arrow keys to select a key.'}"
       onkeydown={moveByKey}
     />
   {/if}

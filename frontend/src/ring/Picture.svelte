@@ -113,7 +113,7 @@
   function describe({ peers, listed }: Side): string {
     const haveJoined = [...peers].every((peer) => shown.peers[peer - 1]!.state !== "joining");
     const isOwnRing = has.lists && !listed.size && haveJoined && shown.peers.length <= LARGE;
-    return `${capitalize(peerRanges([...peers]))}${isOwnRing ? ": a ring of their own" : ": cut off"}`;
+    return `${capitalize(peerRanges([...peers]))}${isOwnRing ? ": a separate ring" : ": cut off"}`;
   }
 </script>
 

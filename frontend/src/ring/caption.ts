@@ -44,7 +44,7 @@ export function operationCaption(
   const path = operation.path?.length ? [describePath(operation.path)] : [];
   const common = { subject: requestOf(operation), seats };
   if (!outcome) {
-    const arriving = yesVoters.length >= quorum ? ["until their answers arrive"] : [];
+    const arriving = yesVoters.length >= quorum ? ["answers are on their way"] : [];
     const details = quorum ? [quorumSoFar(operation, yesVoters.length), ...arriving] : path;
     return { ...common, main: "waiting", details, tone: "plain" };
   }

@@ -63,8 +63,8 @@
 {#if pending}
   <Modal title="This needs the server's token" button="" onclose={() => close(false)}>
     <p>
-      {token() ? "That token is wrong." : "Guests cannot do this here."} Whoever runs the server has the token that it was
-      started with.
+      {token() ? "That token is wrong." : "Guests cannot do this here."} The token was set when the server was started. The
+      person who runs the server has it.
     </p>
     <form class="row" onsubmit={submit}>
       <!-- svelte-ignore a11y_autofocus -->

@@ -77,7 +77,7 @@ export interface AftermathInput {
 const VIOLATIONS: Readonly<Record<string, string>> = {
   durability: "at least one key was lost",
   consistency: "a client got a wrong answer",
-  accuracy: "live peers were taken for dead",
+  accuracy: "live peers were considered dead",
 };
 /** The maximum number of kinds of faults, or of ticks, that the sentence lists. More are summarised. */
 const MAX_LISTED_ITEMS = 3;
@@ -104,7 +104,7 @@ function describeRecovery({ intervention: { first, last }, until, marks, propert
   const crashed = since.flatMap(({ kind, injected, peer }) => (kind === "crashed" && injected ? peer! : []));
   const removals = since.filter(({ kind, peer }) => kind === "removed" && crashed.includes(peer!));
   if (crashed.length && removals.length === crashed.length && removals.at(-1)!.tick > last)
-    facts.push(`all had removed ${crashed.length > 1 ? "them" : "it"} ${later(removals.at(-1)!.tick)}`);
+    facts.push(`all peers had removed ${crashed.length > 1 ? "them" : "it"} ${later(removals.at(-1)!.tick)}`);
 
   // Report missing copies only if the injected faults caused them, and no crash in the scenario added to them.
   const changes = properties.filter(({ tick, kind }) => tick > first && tick <= until && kind !== "unchecked");
@@ -116,7 +116,9 @@ function describeRecovery({ intervention: { first, last }, until, marks, propert
     ({ kind, injected, tick }) => kind === "crashed" && !injected && tick < (repaired ?? until),
   );
   if (isCausedByFaults && !hasOtherCause && !isLost)
-    facts.push(repaired ? `every key had its copies again ${later(repaired - 1)}` : "some keys lack copies");
+    facts.push(
+      repaired ? `every key had all its copies again ${later(repaired - 1)}` : "some keys have too few copies",
+    );
   return facts;
 }
 
@@ -158,11 +160,13 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
   const facts = isBad ? harmed : describeRecovery(input);
   const points = lost.reduce((sum, check) => sum + check.max - check.points, 0);
   if (lost.length)
-    facts.push(`${plural(lost.length, "check")} ${aheadOf ? "will fail" : "failed"}, for ${plural(points, "point")}`);
-  else if (comparison && grade?.isFinal) facts.push("that cost no points");
+    facts.push(
+      `${plural(lost.length, "check")} ${aheadOf ? "will fail" : "failed"}, which costs ${plural(points, "point")}`,
+    );
+  else if (comparison && grade?.isFinal) facts.push("no points were lost");
   else if (comparison && grade)
-    facts.push(isBad ? "the checks have yet to judge that" : "that has cost no points so far");
-  else if (comparison && isOver && !isBad) facts.push("that cost no answer and no guarantee");
+    facts.push(isBad ? "the checks are not decided yet" : "no points have been lost so far");
+  else if (comparison && isOver && !isBad) facts.push("this caused no missing answer and no violated guarantee");
 
   const deed = `You ${describeFaults(faults)} ${when}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");

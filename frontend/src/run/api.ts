@@ -113,12 +113,12 @@ async function prepareRetry(
 const PROXY_REFUSALS: Readonly<Record<number, string>> = {
   401: "A proxy in front of the server asks for a login. Reload the page and log in.",
   413:
-    "The upload is too large for a proxy in front of the server. Send fewer or smaller files, or ask whoever runs " +
+    "The upload is too large for a proxy in front of the server. Send fewer or smaller files, or ask the person who runs " +
     "the server to raise the proxy's limit (client_max_body_size in nginx).",
 };
 const TOKEN_REPLACES_LOGIN =
   "A proxy in front of the server asks for its own login, which a browser cannot send together with the token. " +
-  "Reload the page to continue without the token, and ask whoever runs the server to use only one of the two.";
+  "Reload the page to continue without the token, and ask the person who runs the server to use either the login or the token.";
 
 /** Status of a request without a valid token. */
 export const UNAUTHORIZED = 401;
@@ -132,7 +132,7 @@ export const isNotYours = (answer: Problem): boolean => isOfKind(answer, "not-yo
 /** Return `answer` for display. The server's error about a missing token is replaced by a text for end users. */
 export const userMessage = (answer: Problem): Problem =>
   answer.status === UNAUTHORIZED
-    ? { ...answer, title: "Not for guests", detail: "This needs the server's token, and none was entered." }
+    ? { ...answer, title: "Guests cannot do this", detail: "This needs the server's token, but no token was entered." }
     : answer;
 
 /** Create a `Problem` for an error that the page detects itself. `status` is 0 if no HTTP status applies. */

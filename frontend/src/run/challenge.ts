@@ -23,7 +23,7 @@ const HEAD_START_TICKS = 5;
  */
 export function challengeOf(info: RunInfo, operations: readonly OperationView[], grade: RunGrade): Challenge | null {
   const { tested_key: key, replicas, read_quorum, write_quorum, peers } = info;
-  const cut = { text: "Cut off peer 1, through which the others join", line: "CUT BETWEEN 1 AND OTHERS" };
+  const cut = { text: "Cut off peer 1, the introducer", line: "CUT BETWEEN 1 AND OTHERS" };
   const cutOff = peers > 1 ? { tick: 1, key: null, suggestion: cut } : null;
   if (grade.mp1.checks.length) return cutOff;
   const successes = conceptsOf(info.node).ring
@@ -33,7 +33,7 @@ export function challengeOf(info: RunInfo, operations: readonly OperationView[],
   if (key === null || !target) return grade.mp2.checks.length ? cutOff : null;
   const count = replicas - (meaningOf(target).writes ? write_quorum : read_quorum) + 1;
   if (count >= peers) return null;
-  const text = `Crash ${count} of the ${replicas} ${target === successes[0] ? "peers that are to store" : "replicas of"} ${key}`;
+  const text = `Crash ${count} of the ${replicas} ${target === successes[0] ? "peers that will store" : "replicas of"} ${key}`;
   const suggestion = { text, line: `FAIL REPLICAS ${count} ${quote(key)}` };
   const created = target === successes[0] ? 0 : successes[0]!.ended! + 1;
   return { tick: Math.min(target.started, Math.max(1, created, target.started - HEAD_START_TICKS)), key, suggestion };

@@ -189,7 +189,7 @@ function describeAllWell(
     ({ name, isUntested, unchanged }) => isUntested && (unchanged.length || (lacking?.includes(name) ?? true)),
   )
     ? { text: `Nothing wrong so far: ${size}.${roles}`, tone: "plain" }
-    : { text: `All well: ${size}.${roles}`, tone: "good" };
+    : { text: `All is well: ${size}.${roles}`, tone: "good" };
 }
 
 // --- users' nodes ---
@@ -280,7 +280,7 @@ function describeWaitingClients({ shown, operations }: HeadlineInput, now: numbe
   if (!open.length) return [];
   const [first] = open as [OperationView];
   const { key, started } = first;
-  const subject = open.length > 1 ? `${open.length} clients wait, the first for` : "A client has waited";
+  const subject = open.length > 1 ? `${open.length} clients are waiting. The first has waited` : "A client has waited";
   const blocking = findBlockingReplicas(first, shown.peers);
   const cause = blocking.length ? ` ${peersAre(blocking)} down.` : "";
   return [
@@ -294,7 +294,8 @@ function describeUnanswered(operations: readonly OperationView[]): Headline[] {
   const last = withoutAnswer.toSorted((a, b) => a.ended! - b.ended!).at(-1);
   if (!last) return [];
   const { kind, key, ended, transaction, request } = last;
-  const more = withoutAnswer.length > 1 ? `, the last of ${withoutAnswer.length} without an answer` : "";
+  const more =
+    withoutAnswer.length > 1 ? `. It is the last of ${withoutAnswer.length} operations that got no answer` : "";
   return [
     {
       text: `The ${request ? `request “${request}”` : `${kind} of ${key}`} ${OUTCOME_WORDS[endingOf(last)].past} at tick ${ended}${more}.`,
@@ -348,7 +349,7 @@ function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isVi
   const [firstSide, other] = [...sides.values()] as [number[], number[]];
   return [
     {
-      text: `Split into groups of ${joinWords([...sides.values()].map((side) => side.length))}; each lists only itself.`,
+      text: `The peers have split into groups of ${joinWords([...sides.values()].map((side) => side.length))}. Each group lists only its own members.`,
       tone: isViolation ? "bad" : "doubtful",
       tick: agreement.changedAt - 1,
       why: `removed=${other[0]}&by=${firstSide[0]}&tick=${shown.tick}`,
@@ -361,7 +362,7 @@ function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isVi
 function describeFalseRemoval(accuracy: PropertyRow | null): Headline[] {
   if (accuracy?.kind !== "removed-alive") return [];
   const [[by, peer], tick] = [accuracy.peers, accuracy.changedAt - 1];
-  const text = `Peer ${by} took peer ${peer} for dead at tick ${tick}, although it was alive.`;
+  const text = `Peer ${by} considered peer ${peer} dead at tick ${tick}, although peer ${peer} was alive.`;
   return [{ text, tone: "bad", tick, why: `removed=${peer}&by=${by}&tick=${tick + 1}`, covers: ["accuracy"] }];
 }
 

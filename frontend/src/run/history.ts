@@ -53,7 +53,7 @@ export const MARK_KINDS = [
   ["unserved", "failed operations"],
   ["lost", "lost points"],
   ["property", "violations"],
-  ["role", "roles and sentences"],
+  ["role", "roles and notes"],
 ] as const;
 export type MarkKind = (typeof MARK_KINDS)[number][0];
 
@@ -215,7 +215,7 @@ export function failureReason(operation: OperationView): string {
   if (answerCount < quorum) return `${answerCount || "none"} answered, ${quorum} needed`;
   if (outcome === "timeout") return yes && yes < quorum ? quorumSoFar(operation, yes) : "too few replies arrived";
   const { compares, needs_key } = meaningOf(operation);
-  return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key exists already";
+  return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key already exists";
 }
 
 /** Describe how each replica responded, such as "1 of 2 had it (quorum 2): peer 3 yes, peer 5 no answer". */
@@ -276,10 +276,10 @@ const STATUS_TEXTS: Record<PropertyChange["standing"], string> = {
 
 /** Return the words that the page shows for a property's status, such as "holds" or "not checked". */
 export function statusOf({ name, standing, kind, isUntested, unchanged }: PropertyRow): string {
-  if (isUntested) return unchanged.length ? "never at stake" : "not checked";
+  if (isUntested) return unchanged.length ? "never exercised" : "not checked";
   // This property is only reported once the run has violated the node's assumptions.
-  if (name === "assumptions") return "run is outside";
-  return kind === "outside" ? "not judged" : STATUS_TEXTS[standing];
+  if (name === "assumptions") return "not met";
+  return kind === "outside" ? "does not apply" : STATUS_TEXTS[standing];
 }
 
 const TITLES: Readonly<Record<string, string>> = {

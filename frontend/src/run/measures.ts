@@ -14,10 +14,10 @@ const TITLES: Readonly<Record<string, string>> = {
   failure: "Operations that failed",
   timeout: "Operations that timed out",
   unanswered: "Operations without an answer",
-  latency: "Ticks to a success",
+  latency: "Ticks until an operation succeeds",
   reads: "Reads of written keys",
   stale: "Stale reads",
-  hops: "Hops of an operation",
+  hops: "Hops per operation",
   most_hops: "Hops of the longest operation",
   errors: "Errors of the node",
 };

@@ -9,7 +9,7 @@ export interface PeerAction {
 
 /** Return the reason why no action can be injected into a run, or null if actions are allowed. */
 export function readOnlyReason(info: Pick<RunInfo, "state" | "origin"> | null): string | null {
-  if (info?.origin === "log") return "This is the replay of a log: it is read-only.";
+  if (info?.origin === "log") return "This is the replay of a log, so it is read-only.";
   if (info?.state === "broken") return "The run has stopped with an error.";
   return info ? null : "The run is not loaded yet.";
 }

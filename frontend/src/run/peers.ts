@@ -96,7 +96,7 @@ export function actualAppearance(
 /** Return a label for a paused or slowed peer, or "" if the peer takes a turn in every tick. */
 export function describePace({ pace }: PeerView): string {
   if (pace === FULL_PACE) return "";
-  return pace === PAUSED_PACE ? "paused" : `slow, ${formatOneOver(pace)} pace`;
+  return pace === PAUSED_PACE ? "paused" : `slow, ${formatOneOver(pace)} speed`;
 }
 
 const FRACTIONS: Readonly<Record<number, string>> = { 2: "½", 3: "⅓", 4: "¼", 5: "⅕", 6: "⅙", 8: "⅛" };

@@ -49,10 +49,10 @@ export const capitalize = (text: string): string => text.charAt(0).toUpperCase()
 
 /** A description of each kind of data that a log replay cannot show. */
 export const UNKNOWN_TEXTS: Record<Unknown, string> = {
-  messages: "messages, their loss and partitions",
-  ages: "the ages of heartbeats, and so suspicions",
-  positions: "positions on the ring: peers and keys are spaced evenly",
-  keys: "which copies exist: the replicas shown are the peers that answered, the copies those that they confirmed",
+  messages: "messages, message loss and partitions",
+  ages: "the ages of heartbeats, and therefore which peers are suspected",
+  positions: "positions on the ring (peers and keys are drawn evenly spaced)",
+  keys: "which copies exist (the page shows the peers that answered as replicas, and only the copies that they confirmed)",
 };
 
 /** The default for `unknown`. A simulated run lacks no data. */
@@ -113,15 +113,15 @@ export function explainAge(
   if (observer === member) return `Peer ${observer} itself.`;
   if (age === NOT_LISTED) return `Peer ${observer} does not list peer ${member}.`;
   if (unknown.has("ages"))
-    return `Peer ${observer} lists peer ${member}; the log does not contain the age of its heartbeat.`;
+    return `Peer ${observer} lists peer ${member}. The log does not contain the age of the heartbeat.`;
   if (limits.node?.lists === "node")
     return `Peer ${observer} ${age > limits.t_fail ? "suspects" : "trusts"} peer ${member}.`;
-  const seen = `Last heartbeat ${plural(age, "tick")} ago`;
+  const seen = `The last heartbeat was ${plural(age, "tick")} ago`;
   if (age > limits.t_cleanup)
-    return `${seen}: over T_cleanup = ${limits.t_cleanup}, so peer ${observer} removes peer ${member}.`;
+    return `${seen}. That is more than T_cleanup = ${limits.t_cleanup}, so peer ${observer} removes peer ${member}.`;
   if (age > limits.t_fail)
-    return `${seen}: over T_fail = ${limits.t_fail}, so peer ${observer} suspects peer ${member}.`;
-  return `${seen}: within T_fail = ${limits.t_fail}, so peer ${observer} trusts peer ${member}.`;
+    return `${seen}. That is more than T_fail = ${limits.t_fail}, so peer ${observer} suspects peer ${member}.`;
+  return `${seen}. That is within T_fail = ${limits.t_fail}, so peer ${observer} trusts peer ${member}.`;
 }
 
 /**
@@ -156,11 +156,13 @@ export function describeKey(
   const held = key.replicas.filter((peer) => key.holders.includes(peer)).length;
   if (unknown.has("keys")) return `In the log, ${plural(key.holders.length, "peer")} confirmed the newest value.`;
   if (!wanted)
-    return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, another on ${key.stale.length}` : ""}.`;
+    return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, and a different value is on ${key.stale.length}` : ""}.`;
   if (held === wanted) return `All ${wanted} replicas have the newest version.`;
   const lacking = key.replicas.filter((peer) => !key.holders.includes(peer) && !crashed.includes(peer));
-  const missing = lacking.length ? `; missing on ${lacking.map((peer) => `peer ${peer}`).join(", ")}` : "";
-  const down = crashed.length ? `; ${namePeers(crashed)} ${crashed.length > 1 ? "have" : "has"} crashed` : "";
+  const missing = lacking.length ? `. It is missing on ${lacking.map((peer) => `peer ${peer}`).join(", ")}` : "";
+  const down = crashed.length
+    ? `. ${capitalize(namePeers(crashed))} ${crashed.length > 1 ? "have" : "has"} crashed`
+    : "";
   return `${held} of ${wanted} replicas have the newest version${missing}${down}.`;
 }
 
@@ -168,10 +170,11 @@ export function describeKey(
 export function describeAbsence(name: string, shown: Snapshot, operations: readonly OperationView[]): string {
   const at = `at tick ${lastTickOf(shown.tick)}`;
   const listed = shown.keys?.length ?? 0;
-  if (listed < shown.key_count) return `Not shown ${at}: only ${listed} of ${plural(shown.key_count, "key")} are.`;
-  if (shown.unknown.includes("keys")) return `No peer had confirmed it ${at}.`;
+  if (listed < shown.key_count)
+    return `This key is not shown ${at}. The page shows only ${listed} of ${plural(shown.key_count, "key")}.`;
+  if (shown.unknown.includes("keys")) return `No peer had confirmed this key ${at}.`;
   if (confirmedKeys(operations).has(name))
-    return `Missing: ${at} no running peer has a copy, although its storage was confirmed to a client.`;
+    return `Missing: ${at} no running peer has a copy, although a client was told that the key was stored.`;
   const deleted = operations.some(
     (operation) => operation.key === name && meaningOf(operation).deletes && operation.outcome === "success",
   );
@@ -180,7 +183,7 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
 
 /** Describe a message by its kind, its addresses and its delivery outcome (`fate`), such as `LOST`. */
 export function describeMessage(kind: string, source: number, target: number, fate: number): string {
-  const endings: Record<number, string> = { [LOST]: ", lost", [CUT]: ", cut", [HELD]: ", held back on its way" };
+  const endings: Record<number, string> = { [LOST]: ", lost", [CUT]: ", cut", [HELD]: ", delayed on its way" };
   const end = endings[fate] ?? "";
   return `${kind}: ${address(source)} → ${address(target)}${end}`;
 }
@@ -206,10 +209,10 @@ export function announce(marks: readonly Mark[]): string {
     ...count("failure", "crash", "crashes"),
     ...count("error", "error"),
     ...count("role", "change of role", "changes of role"),
-    ...count("said", "sentence of a peer", "sentences of peers"),
+    ...count("said", "note from a peer", "notes from peers"),
     ...count("detection", "detection"),
     ...count("operation", "operation"),
-    ...count("unserved", "unserved operation"),
+    ...count("unserved", "failed operation"),
     ...count("network", "network change"),
     ...count("property", "violation"),
   ];

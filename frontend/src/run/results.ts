@@ -86,7 +86,7 @@ export function failedChecks(grade: RunGrade | null, isAhead = false): Headline 
   if (!first) return null;
   const which =
     failed.length > 1
-      ? `${failed.length} checks ${isAhead ? "will fail" : "have failed"}, first “${first.title}”`
+      ? `${failed.length} checks ${isAhead ? "will fail" : "have failed"}, starting with “${first.title}”`
       : `The check “${first.title}” ${isAhead ? "will fail" : "has failed"}`;
   return {
     text: `${which}: ${plural(scoreOf(grade)!.lost, "point")} lost.`,
@@ -129,9 +129,10 @@ function describeViolations(violated: readonly PropertyRow[]): Headline | null {
 function describeUndecided({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
   const [open, lacking] = [rows.filter(isUndecided), rows.filter(({ name }) => lacking_evidence.includes(name))];
   const outside = open.find(({ name }) => name === "assumptions");
-  if (outside) return { text: "the run left the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
+  if (outside)
+    return { text: "the run did not meet the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
   if (open.length)
-    return { text: `${propertiesWere(open)} still open`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
+    return { text: `${propertiesWere(open)} still undecided`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
   return lacking.length ? { text: `${propertiesWere(lacking)} not checked`, tone: "doubtful" } : null;
 }
 
@@ -160,7 +161,7 @@ function describeWorstFlaw(
   const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
   return (
     describeUndecided(grade, rows) ??
-    (hasMissed ? { text: "a line had no effect", tone: "doubtful" } : describeUnexercised(rows))
+    (hasMissed ? { text: "a line of the scenario had no effect", tone: "doubtful" } : describeUnexercised(rows))
   );
 }
 
@@ -170,7 +171,7 @@ function describeUnexercised(rows: readonly PropertyRow[]): Headline | null {
   if (!invariants.length) return null;
   const which =
     invariants.length > 1 ? `${invariants.length} invariants were` : `“${invariants[0]!.replace(/\.$/, "")}” was`;
-  return { text: `${which} never at stake`, tone: "doubtful" };
+  return { text: `${which} never exercised`, tone: "doubtful" };
 }
 
 /**
@@ -185,7 +186,7 @@ export function verdictOf(
   rows: readonly PropertyRow[],
   subject = "",
 ): Headline {
-  if (!grade?.final) return { text: "Finished. The grade is on its way.", tone: "plain" };
+  if (!grade?.final) return { text: "Finished. The grade is being computed.", tone: "plain" };
   const withSubject = (words: string) => (subject ? `${subject} ${words}` : capitalize(words));
   const [score, failed] = [scoreOf(grade), failedChecks(grade)];
   const points = score && `${score.won} of ${score.max} points`;
@@ -199,7 +200,10 @@ export function verdictOf(
   const violated = describeViolations(rows.filter(({ standing }) => standing === "violated"));
   const reasons: Record<RunVerdict["outcome"], Headline | null> = {
     failed: violated ?? { text: `the check “${check?.title}” has failed`, tone: "bad" },
-    undecided: describeUndecided(grade, rows) ?? { text: `the check “${check?.title}” is open`, tone: "doubtful" },
+    undecided: describeUndecided(grade, rows) ?? {
+      text: `the check “${check?.title}” is not decided yet`,
+      tone: "doubtful",
+    },
     passed: violated ?? describeWorstFlaw(grade, operations, judged, rows),
   };
   const worst = reasons[outcome];

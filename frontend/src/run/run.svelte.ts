@@ -210,7 +210,7 @@ export class Run extends Cursor {
   readonly isChecking = $derived.by(() => this.histories.answer === null && isInconsistent(this.model));
   /** The reason why the user cannot inject an action at the cursor, or null if they can. */
   readonly disabledReason: string | null = $derived.by(() => {
-    if (this.source.offline) return "This is a saved run: it is read-only.";
+    if (this.source.offline) return "This is a saved run, so it is read-only.";
     return this.inPast && !this.isReplay ? null : readOnlyReason(this.info);
   });
   /** Injected actions that a paused run has not executed yet. */
@@ -840,7 +840,7 @@ export class Run extends Cursor {
       // `onRejected`, because a toast stays visible after the branch has opened.
       if (requested.line && String(requested.line) !== String(this.opening.line))
         this.showRejection(
-          problem(CONFLICT, "Not done", `A branch was just being opened. Try “${requested.line}” again.`),
+          problem(CONFLICT, "Not done", `Ringscope was still opening a branch. Try “${requested.line}” again.`),
         );
       return null;
     }

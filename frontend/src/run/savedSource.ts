@@ -127,7 +127,7 @@ export function selectMessages(all: MessageWindow, query: URLSearchParams): Mess
   };
 }
 
-const READ_ONLY = problem(409, "Not done", "This is a saved run: it is read-only.");
+const READ_ONLY = problem(409, "Not done", "This is a saved run, so it is read-only.");
 
 /** Serves a saved run from memory. Every command that would change the run is rejected. */
 export class SavedSource implements RunSource {
@@ -169,7 +169,7 @@ export class SavedSource implements RunSource {
 
   async fetch<T extends Topic>(topic: T, query = ""): Promise<Answers[T]> {
     const answer = this.canAnswer(topic, query) && this.answers[topic];
-    if (!answer) throw new ApiError(problem(404, "Not saved", "The file of this run does not contain this."));
+    if (!answer) throw new ApiError(problem(404, "Not saved", "The saved file does not contain this information."));
     return answer(new URLSearchParams(query)) as Answers[T];
   }
 
@@ -177,7 +177,9 @@ export class SavedSource implements RunSource {
     const { history, pictures } = this.saved.other_runs[otherRun]!;
     const snapshot = restoreSnapshots(pictures).find((candidate) => candidate.tick === tick);
     if (!snapshot)
-      throw new ApiError(problem(404, "Not saved", "The file has this run only at the ticks of the steps."));
+      throw new ApiError(
+        problem(404, "Not saved", "The saved file contains this run only at the ticks of the explanation's steps."),
+      );
     return { snapshot, history };
   }
 

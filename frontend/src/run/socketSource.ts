@@ -130,7 +130,7 @@ export class SocketSource implements RunSource {
 
   /** Send a command. If the server requires the access token, prompt for it if necessary and send the command again. */
   private async send<T>(send: Send<T>): Promise<T | Problem> {
-    const timeout = problem(GATEWAY_TIMEOUT, "No answer", "The server did not answer in time; try again.");
+    const timeout = problem(GATEWAY_TIMEOUT, "No answer", "The server did not answer in time. Try again.");
     const answer = await new Promise<T | Problem>((resolve) =>
       send((error, value) => resolve(error ? timeout : value)),
     );

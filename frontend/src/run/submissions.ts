@@ -13,7 +13,8 @@ export const RUBRICS: Record<Rubric, { readonly title: string; readonly words: s
   official: { title: "Official", words: "The result of the course's grader, check by check." },
   strict: {
     title: "Strict",
-    words: "Checks that the course's grader omits or gets wrong. These points are separate from the official ones.",
+    words:
+      "This rubric checks things that the course's grader skips or gets wrong. Its points are separate from the official points.",
   },
 };
 

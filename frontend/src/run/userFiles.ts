@@ -12,7 +12,8 @@ const HEAD_BYTES = 1 << 16;
 const heads = new WeakMap<File, RecognizedFile>();
 
 /** Return the error for a file that has changed or disappeared since the user chose it. */
-const unreadable = () => new ApiError(problem(0, "Not read", "The file could not be read; choose it again."));
+const unreadable = () =>
+  new ApiError(problem(0, "Could not read the file", "The file could not be read. Choose it again."));
 
 /** Let the server detect a file's kind from its first 64 KiB. The result is cached. Throws `ApiError` on failure. */
 export async function recognize(file: File): Promise<RecognizedFile> {
@@ -34,9 +35,15 @@ export async function recognize(file: File): Promise<RecognizedFile> {
 export async function readFile(file: File, ...kinds: RecognizedFile["kind"][]): Promise<RecognizedFile> {
   let read = await recognize(file);
   if (![...kinds, "unknown"].includes(read.kind))
-    throw new ApiError(problem(0, "Not read", `It is no ${kinds[0]}. Drop it on the page to open it as what it is.`));
+    throw new ApiError(
+      problem(
+        0,
+        "Could not read the file",
+        `This file is not a ${kinds[0]}. Drop it on the page, and Ringscope will detect its type and open it.`,
+      ),
+    );
   if (file.size > HEAD_BYTES) read = await recognizeFile(read.kind === "recording" ? await onlyInputs(file) : file);
-  if (read.error) throw new ApiError(problem(0, "Not read", read.error));
+  if (read.error) throw new ApiError(problem(0, "Could not read the file", read.error));
   for (const note of read.notes) showToast(noteSentence(note), file.name);
   return read;
 }

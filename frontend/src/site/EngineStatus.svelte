@@ -12,12 +12,12 @@
     {engine.error}
     {#if engine.isSupported}<button class="link" onclick={() => engine.start()}>Start it again</button>{/if}
     {#if engine.suspectsJournal}<button class="link" onclick={clearRunsAndRestart}>
-        Delete all stored runs, and start it
+        Delete all stored runs and start again
       </button>{/if}
   </p>
 {:else if engine.isSilent}
   <p class="banner">
-    <span role="alert">The engine does not answer. It has much to compute, or a node is in an endless loop.</span>
+    <span role="alert">The engine does not answer. Either it is busy computing, or a node is in an endless loop.</span>
     <button class="link" onclick={() => engine.start()}>Restart the engine</button>
   </p>
 {:else if engine.state !== "ready"}

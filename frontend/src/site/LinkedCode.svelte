@@ -28,7 +28,7 @@
     {:catch error}
       <Header />
       <main class="message">
-        <h1>{code.node}.py does not load</h1>
+        <h1>{code.node}.py cannot be loaded</h1>
         <p class="notice bad wrap" role="alert">{error.message}</p>
       </main>
     {/await}
@@ -38,15 +38,15 @@
       <h1>This link contains code</h1>
       <p class="wrap">
         {#if code.author}
-          It says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has checked
-          that.
+          The link says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has
+          checked that.
         {:else}
-          <code>{code.node}.py</code> comes from whoever made the link, who gave no name.
+          <code>{code.node}.py</code> comes from the person who made the link. That person gave no name.
         {/if}
       </p>
       <p>
-        It would run in this tab, in a sandbox without network. It can neither read nor change your nodes and runs. It
-        can influence all that this tab shows, grades too.
+        The code would run in this tab, in a sandbox without network access. It cannot read or change your nodes and
+        runs. But it can affect everything that this tab shows, including grades.
       </p>
       <p class="row">
         <button class="primary" onclick={() => acceptLink(packed)}>Run this code</button>

@@ -107,8 +107,10 @@
 <aside aria-label="Your node">
   <div class="row tools">
     <h2 class="mono one-line" title="{name}.py">{name}.py</h2>
-    <button class="primary" title="Ctrl+S" onclick={play}>Save and {nodeOnPage.exercise ? "check" : "play"}</button>
-    <button title="Save, play the course's scenarios with it, and grade them" onclick={grade}>Grade my node</button>
+    <button class="primary" title="Ctrl+S" onclick={play}>Save and {nodeOnPage.exercise ? "check" : "run"}</button>
+    <button title="Save your node, run the course's scenarios with it, and grade them" onclick={grade}>
+      Grade my node
+    </button>
     <FindFailure {name} text={searched?.text ?? ""} prepare={prepareSearch} />
   </div>
   <div class="code" bind:this={box}></div>
@@ -124,16 +126,18 @@
       {@const [first] = coverage.gaps}
       <p class="quiet">
         {codeCounts(coverage)}
-        {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>Go to the first gap</button>{/if}
+        {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>
+            Go to the first untested line
+          </button>{/if}
       </p>
     {/if}
     <div class="row quiet foot">
       <a href="{ROOT}/manual/docs/reference/nodes.html" target="_blank">Manual</a>
       <a {...link({ name: "write", node: null })}>Your nodes</a>
-      <span class="one-line">Esc, then Tab leaves the text.</span>
-      <Menu label="More on {name}.py" upwards>
+      <span class="one-line">Esc, then Tab leaves the editor.</span>
+      <Menu label="More options for {name}.py" upwards>
         <label>
-          Your name, for links <input
+          Your name, shown in links <input
             maxlength="60"
             value={localStorage.getItem(AUTHOR_KEY)}
             oninput={({ currentTarget }) => localStorage.setItem(AUTHOR_KEY, currentTarget.value)}

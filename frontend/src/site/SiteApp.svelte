@@ -82,7 +82,8 @@
   {#if ACCEPTED_LINK !== null}
     <p class="banner small">
       <span>
-        <strong>This tab runs the code of a link</strong>, in a sandbox without network. Nothing here outlasts the tab.
+        <strong>This tab runs code from a link</strong>, in a sandbox without network access. Nothing here is kept after
+        you close the tab.
       </span>
       <button class="link" onclick={leaveLink}>Back to your own work</button>
     </p>

@@ -25,14 +25,16 @@
   <h1>Write your own node</h1>
   {#if node && drafts.has(node)}
     <p>
-      Press <strong>Save and play</strong>, and every peer runs <code>{node}.py</code> here. Each later save shows the same
-      tick with the new code.
+      Press <strong>Save and run</strong>, and every peer runs <code>{node}.py</code> here. Each time you save again, the
+      page shows the same tick with the new code.
     </p>
   {:else}
-    {#if node}<p class="notice bad">This browser has no {node}.py. To send a node, play it and use Share.</p>{/if}
+    {#if node}<p class="notice bad">
+        This browser has no {node}.py. To send a node to someone, run it and press Share.
+      </p>{/if}
     <p>
-      A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> lead
-      you through one, step by step.
+      A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> show
+      you how to write a node, step by step.
     </p>
     {#each drafts.keys() as name (name)}
       <p class="row">
@@ -41,9 +43,9 @@
       </p>
     {/each}
     {#await startData then { skeletons, examples }}
-      {@render choices("Begin with a skeleton", skeletons)}
+      {@render choices("Begin with a starter file", skeletons)}
       {@render choices("Change an example", examples)}
     {/await}
-    <p class="quiet">Or drop a <code>.py</code> on this page.</p>
+    <p class="quiet">Or drop a <code>.py</code> file on this page.</p>
   {/if}
 </main>

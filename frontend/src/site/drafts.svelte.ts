@@ -68,7 +68,7 @@ export async function editFile(file: File): Promise<void> {
     error: message,
   }));
   if (read.text) beginDraft(file.name.replace(/\.py$/i, ""), read.text.replace(/\r\n?/g, "\n"));
-  else showToast(read.error || "It contains no Python.", `${file.name} was not read`, "bad");
+  else showToast(read.error || "The file contains no Python code.", `${file.name} was not read`, "bad");
 }
 
 export const saveNode = (name: string, source: string): Promise<ServedFile> =>

@@ -14,7 +14,7 @@ import workerUrl from "./worker?worker&url";
 const MAX_SILENCE_SECONDS = 5;
 const STOPPED = "The engine was stopped.";
 const UNSUPPORTED =
-  "This browser can play the shipped scenarios, but cannot run the engine. That needs Chrome or Edge 137, Firefox 153 or Safari 27.";
+  "This browser can show the built-in scenarios, but cannot run the engine. The engine needs Chrome or Edge 137, Firefox 153 or Safari 27.";
 
 class Engine {
   state: "loading" | "starting" | "ready" | "failed" = $state("loading");

@@ -6,7 +6,7 @@ import { engine } from "./engine.svelte";
 import { openDemos, preparedAnswer, preparedFrame } from "./prepared";
 
 const NOT_HERE =
-  "This browser does not have this run. Runs stay in the browser that made them; Share there makes a link that works everywhere.";
+  "This browser does not have this run. Runs stay in the browser that created them. Press Share in that browser to get a link that works everywhere.";
 const explainUnknownRun = (answer: unknown): unknown =>
   isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer;
 

@@ -17,7 +17,7 @@ const isPlain = (value: unknown): value is number => typeof value === "number" |
 
 /** Throw an error which says that translated kernels do not support the named feature. */
 export function missing(what: string): never {
-  throw new TypeError(`translated kernels have no ${what}`);
+  throw new TypeError(`translated kernels do not support ${what}`);
 }
 
 // --- integers ---

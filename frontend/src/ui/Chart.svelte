@@ -171,7 +171,7 @@
     role="application"
     tabindex="0"
     aria-label="{title}. Arrow keys move {time ? 'the cursor' : 'from point to point'}{onpick
-      ? ', Enter opens one'
+      ? ', Enter opens a point'
       : ''}. {ZOOM_HINT}"
     bind:clientWidth={outerWidth}
     bind:clientHeight={outerHeight}

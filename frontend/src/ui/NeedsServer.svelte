@@ -7,6 +7,6 @@
 </script>
 
 <p class="quiet small">
-  {what} needs an installed Ringscope; this page runs only in your browser.
-  <a href="{ROOT}/manual/index.html#get-started">Get it in two commands</a>.
+  {what} is only possible if Ringscope is installed. This page runs only in your browser.
+  <a href="{ROOT}/manual/index.html#get-started">Install it with two commands</a>.
 </p>

@@ -36,7 +36,7 @@ export interface View {
   readonly caption?: string;
 }
 
-const MATRIX_CAPTION = "Rows are observers, columns members; ticks since the last heartbeat.";
+const MATRIX_CAPTION = "Rows are observers and columns are members. Cells show the ticks since the last heartbeat.";
 const LIST_PANEL = { isPart: true, isList: true };
 
 export const VIEWS: readonly View[] = [

@@ -11,7 +11,7 @@
 </script>
 
 {#if explanation.faults?.length && !run.disabledReason}
-  <div class="row small" role="group" aria-label="Play again with another fate for this message">
+  <div class="row small" role="group" aria-label="Run again and change what happens to this message">
     {#each explanation.faults as line, i (line)}
       <button title="AT {tick} {line}" onclick={() => run.actAt(tick, line)}>{LABELS[i]}</button>
     {/each}

@@ -91,7 +91,7 @@
   <figcaption>
     <h3>Without the cause <span class="quiet">· tick {moment ? lastTickOf(moment.shown.tick) : run.tick}</span></h3>
     <p class="small quiet">
-      The same run, played without
+      The same run, but without
       {#if lines.length && userActions.length === lines.length}
         your {userActions.length > 1
           ? `${userActions.length} actions`
@@ -108,7 +108,7 @@
     {:else if moment}
       <Picture {moment} {key} operation={twin} isStill />
     {:else}
-      <p class="quiet small" role="status">Playing it…</p>
+      <p class="quiet small" role="status">Computing this run…</p>
     {/if}
   </div>
   {#if cells && moment}

@@ -189,7 +189,7 @@
       {/if}
       <div id="why-steps" class="account" hidden={!hasSteps}>
         {#if why.answer.answer !== headline}<p class="exact small quiet"><Sentence text={why.answer.answer} /></p>{/if}
-        <ol aria-label="Steps. The arrow keys up and down walk through them.">
+        <ol aria-label="Steps. Use the up and down arrow keys to move between them.">
           {#each steps as step, i (i)}
             <li class={step.part} class:chosen={run.step === i} class:suspect={step.suspect}>
               <span class="number" aria-hidden="true">{i + 1}</span>
@@ -202,7 +202,10 @@
                   <span class="small quiet">
                     tick {step.tick}
                     {#if PART_LABELS[step.part]}<strong class="pill">{PART_LABELS[step.part]}</strong>{/if}
-                    {#if step.suspect}<strong class="pill unusual" title="Look here first; the fault may be elsewhere">
+                    {#if step.suspect}<strong
+                        class="pill unusual"
+                        title="Look here first, although the bug may be somewhere else"
+                      >
                         unusual
                       </strong>{/if}
                   </span><br />

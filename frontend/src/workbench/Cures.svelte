@@ -31,7 +31,7 @@
       title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
       onclick={(event) => !isRepeatedClick(event) && choose(cure)}
     >
-      {risky ? "Go on anyway" : cure.title}
+      {risky ? "Continue anyway" : cure.title}
     </button>
   {/each}
   {#if risky}<button class="small" onclick={() => (lineToConfirm = null)}>Cancel</button>{/if}

@@ -63,8 +63,12 @@
       if (request !== requests || id === run.id) return;
       const dropped = run.info!.actions.length - actions.length;
       if (dropped > 0)
-        showToast(`The new scenario has no place for ${plural(dropped, "injected action")}.`, "Played anew", "bad");
-      else showToast(files.map(({ file }) => file).join(", "), "Played anew");
+        showToast(
+          `${plural(dropped, "injected action")} did not fit the new scenario and ${dropped === 1 ? "was" : "were"} left out.`,
+          "Ran again",
+          "bad",
+        );
+      else showToast(files.map(({ file }) => file).join(", "), "Ran again");
       renewed = { run: id, versions: requestedVersions };
       router.go(run.routeIn(id, run.model.pastTick));
     } catch (error) {
@@ -79,10 +83,10 @@
 <NodeWarnings {run} />
 {#if gradedNode}<NextStep node={gradedNode} />{/if}
 {#if refusal}
-  <p class="banner" role="alert"><strong>This run cannot be played anew.</strong> {refusal}</p>
+  <p class="banner" role="alert"><strong>This scenario cannot be run again.</strong> {refusal}</p>
 {:else if newerFile && !isBusy}
   <p class="banner">
-    <span>This run keeps an earlier version of {newerFile.file}.</span>
-    <button class="link" onclick={renew}>Play it with today's</button>
+    <span>This run uses an earlier version of {newerFile.file}.</span>
+    <button class="link" onclick={renew}>Run with the current version</button>
   </p>
 {/if}

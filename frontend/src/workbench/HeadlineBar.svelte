@@ -31,7 +31,7 @@
   );
   const lines = $derived([
     ...brokenFiles.map(({ file }): Headline => ({
-      text: `${file} does not load; this run has an earlier version.`,
+      text: `${file} cannot be loaded, so this run uses an earlier version.`,
       tone: "doubtful",
     })),
     ...withVerdict(verdict, run.status),
@@ -50,7 +50,7 @@
     lines.find((headline) => headline.cures && !(suggestion && headline.covers?.includes("durability")))?.cures,
   );
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
-  const WORDS = { good: "well", doubtful: "attention", plain: "note", bad: "problem" };
+  const WORDS = { good: "good", doubtful: "attention", plain: "note", bad: "problem" };
 
   async function takeChallenge() {
     run.takeChallenge(run.challenge!);
@@ -123,7 +123,7 @@
         {plural(run.pendingActions.length, "action")} planned for tick {run.end}:
         <strong>{run.pendingActions.join(", ")}</strong>
       </span>
-      <button class="small" title="Undo the last one (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
+      <button class="small" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
       <button class="small" onclick={() => run.togglePlay()}>Resume</button>
     </div>
   {:else if cures && !run.disabledReason}

@@ -108,7 +108,7 @@
       <div class="sides" aria-busy={!ready}>
         <div class="side right">
           {#if ready}
-            <Part {run} name="grade" summary={run.isAtFailedCheck && run.inPast ? "looks ahead" : ""}>
+            <Part {run} name="grade" summary={run.isAtFailedCheck && run.inPast ? "includes later ticks" : ""}>
               <Grade {run} compact />
             </Part>
             <Part {run} name="guarantees"><Grade {run} compact /></Part>

@@ -17,7 +17,7 @@
     const tick = run.inPast ? run.tick : null;
     const moved = lastTick !== undefined && tick !== lastTick;
     lastTick = tick;
-    return !moved ? "" : tick === null ? "Back at the live tick." : `Looking at tick ${tick}.`;
+    return !moved ? "" : tick === null ? "Back at the newest tick." : `Looking at tick ${tick}.`;
   }
 
   $effect(() => {

@@ -13,7 +13,7 @@
   /** `node` is the node's reference, as in a `NODE:` line. Turn off `withPoints` if the page already shows them. */
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
 
-  const CAVEATS: Record<string, string> = { build: ", but only here", stop: ", until it is stopped" };
+  const CAVEATS: Record<string, string> = { build: ", but only in Ringscope", stop: ", until your program is stopped" };
   const grade = $derived(standings.latestOf(node));
   const next = $derived(grade?.next);
   const confirmation = $derived(grade?.confirmation);
@@ -53,7 +53,7 @@
     class="banner"
     class:stale={isStale}
     class:done={!next && !grade.warnings.length}
-    aria-label="Where you are"
+    aria-label="Your progress"
     aria-busy={isStale}
   >
     {#each grade.warnings as { title, place, finding } (place + finding)}
@@ -74,10 +74,10 @@
         </a>
       {/if}
       {#if next}
-        <strong>{next.kind === "start" ? "First step" : "Mend next"}: {next.title}</strong>
+        <strong>{next.kind === "start" ? "First step" : "Fix next"}: {next.title}</strong>
         {#if next.place}<code>{next.place}</code>{/if}
       {:else if !confirmation}
-        <span>Nothing to mend in the course's scenarios with seed {grade.seed}.</span>
+        <span>Nothing to fix in the course's scenarios with seed {grade.seed}.</span>
       {/if}
       {#if isStale}
         <span class="quiet">Grading the new version…</span>
@@ -114,7 +114,7 @@
           {#if next.reasons.length === 1}
             <strong>Cause:</strong> {next.reasons[0]}.
           {:else if next.reasons.length}
-            <strong>The cause is uncertain.</strong> The run fits each of these:
+            <strong>The cause is uncertain.</strong> Each of these causes could explain the run:
             <ul>
               {#each next.reasons as reason (reason)}<li>{reason}</li>{/each}
             </ul>

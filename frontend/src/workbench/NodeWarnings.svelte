@@ -24,7 +24,9 @@
       (error: ApiError) => {
         const isOutdated = error.problem.type.endsWith(":outdated");
         difference =
-          error.problem.status && !isOutdated ? `The node could not be played twice. ${error.message}` : null;
+          error.problem.status && !isOutdated
+            ? `Ringscope could not run the node a second time to compare the results. ${error.message}`
+            : null;
       },
     );
   });
@@ -32,7 +34,8 @@
 
 {#each nodeOnPage.exercise || nodeOnPage.editing ? [] : brokenFiles as { name, error } (name)}
   <p class="banner" role="alert">
-    <strong class="lines">{error}</strong> <span>This run stays until the file loads again.</span>
+    <strong class="lines">{error}</strong>
+    <span>The page keeps showing this run until the file can be loaded again.</span>
   </p>
 {/each}
 {#if canInspectCpp(run)}<Review {run} />{/if}

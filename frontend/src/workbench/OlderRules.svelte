@@ -20,11 +20,11 @@
 {#if info.origin === "run" && info.rules < info.newest_rules}
   <button
     class="bare small older-rules"
-    title="Compare with the same run by today's rules"
+    title="Compare with the same run under the newest version of the simulator's rules"
     disabled={scenarioLoader.busy}
     onclick={compare}
   >
-    rules {info.rules}<span>· compare with today's</span>
+    rules {info.rules}<span>· compare with newest</span>
   </button>
 {/if}
 

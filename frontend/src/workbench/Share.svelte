@@ -24,7 +24,7 @@
     ["events.jsonl", "all events, one per line"],
     ["messages.csv", "all messages as a table"],
     ["operations.csv", "all operations as a table"],
-    ["shiviz.log", `for ShiViz: the causal order of only the last ${SHIVIZ_TICKS} ticks`],
+    ["shiviz.log", `for ShiViz: the causal order of events, only for the last ${SHIVIZ_TICKS} ticks`],
     ["trace.json", "for Perfetto and Chrome: one track per peer"],
   ] as const;
   const COMMON_FILES = ["run.conf", "run.html", "dbg.log"];
@@ -68,14 +68,14 @@
         what="link that contains the run"
         text={packed}
         hint="{IS_SITE && run.node
-          ? 'It carries the code of your node. '
+          ? 'The link contains the code of your node. '
           : ''}It works on every Ringscope server{run.node
           ? ` that has this version of ${run.node.source}`
           : ''}: put that server's address in front of /play."
       />
     {:else if packed}
       <p class="quiet small">
-        The run is too long for a link that contains it: {kilobytes(packed.length)} of at most {kilobytes(
+        The run is too large to fit in a link: it needs {kilobytes(packed.length)}, and the limit is {kilobytes(
           MAX_LINK_LENGTH,
         )}. Share its run.conf{run.node ? ` and ${run.node.source}` : ""} instead.
       </p>
@@ -111,7 +111,7 @@
           {#if run.info.conf}{@render serverLink(here)}{/if}
           {#if run.info.run_id}
             <CopyField
-              label="Run id: identical runs have the same one on every machine"
+              label="Run id: identical runs have the same id on every machine"
               what="run id"
               text={run.info.run_id}
             />

@@ -50,10 +50,10 @@
     <div class="banners">
       {#if run.model.link === "lost"}
         <p class="notice bad small" role="alert">
-          The connection is lost; this is the last snapshot received. Reconnecting…
+          The connection was lost. The page shows the last state that it received. Reconnecting…
         </p>
       {:else if isLate}
-        <p class="notice small">Computing tick {run.tick}; this is still tick {lastTickOf(run.shown!.tick)}.</p>
+        <p class="notice small">Computing tick {run.tick}. The page still shows tick {lastTickOf(run.shown!.tick)}.</p>
       {/if}
       {#if run.info?.error && run.info.error !== run.headlines[0]!.text}
         <p class="notice bad small" role="alert">

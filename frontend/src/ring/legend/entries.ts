@@ -29,15 +29,15 @@ export interface LegendEntry {
 type Words = readonly [label: string, help: string];
 
 const STATUSES: Readonly<Record<Status, Words>> = {
-  alive: ["alive", "A running peer. The more keys it holds, the larger its disc."],
+  alive: ["alive", "A running peer. Its circle is larger when it holds more keys."],
   waiting: ["not started", "A peer that has not started yet."],
-  joining: ["joining", "It runs, and has asked to join the group. It is not a member yet."],
-  suspected: ["suspected", "The amber arc is as long as the share of members that suspect this peer."],
-  crashed: ["crashed", "It has stopped without telling any peer."],
-  removed: ["crashed and removed", "It has crashed, and no live member lists it any more."],
-  leaving: ["leaving", "It has begun to leave the group on purpose."],
-  left: ["left", "It has left the group on purpose."],
-  self: ["observer", "The ring shows the member list of this peer, which may be wrong."],
+  joining: ["joining", "This peer is running and has asked to join the group. It is not a member yet."],
+  suspected: ["suspected", "The length of the orange arc shows the fraction of members that suspect this peer."],
+  crashed: ["crashed", "This peer has stopped without telling any other peer."],
+  removed: ["crashed and removed", "This peer has crashed, and no live member lists it any more."],
+  leaving: ["leaving", "This peer has begun to leave the group on purpose."],
+  left: ["left", "This peer has left the group on purpose."],
+  self: ["observer", "The ring shows this peer's member list. The list may be wrong."],
   unlisted: ["on another side", "This peer is on another side of the split."],
 };
 /** The texts that replace those in `STATUSES` while the ring shows one observer's member list. */
@@ -58,27 +58,33 @@ const PEER_MARKS: Readonly<Record<string, Words>> = {
   late: ["answered late", "This replica sent its answer only after the operation had ended."],
   waiting: ["no answer", "This replica has not sent an answer."],
   rank: ["replica 1, 2, 3", "The replicas of the selected key, in clockwise order. Replica 1 is the primary."],
-  differs: ["differs", "This peer is in another state in the other run."],
+  differs: ["differs", "This peer has a different state in the other run."],
   initial: ["attribute", "The first letter of the attribute that gives the peer its colour."],
 };
 
 const SHAPES = {
   place: ["key", "The position of the followed key on the ring. It is a hash of the key's name."],
-  way: ["its replicas", "From the key clockwise to its last replica. The peers on this arc should hold the key."],
-  newest: ["value", "The value that this peer holds for the key. It is the newest one."],
+  way: [
+    "its replicas",
+    "This arc goes clockwise from the key to its last replica. The peers on this arc should hold the key.",
+  ],
+  newest: ["value", "The value that this peer holds for the key. It is the newest value."],
   stale: ["old value", "This peer holds an older value than another peer."],
   missing: ["no copy", "This peer is a replica of the key, but has no copy of it."],
   gone: ["value at a crashed peer", "The value that this peer held when it crashed."],
   repair: ["repair", "A copy is on its way to a replica that lacks it."],
   seats: [
     "quorum",
-    "A filled circle is a replica that has answered yes. An empty one is an answer that is still needed.",
+    "A filled circle is a replica that has answered yes. An empty circle is an answer that is still needed.",
   ],
-  keys: ["keys", "Each stroke is one key, at its position on the ring. Click one to follow it."],
-  lacking: ["key lacks a copy", "A replica of this key has no copy, or an old one."],
+  keys: ["keys", "Each short line is one key, at its position on the ring. Click a line to follow that key."],
+  lacking: ["key lacks a copy", "A replica of this key has no copy, or has an old copy."],
   positions: ["virtual node", "One of the several positions that a peer has on the ring."],
   path: ["message", "A message that belongs to this picture. Numbers give the order of the hops."],
-  pointers: ["pointer", "A peer that another one points to, such as a finger. Select a peer to see its pointers."],
+  pointers: [
+    "pointer",
+    "A pointer from one peer to another, such as an entry in a finger table. Select a peer to see its pointers.",
+  ],
   arrow: ["the node's own arrow", "The node's code draws this arrow in its method _look_."],
   lost: ["lost", "A message that does not arrive, because it was lost or its link is cut."],
   held: ["held", "A message that is delayed on its way."],
@@ -90,16 +96,16 @@ const ROLES: Readonly<Partial<Record<MessageRole, string>>> = {
   query: "The coordinator asks a replica for its copy.",
   write: "The coordinator sends a replica the new copy.",
   reply: "A replica answers the coordinator.",
-  repair: "Replicas compare or move their copies. No client has asked for that.",
+  repair: "Replicas compare or move their copies. They do this without a request from a client.",
 };
 
 const FAULTS: Readonly<Partial<Record<FaultImpact, Words>>> = {
   cuts: ["cut link", "No message passes this link. An arrow means that only one direction is cut."],
   loses: ["message loss", "Some messages are lost."],
   holds: ["delay", "Messages take longer than one tick."],
-  alters: ["duplicates or reordering", "Messages arrive twice, or in another order."],
-  skews: ["wrong clock", "The clock of this peer is wrong by this many ticks."],
-  crashes: ["crashes to come", "A fault is active that will crash peers."],
+  alters: ["duplicates or reordering", "Messages arrive twice, or in a different order."],
+  skews: ["wrong clock", "The clock of this peer is wrong by the number of ticks shown."],
+  crashes: ["future crashes", "An active fault will crash peers later."],
 };
 
 const entry = (name: string, [label, help]: Words, symbol: LegendSymbol): LegendEntry => ({
@@ -155,22 +161,22 @@ export function peerEntries(appearances: readonly PeerAppearance[], isLocalView:
         }),
       ),
     ...(hasFaded
-      ? [peerEntry("faded", ["not involved", "A running peer that has no part in what is shown."], { isFaded: true })]
+      ? [
+          peerEntry("faded", ["not involved", "A running peer that is not involved in the event shown."], {
+            isFaded: true,
+          }),
+        ]
       : []),
     ...[...timers].slice(0, 3).map((call) =>
-      peerEntry(
-        `timer ${call}`,
-        [`time until ${call}`, "The arc gets shorter until this timer of the node goes off."],
-        {
-          tint: timerTint,
-          arc: { call, ticks: 3, left: 2 },
-        },
-      ),
+      peerEntry(`timer ${call}`, [`time until ${call}`, "The arc gets shorter until the node's timer fires."], {
+        tint: timerTint,
+        arc: { call, ticks: 3, left: 2 },
+      }),
     ),
     ...[...paces].map((pace) =>
       pace
-        ? peerEntry("slow", ["slow", "It takes a turn only every few ticks."], { pace })
-        : peerEntry("paused", ["paused", "It takes no turns, and its messages wait."], { pace }),
+        ? peerEntry("slow", ["slow", "This peer takes a turn only every few ticks."], { pace })
+        : peerEntry("paused", ["paused", "This peer takes no turns, and its messages wait."], { pace }),
     ),
   ];
 }

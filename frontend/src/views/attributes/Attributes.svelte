@@ -52,15 +52,18 @@
         <TrackPlot {run} {track} {time} />
       {:else}
         <p class="empty">
-          No attributes so far. What a handler assigns, as in <code>self.role = "leader"</code>, appears here.
+          No attributes so far. An attribute appears here when a handler sets it, as in <code>
+            self.role = "leader"
+          </code>.
         </p>
       {/each}
     </div>
     {#if run.tracks.length}<p class="quiet small">
-        Each peer has a lane or a line; that of the selected one stands out. In a gap it is down, or the value is None.
+        Each peer has a lane or a line, and the selected peer is highlighted. A gap means that the peer is down, or that
+        the value is None.
       </p>{/if}
     {#if names.length > MAX_ATTRIBUTES}<p class="quiet small">
-        Only the first {MAX_ATTRIBUTES} attributes are drawn. The table has all.
+        Only the first {MAX_ATTRIBUTES} attributes are drawn. The table shows all attributes.
       </p>{/if}
   </div>
 {/if}

@@ -126,7 +126,7 @@
     </ul>
   {/if}
   {#if track.until < run.end}<p class="quiet small">
-      It changes too often to be drawn from tick {track.until} on. The table has every tick.
+      This attribute changes too often, so it is not drawn from tick {track.until} on. The table shows its value at any tick.
     </p>{/if}
 </figure>
 

@@ -52,7 +52,7 @@
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
   <div class="tables" role="region" aria-label="Counts as a table" tabindex="0">
     <Table
-      caption="Counts of each tick, the last {MAX_ROWS} up to the cursor"
+      caption="Counts per tick, for the last {MAX_ROWS} ticks up to the cursor"
       {columns}
       rows={ticks}
       empty="No ticks yet."

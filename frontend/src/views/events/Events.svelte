@@ -103,7 +103,7 @@
     <input
       class="small"
       type="search"
-      placeholder="List single operations: read, peer3 …"
+      placeholder="Find operations: read, peer3 …"
       aria-label="Filter operations"
       bind:value={run.focus.words}
     />

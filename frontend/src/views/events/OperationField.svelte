@@ -44,7 +44,7 @@
     aria-label="Operation to send"
     title="{workload
       ? `${workload.forms.join(', ')}. `
-      : ''}Add “via 3” to choose the peer, and quotes around words with blanks"
+      : ''}Add “via 3” to choose the peer. Put quotes around text that contains spaces"
     placeholder="{example} ↵"
     maxlength="2000"
     autocomplete="off"

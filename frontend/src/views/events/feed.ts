@@ -97,12 +97,12 @@ const CROWDS: Partial<Record<MarkKind, Wording>> = {
     isInjected ? `you crash ${peers}` : `${peers} ${isOne ? "crashes" : "crash"}`,
   suspected: (peers, isOne) => `${peers} ${isOne ? "is" : "are"} suspected`,
   "wrongly-suspected": (peers, isOne) => `${peers} ${isOne ? "is" : "are"} wrongly suspected`,
-  removed: (peers) => `all have removed ${peers}`,
+  removed: (peers) => `all members have removed ${peers}`,
 };
 
 /** Return a short text for a mark of kind "wait", or "" if there is none. The page's headline has the full text. */
 function describeWait({ tick, detail }: Mark, properties: readonly PropertyChange[]): string {
-  if (detail === "durability") return "Only crashed peers have a write";
+  if (detail === "durability") return "A written value exists only on crashed peers";
   const change = properties.find((candidate) => candidate.name === detail && candidate.tick === tick + 1);
   return change?.kind === "wait" ? `The store waits for ${namePeers(change.peers, MAX_NAMED)}` : "";
 }
@@ -133,7 +133,7 @@ function eventOfMark(mark: Mark, properties: readonly PropertyChange[], userActi
       ...common,
       text: shortText || withoutFullStop(brief || text),
       least: lane === "said" ? 6 : 3,
-      many: (all) => `${all[0]!.text}, and ${all.length - 1} more like it`,
+      many: (all) => `${all[0]!.text}, and ${all.length - 1} more like this`,
     };
   const many = (all: readonly Pick<FeedEvent, "subject">[]) => {
     const peers = [...new Set(all.map(({ subject }) => Number(subject)))].sort((a, b) => a - b);

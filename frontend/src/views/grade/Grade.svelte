@@ -32,7 +32,7 @@
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
     if (grade && grade === run.keptGrade) return `Final since tick ${grade.tick - 1}; later ticks do not count`;
-    if (run.inPast && run.isAtFailedCheck) return `Looks ahead to tick ${grade!.tick - 1}`;
+    if (run.inPast && run.isAtFailedCheck) return `Includes later ticks, up to tick ${grade!.tick - 1}`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return score?.open ? "So far" : "Final";
   });
@@ -68,7 +68,7 @@
     <div class="head">
       <p class="total" data-total>
         {#if isUndecided}
-          <b class="quiet">{score.max}</b> points to be won
+          <b class="quiet">{score.max}</b> points possible
         {:else if score.open}
           <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
         {:else}
@@ -97,7 +97,9 @@
             state={verdict(check)}
             name={compact && !shown && sections.length === 1 ? shortNameOf(check) : check.title}
             text={compact && !shown ? (isNext ? describeNext(check) : "") : check.reason}
-            title={shown ? null : `${check.title}. ${check.reason}${check.passed === null ? " Go there." : ""}`}
+            title={shown
+              ? null
+              : `${check.title}. ${check.reason}${check.passed === null ? " Click to go to this check." : ""}`}
             {compact}
             aria-expanded={check.passed === null ? undefined : shown !== undefined}
             data-check={check.id}
@@ -146,7 +148,7 @@
         <code class="wrap">{text}</code>
       </button>
     {:else}
-      <p class="quiet">No log line is relevant.</p>
+      <p class="quiet">No line of the log is related to this check.</p>
     {/each}
   </div>
 {/snippet}

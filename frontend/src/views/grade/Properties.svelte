@@ -19,7 +19,7 @@
     consistency: "Clients get right answers",
     completeness: "Lists match the live peers",
     accuracy: "No live peer is removed",
-    agreement: "All have the same ring",
+    agreement: "All peers see the same ring",
     progress: "Clients get answers in time",
     convergence: "All copies become equal",
     detection: "Crashes are noticed in time",

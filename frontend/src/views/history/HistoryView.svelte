@@ -143,7 +143,8 @@
             />{/if}
         {:else if verdict.since !== null && verdict.standing === "violated"}
           <span>
-            {run.node?.workload ? "Right" : "Linearizable"} up to here; the answer at tick {verdict.since} contradicts it.
+            {run.node?.workload ? "Correct" : "Linearizable"} up to this tick. The answer at tick {verdict.since} causes a
+            contradiction.
           </span>
           <button class="small" onclick={() => run.goToMark(verdict.since!)}>Go to tick {verdict.since}</button>
         {:else}
@@ -187,7 +188,7 @@
     {:else}
       <div class="message">
         <p><strong>No operations on key {key} yet.</strong></p>
-        <button onclick={() => run.selectKey(null)}>Show the key with the worst verdict</button>
+        <button onclick={() => run.selectKey(null)}>Show the key with the worst result</button>
       </div>
     {/if}
   {/if}

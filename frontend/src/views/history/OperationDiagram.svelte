@@ -251,7 +251,7 @@
       {#if !run.node?.workload}<span
           data-picture-text
           style:top="{copyRowTop + 6 * em}px"
-          title="The value of one copy, in the order of the numbers"
+          title="The value that a single copy would have if the operations ran in the numbered order"
         >
           one copy
         </span>{/if}
@@ -298,8 +298,10 @@
   </div>
   {#if bands.more}
     <p class="small quiet">
-      {plural(bands.more, "more disturbance")} at the same time {bands.more === 1 ? "is" : "are"} hidden here; the timeline
-      shows all.
+      {plural(bands.more, "more fault or peer change", "more faults or peer changes")} at the same time {bands.more ===
+      1
+        ? "is"
+        : "are"} hidden here. The timeline shows all of them.
     </p>
   {/if}
   {#if tooltip}

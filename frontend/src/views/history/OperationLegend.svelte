@@ -18,7 +18,9 @@
     </li>{/if}
   {#if hasUnanswered}<li><i class="open" aria-hidden="true"></i>no answer: may take effect later, or never</li>{/if}
   {#if hasOrder}<li><b aria-hidden="true">1</b>order that explains all answers</li>{/if}
-  {#if !operations[0]?.request}<li><i class="copy" aria-hidden="true"></i>value of one copy in that order</li>{/if}
+  {#if !operations[0]?.request}<li>
+      <i class="copy" aria-hidden="true"></i>value of a single copy, with operations in that order
+    </li>{/if}
   {#if broken}<li><b class="odd" aria-hidden="true">≠</b>contradiction</li>{/if}
   <li>Time axis not to scale.</li>
 </ul>

@@ -149,7 +149,7 @@
 <div class="plot" data-picture={compact ? undefined : "members"} bind:clientWidth={width} bind:clientHeight={height}>
   {#if shown.ages === null}
     <p class="empty">
-      The matrix of {shown.peers.length} × {shown.peers.length} is too large to send at this rate; pause the run to see it.
+      The {shown.peers.length} × {shown.peers.length} matrix is too large to send at this speed. Pause the run to see it.
     </p>
   {:else if shown.peers.length === 1}
     <p class="empty">Peer 1 is the only peer.</p>
@@ -236,7 +236,7 @@
         {width}
         title={block > 1
           ? `Oldest of ${block} × ${block} heartbeats`
-          : `Peer ${order[cell.row]} on peer ${order[cell.column]}`}
+          : `Peer ${order[cell.row]}'s view of peer ${order[cell.column]}`}
         text={explanation}
       />
     {/if}

@@ -98,8 +98,8 @@
   <div class="tables" role="region" aria-label="Membership as a table" tabindex="0">
     {#if block > 1}
       <p>
-        With {shown.peers.length} peers, only the matrix of blocks is available. The table of the ring shows how many list
-        and suspect each peer.
+        With {shown.peers.length} peers, only the matrix of blocks is available. The table in the Ring view shows how many
+        peers list and suspect each peer.
       </p>
     {:else}
       <Table
@@ -118,29 +118,33 @@
         {highlights.members.map(describeListing).join(" ")}
         {#if highlights.carrier}
           {@const { target, kind, source } = highlights.carrier}
-          <br /><span data-carrier>Peer {target} has just added it, after “{kind}” from peer {source}.</span>
+          <br /><span data-carrier>
+            Peer {target} has just added this peer, after receiving “{kind}” from peer {source}.
+          </span>
         {/if}
       </p>{/if}
     <Matrix {run} {order} {block} {cleanup} compact={false} {hasMarks} {highlights} onchoose={choose} />
     {#if chosen && block === 1}
       <p class="row small">
         <span>{explainAge(...chosen, ageOf(shown, ...chosen), limits, run.unknown)}</span>
-        {#if question}<WhyButton {run} {question} about="peer {chosen[0]} on peer {chosen[1]}" />{/if}
+        {#if question}<WhyButton {run} {question} about="peer {chosen[0]}'s view of peer {chosen[1]}" />{/if}
       </p>
     {/if}
     <div class="row small quiet">
       {#if listedOnly}
-        <span>Row observes column; a log does not contain the ages of heartbeats:</span>
+        <span>Each row is one peer's member list. A log does not contain the ages of heartbeats:</span>
         <span><i class="listed"></i>listed</span>
       {:else if run.node?.writes_log}
-        <span>Row observes column, by <code>logNodeAdd</code> and <code>logNodeRemove</code>:</span>
+        <span>
+          Each row is one peer's member list, according to <code>logNodeAdd</code> and <code>logNodeRemove</code>:
+        </span>
         <span><i class="ramp"></i>listed</span>
       {:else if !run.has.gossip}
-        <span>Row observes column, by its <code>members</code>:</span>
+        <span>Each row is one peer's member list, taken from its <code>members</code>:</span>
         <span><i class="ramp"></i>trusted</span>
         <span><i class="suspected"></i>suspected</span>
       {:else}
-        <span>Row observes column; ticks since the last heartbeat:</span>
+        <span>Each row is one peer's member list. Ticks since the last heartbeat:</span>
         <span><i class="ramp"></i>0 to {limits.t_fail} trusted</span>
         <span><i class="suspected"></i>over T_fail = {limits.t_fail} suspected</span>
         {#if hasOverdue}<span><i class="overdue"></i>about to be removed</span>{/if}

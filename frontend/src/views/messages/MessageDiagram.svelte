@@ -209,7 +209,7 @@
   class="canvas"
   role="application"
   tabindex="0"
-  aria-label="Space-time diagram. The arrow keys move between messages, Enter explains one, Shift and arrows pan, plus and minus zoom."
+  aria-label="Space-time diagram. The arrow keys move between messages, and Enter explains a message. Shift with an arrow key moves the view. Plus and minus zoom."
   aria-describedby="message-description"
   bind:clientWidth={width}
   bind:clientHeight={height}

@@ -118,7 +118,7 @@
     { title: "From", kind: "number", text: (i) => messages!.sources[i]! },
     { title: "To", kind: "number", text: (i) => messages!.targets[i]! },
     {
-      title: "Fate",
+      title: "Delivery",
       text: (i) => describeFate(messages!, i, intervals),
       tone: (i) => (messages!.fates[i] === LOST || messages!.fates[i] === CUT ? "bad" : ""),
     },
@@ -207,12 +207,12 @@
               ? "No message matches the filter"
               : show === "store"
                 ? `The ${run.node ? "node" : "store"} sends no messages`
-                : "There are no such messages"}
+                : "There are no messages of this kind"}
             in these ticks.
           </p>
           {#if nearestOperationTick !== null}
             <button onclick={() => run.goToMark(nearestOperationTick)}>
-              Go to the operation of tick {nearestOperationTick}
+              Go to the operation at tick {nearestOperationTick}
             </button>
           {/if}
           {#if show !== (run.node ? showOptions(run.node)[0]![0] : "store") || isNarrow(filter)}

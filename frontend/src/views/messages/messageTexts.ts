@@ -79,7 +79,7 @@ export function describeFate(
   const fate = fateOf(fates[row]!, arrival);
   if (fate === "lost") return "lost";
   if (fate === "cut") return "cut off by the network";
-  if (fate === "held") return "held, has not arrived";
+  if (fate === "held") return "delayed, has not arrived";
   if (arrival === null) return "in flight";
   if (isDown(intervals, targets[row]!, arrival)) return `arrives in tick ${arrival}, while the peer is down`;
   const late = arrival - sent > 1 ? `, ${plural(arrival - sent - 1, "tick")} late` : "";
@@ -136,6 +136,7 @@ export function describeAmount(messages: MessageWindow, span: TickRange): string
   if (!ticks) return "";
   const total = counts.slice(ticks[0] - first, ticks[1] + 1 - first).reduce((sum, count) => sum + count, 0);
   const where = `in ticks ${ticks.join(" to ")}`;
-  if (every > 1) return `1 of every ${every} of ${plural(total, "message")} ${where} shown: zoom in or filter.`;
+  if (every > 1)
+    return `${plural(total, "message")} ${where}. Only 1 in ${every} is shown. Zoom in or filter to see more.`;
   return `${plural(total, "message")} ${where}`;
 }

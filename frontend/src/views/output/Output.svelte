@@ -17,7 +17,7 @@
 <div class="terminal" class:compact>
   <table class="small" aria-label="Printed lines, the newest last">
     {#if count > maxLines}<caption class="quiet">
-        {compact ? "Enlarge this part" : "Go back in time, or select a peer,"} for earlier lines.
+        {compact ? "Enlarge this panel" : "Go back in time or select a peer"} to see earlier lines.
       </caption>{/if}
     <thead class="visually-hidden"><tr><th>Tick</th><th>Peer</th><th>Text</th></tr></thead>
     <tbody>
@@ -27,7 +27,7 @@
           <td>
             {#if peer !== null}<button
                 class="link quiet"
-                title={selectedPeer === null ? "Only its lines" : "The lines of all peers"}
+                title={selectedPeer === null ? "Show only this peer's lines" : "Show the lines of all peers"}
                 onclick={() => run.selectPeer(selectedPeer === null ? peer : null)}
               >
                 peer {peer}

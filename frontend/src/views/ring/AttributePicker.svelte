@@ -30,7 +30,7 @@
     {#each run.tracks as { name } (name)}
       <button
         class="small"
-        title="Write it beside each peer"
+        title="Show this attribute beside each peer"
         aria-pressed={chosen.includes(name)}
         onclick={() => toggle(name)}
       >

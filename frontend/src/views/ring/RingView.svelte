@@ -57,7 +57,7 @@
     <div class="parts" class:with-cells={cells}>
       <div class="above">
         {#if lookError}<p class="notice bad small wrap" role="alert">
-            A peer is drawn without its look. {lookError}
+            A peer is drawn in the default style, because its _look_ method failed. {lookError}
           </p>{/if}
         {#if hasAttributes && !run.hasLook}<AttributePicker {run} />{/if}
         <ObserverBanner {run} />

@@ -55,10 +55,10 @@
   </ol>
   {#if misroutedOperation}
     <p class="notice small">
-      <strong>Peer {misroutedOperation.coordinator} believed in another set.</strong>
-      By its member list at tick {misroutedOperation.started} the replicas were {joinWords(
+      <strong>Peer {misroutedOperation.coordinator} used a different replica set.</strong>
+      According to its member list at tick {misroutedOperation.started}, the replicas were {joinWords(
         misroutedOperation.replicas,
-      )}, so the {misroutedOperation.kind} went there.
+      )}, so the {misroutedOperation.kind} was sent to those peers.
     </p>
   {/if}
   {#if run.has.ring && otherHolders.length}
@@ -69,13 +69,13 @@
     </p>
   {/if}
 {:else if run.node && run.keys.length === run.shown!.key_count}
-  <p class="quiet small">No running peer has it in its <code>store</code> at tick {run.tick}.</p>
+  <p class="quiet small">No running peer has this key in its <code>store</code> at tick {run.tick}.</p>
 {:else}
   <p class="quiet small">{run.shown && describeAbsence(name, run.shown, run.operations)}</p>
 {/if}
 {#if recent.length}
   <div class="apart">
-    <h3 class="small">Operations on it</h3>
+    <h3 class="small">Operations on this key</h3>
     {#if run.canAnswer("consistency")}
       <button class="link small" onclick={() => (run.focus.tab = "history")}>Show history</button>
     {/if}

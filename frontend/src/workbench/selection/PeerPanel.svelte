@@ -59,7 +59,7 @@
     <p class="notice bad small wrap">
       {error.text}
       {#if error.tick}<button class="link" onclick={() => run.goToMark(error.tick - 1)}>
-          See it a tick before
+          Go to the tick before
         </button>{/if}
     </p>
     <DebugHere {run} options={debugOptionsForTurn(error.tick, peer)} label="Debug this crash" />
@@ -108,7 +108,7 @@
       </button>
     </div>
     <details>
-      <summary class="more">What it believes: its member list</summary>
+      <summary class="more">This peer's member list</summary>
       {#if members.length}
         <ul>
           {#each members as { member, status, age } (member)}
@@ -125,14 +125,15 @@
           {/each}
         </ul>
         <p class="quiet small">
-          {#if run.node?.writes_log}The list follows <code>logNodeAdd</code> and
+          {#if run.node?.writes_log}The list is built from calls to <code>logNodeAdd</code> and
             <code>logNodeRemove</code>.{:else if !run.has.gossip}The node keeps this list in <code>
               members
-            </code>.{:else if listedOnly}A log contains the listed members, not the ages of heartbeats.{:else}Ticks
-            since each heartbeat; the line is T_fail = {limits.t_fail}, the end T_cleanup = {limits.t_cleanup}.{/if}
+            </code>.{:else if listedOnly}A log contains the listed members, but not the ages of heartbeats.{:else}Each
+            bar shows the ticks since the last heartbeat. The line marks T_fail = {limits.t_fail}, and a full bar is
+            T_cleanup = {limits.t_cleanup}.{/if}
         </p>
       {:else}
-        <p class="quiet small">It trusts every member.</p>
+        <p class="quiet small">This peer trusts every member.</p>
       {/if}
     </details>
   {/if}

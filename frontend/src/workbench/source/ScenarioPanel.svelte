@@ -65,11 +65,11 @@
     <dt>T_fail, T_cleanup</dt>
     <dd>{info.t_fail}, {info.t_cleanup}</dd>
   {/if}
-  {#if !run.node}<dt>Quorum read, write</dt>
+  {#if !run.node}<dt>Read, write quorum</dt>
     <dd>{info.read_quorum}, {info.write_quorum} of {info.replicas}</dd>{/if}
 </dl>
 {#if servedFiles.isOwn(info) && info.node?.can_be_graded && !nodeOnPage.editing}<p><GradeNode {run} /></p>{/if}
-<p><a {...link(experimentRoute(info.id))}>Experiment</a>: vary settings over many seeds.</p>
+<p><a {...link(experimentRoute(info.id))}>Experiment</a>: compare different settings, using many seeds.</p>
 <form class="stack" onsubmit={start}>
   <h3>Another run</h3>
   <label>

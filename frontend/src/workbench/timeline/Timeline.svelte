@@ -39,7 +39,7 @@
   });
   const markLanes = $derived([
     lane("Peers", ["peer", "failure", "detection"]),
-    lane(run.marks.some(({ lane }) => lane === "role") ? "Roles" : "Said", ["role", "said"]),
+    lane(run.marks.some(({ lane }) => lane === "role") ? "Roles" : "Notes", ["role", "said"]),
     lane("Operations", ["operation", "unserved"]),
   ]);
   // This lane is derived separately, because message losses change in every tick and the other marks do not.
@@ -88,7 +88,7 @@
       playing={run.isMoving}
       tickMs={run.node?.tick_ms}
       isLocked={run.hasJustStopped}
-      play={run.isOver ? "Go on" : run.inPast ? "Play from here" : "Play"}
+      play={run.isOver ? "Continue" : run.inPast ? "Play from here" : "Play"}
     >
       <select
         class="speed small"
@@ -103,7 +103,7 @@
       <Menu label="Time options" upwards>
         <label>
           Jump to
-          <select title="Keys: 1 to 7, with Shift backwards." bind:value={run.jumpTo as MarkKind}>
+          <select title="Press 1 to 7 to jump forward. Hold Shift to jump back." bind:value={run.jumpTo as MarkKind}>
             {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
           </select>
         </label>
@@ -139,18 +139,20 @@
     </PlaybackControls>
     <p class="note row small quiet">
       {#if run.focus.why !== null}
-        Each step moves the cursor. Esc leads back.
+        Click a step to go to its tick. Press Esc to go back.
       {:else if run.isHeld}
-        Time stands still while you choose.
+        The run is paused while you choose.
       {:else if run.isAtFailedCheck}
-        Time stopped at the failure. Press play to go on.
+        The run paused at the failure. Press Play to continue.
       {:else if run.inPast}
-        {#if !run.disabledReason && !run.playing}<span data-banner="past">The past: acting starts a branch.</span>{/if}
+        {#if !run.disabledReason && !run.playing}<span data-banner="past">
+            This is a past tick. An action starts a branch.
+          </span>{/if}
         {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
       {:else if run.isOver}
-        <span data-finished>The scenario ends here. Play or act to go on.</span>
+        <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
       {:else if run.isAtRest}
-        Your action has played out. Press play to go on.
+        Your action has had its effect. Press Play to continue.
       {:else if run.keptGrade && run.isGraded}
         The graded part ended at tick {run.keptGrade.tick - 1}.
       {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
