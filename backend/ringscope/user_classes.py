@@ -50,7 +50,7 @@ def is_deferred(function: object) -> bool:
 
 def never_runs(name: str) -> str:
     """Return the error message for a function `name` that wrongly uses `async` or `yield`."""
-    return f"{name} must return at once, without async or yield"
+    return f"{name} must return immediately, so it cannot use async or yield"
 
 
 def closure_values(function: FunctionType) -> list[Any]:

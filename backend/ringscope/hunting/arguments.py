@@ -22,7 +22,8 @@ def read_names(parameter: str, given: Names) -> tuple[str, ...]:
     texts = [*given] if isinstance(given, Iterable) and not isinstance(given, str) else [given]
     if non_strings := [text for text in texts if not isinstance(text, str)]:
         raise ScenarioError(
-            f"{parameter} must be a name or a list of names, found {non_strings[0]!r}"
+            f"the argument `{parameter}` must be a name or a list of names, found "
+            f"{non_strings[0]!r}"
         )
     names = (name.strip().lower() for text in texts for name in text.split(","))
     return tuple(filter(None, names))
@@ -39,7 +40,9 @@ def check_whole(parameter: str, given: object, low: int, high: int | None = None
         or (high is not None and int(given) > high)
     ):
         bounds = f"of at least {low}" if high is None else f"from {low} to {high}"
-        raise ScenarioError(f"{parameter} must be a whole number {bounds}, found {given!r}")
+        raise ScenarioError(
+            f"the argument `{parameter}` must be a whole number {bounds}, found {given!r}"
+        )
 
 
 def _as_whole(given: Any) -> Any:
@@ -59,7 +62,9 @@ def _read_non_negative(parameter: str, given: Any, high: int | None = None) -> i
     A negative integer becomes 0, with a warning.
     """
     if isinstance(given, Integral) and int(given) < 0:
-        logging.getLogger("ringscope").warning("%s is %s, so 0 is used instead", parameter, given)
+        logging.getLogger("ringscope").warning(
+            "the argument `%s` is %s, so 0 is used instead", parameter, given
+        )
         return 0
     check_whole(parameter, given, 0, high)
     return int(given)
@@ -68,4 +73,4 @@ def _read_non_negative(parameter: str, given: Any, high: int | None = None) -> i
 def check_seconds(given: object) -> None:
     """Raise `ScenarioError` unless `given` is a number other than NaN. It may be negative."""
     if not isinstance(given, Real | Decimal) or isnan(given):
-        raise ScenarioError(f"seconds must be a number, found {given!r}")
+        raise ScenarioError(f"the argument `seconds` must be a number, found {given!r}")

@@ -266,8 +266,8 @@ class Coverage(msgspec.Struct, frozen=True):
                 f"in {n:,} of them, {REASONS[name]}" for name, n in self.excuses.items()
             )
             yield (
-                f"{self.excused:,} of {schedules} violated a property, but these violations are "
-                f"exempt: {why}."
+                f"{self.excused:,} of {schedules} violated a property, but these violations do "
+                f"not count as bugs: {why}."
             )
         if self.unchecked:
             were = verb(len(self.unchecked), "was", "were")
@@ -361,11 +361,11 @@ def _lines(coverage: Coverage, recent: int) -> Iterator[str]:
     states, last = pluralize(coverage.states, "abstract state"), pluralize(recent, "schedule")
     if coverage.recent_states:
         yield (
-            f"{states} reached, {coverage.recent_states:,} of them new in the last {last}: a "
-            "longer search would reach more."
+            f"The search reached {states}, and {coverage.recent_states:,} of them first appeared "
+            f"in the last {last}. A longer search would reach more."
         )
     else:
-        yield f"{states} reached, none of them new in the last {last}."
+        yield f"The search reached {states}, and found no new state in the last {last}."
 
 
 @lru_cache(maxsize=8)

@@ -35,9 +35,9 @@ _DEMANDS = {
     "accuracy": "while no message is lost, no live peer may be removed",
 }
 _ALLOWED = (
-    "The assignment allows this, and its tests do not notice it. The assignment's design has no "
-    "versions, so {}. To prevent this, store a version with each value, keep the newer value, and "
-    "remember deletes."
+    "The assignment allows this, and its tests do not notice it. In the assignment's design, "
+    "values have no version numbers, so {}. To prevent this, store a version with each value, "
+    "keep the newer value, and remember which keys were deleted."
 )
 
 

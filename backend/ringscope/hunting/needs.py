@@ -61,7 +61,10 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     known: dict[str, tuple[Any, str]] = {
         "loss": (False, "a lost message"),
         "duplication": (False, "a message that arrives twice"),
-        "reordering": (False, "a message that overtakes another on its link"),
+        "reordering": (
+            False,
+            "a message that arrives before an earlier message between the same two peers",
+        ),
         "delay": (
             int(late) - 1,
             f"a message or peer that is up to {pluralize(int(late), 'tick')} late",

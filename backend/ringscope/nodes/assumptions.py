@@ -111,7 +111,7 @@ ASSUMPTION_NAMES = tuple(field.name for field in fields(Assumptions))
 _NEVER = {
     "loss": "no message is lost",
     "duplication": "no message arrives twice",
-    "reordering": "each link keeps the order of its messages",
+    "reordering": "messages from one peer to another arrive in order",
     "delay": "no message or peer is late",
     "crashes": "no peer crashes",
     "power_cuts": "no machine loses power",
@@ -139,7 +139,10 @@ def _expected(name: str, value: Any) -> str:
         is_list = type(value) in (list, tuple, set, frozenset, range)
         if is_list and all(is_int_at_least(peer, 1) for peer in value):
             return ""
-        return "a list of peers that never crash, such as [1] (for channels, write loss=False)"
+        return (
+            "a list of peers that never crash, such as [1] (for a network that loses no messages, "
+            "write loss=False)"
+        )
     if value is None or is_int_at_least(value, 1 if name == "peers" else 0):
         return ""
     if name == "crashes":
@@ -182,8 +185,8 @@ def assumptions_of(
         )
     elif "assumes" in members and not is_used("assumes"):
         notes.append(
-            f"{name}: assumes has no effect, because it is not an Assumptions object; write for "
-            "example assumes = rs.Assumptions(loss=False, crashes=0)"
+            f"{name}: the attribute `assumes` has no effect, because it is not an Assumptions "
+            "object; write for example assumes = rs.Assumptions(loss=False, crashes=0)"
         )
     return Assumptions()
 

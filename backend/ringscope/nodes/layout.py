@@ -41,7 +41,7 @@ class RingLayout:
         for name in "peer", "key":
             if not callable(given := getattr(self, name)):
                 raise TypeError(
-                    f"{name} must be a function that returns a position, not "
+                    f"the argument {name}= must be a function that returns a position, not "
                     f"{short_text(given)[:40]}"
                 )
 

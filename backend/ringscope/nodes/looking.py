@@ -101,7 +101,8 @@ class _OnlyLooking:
 
     def __getattr__(self, name: str) -> NoReturn:
         raise RuntimeError(
-            "_look_ may only draw the node; it cannot use send, say, timers or random"
+            "_look_() may only draw the node; it cannot use self.send(), self.say(), timers or "
+            "self.random"
         )
 
 
@@ -150,7 +151,9 @@ def _color(color: Any) -> Color | None:
 def _function(method: object) -> object:
     """Return the function behind a bound method, which is the same for a node and its copy."""
     if method is not None and not callable(method):
-        raise TypeError("timer must be a method without parentheses, as in timer=self.retry")
+        raise TypeError(
+            "the argument timer= must be a method without parentheses, as in timer=self.retry"
+        )
     return getattr(method, "__func__", method)
 
 
@@ -170,7 +173,9 @@ def _pointers(to: Any, peers: int) -> dict[int, str]:
     `peers` is the size of the group. A peer's first label wins, and None is skipped.
     """
     if isinstance(to, str) or not isinstance(to, Iterable):
-        raise TypeError(f"pointers must be a list or a dict, found {short_text(to)[:40]}")
+        raise TypeError(
+            f"the argument pointers= must be a list or a dict, found {short_text(to)[:40]}"
+        )
     found: dict[int, str] = {}
     for name, target in to.items() if isinstance(to, Mapping) else (("", peer) for peer in to):
         for peer in _arrows(target, peers):
@@ -196,7 +201,9 @@ def _lists(node: Node) -> Sequence[RowView]:
 def _row(title: str, cells: Any, first: int = 1) -> RowView:
     """Build a row from a dict or a list. The columns of a list are numbered from `first`."""
     if isinstance(cells, str | set) or not isinstance(cells, Iterable):
-        raise TypeError(f"cells must be a list or a dict, found {short_text(cells)[:40]}")
+        raise TypeError(
+            f"the argument cells= must be a list or a dict, found {short_text(cells)[:40]}"
+        )
     if isinstance(cells, Mapping):
         named = islice(cells.items(), MAX_CELLS)
         shown = [_cell(_clip(short_text(key), _CELL_WIDTH), item) for key, item in named]

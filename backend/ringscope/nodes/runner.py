@@ -121,8 +121,8 @@ class _ReadOnlyMembers(list[int]):
 
     def _refuse(self, *_: Any) -> NoReturn:
         raise TypeError(
-            "Ringscope keeps self.members; change a copy, or keep the list yourself by setting "
-            "self.members = {} in start"
+            "Ringscope manages self.members, so you cannot change it; change a copy, or manage "
+            "the list yourself by setting self.members = {} in start()"
         )
 
     __setitem__ = __delitem__ = add = append = extend = pop = remove = update = _refuse
@@ -304,7 +304,7 @@ class NodeRunner:
                 host.take_members(now, self._peer, node)
             elif type(node.members) is not _ReadOnlyMembers and host.features.are_observed:
                 raise TypeError(
-                    "it sets self.members, which it did not do at its start; write "
+                    "the node sets self.members, but did not set it when it started; write "
                     "keeps_members = True in its class"
                 )
             if not isinstance(node.disk, dict):
@@ -528,7 +528,7 @@ class NodeRunner:
             kinds = [name[3:] for name in self._code.members if name.startswith("on_")]
             close = get_close_matches(str(kind), kinds, n=1)
             advice = f"did you mean {close[0]!r}?" if close else f"add on_{kind}(self, sender, ...)"
-            raise ValueError(f"no handler takes the message {kind!r}; {advice}")
+            raise ValueError(f"there is no handler for the message {kind!r}; {advice}")
         key, peers, outbox = fields.get("key"), self._host.peers, self._outbox
         keys = (key,) if type(key) is str else ()
         message = NodeMessage(kind, keys, self._transaction, pack(kind, fields))
@@ -542,7 +542,9 @@ class NodeRunner:
         before = len(outbox)
         for peer in to if type(to) is list else targets_of(to):
             if peer not in peers:
-                raise ValueError(f"cannot send {kind!r} to {peer!r}; peers are 1 to {len(peers)}")
+                raise ValueError(
+                    f"cannot send {kind!r} to {peer!r}; the peers are numbered 1 to {len(peers)}"
+                )
             outbox.append((self._peer, int(peer), message))
         if self._crash_points and len(outbox) > before:
             self._crash_if_due(kind, len(outbox) - before)
@@ -562,16 +564,18 @@ class NodeRunner:
                 self._count_outbox(allowance)
             outbox.clear()
             raise RuntimeError(
-                f"it sent more than {MAX_MESSAGES:,} messages in one tick; does a loop not end, "
-                "or does each message cause several more?"
+                f"the node sent more than {MAX_MESSAGES:,} messages in one tick; is there an "
+                "endless loop, or does each message cause several more?"
             )
 
     def set_timer(self, ticks: int, method: Any, arguments: tuple[Any, ...]) -> None:
         """Implement `Node.after`: schedule `method(*arguments)` to be called in `ticks` ticks."""
         if not callable(method):
-            raise TypeError("after takes a method without parentheses: self.after(5, self.retry)")
+            raise TypeError(
+                "after() needs a method without parentheses, as in self.after(5, self.retry)"
+            )
         if ticks < 1 or ticks != int(ticks):
-            raise ValueError(f"after takes a whole number of ticks from 1 on, found {ticks!r}")
+            raise ValueError(f"after() needs a whole number of ticks (1 or more), found {ticks!r}")
         call = _Call(self._now + int(ticks), self._transaction, method, arguments, self._now)
         self._timers[_timer_key(method, arguments)] = call
         if call.due < self._next_timer:  # Another node may set a timer between this node's turns.
@@ -584,17 +588,20 @@ class NodeRunner:
         function, report = getattr(method, "__func__", None), self._code._doubt
         # For example, `self.cancel(self.pending)` while `pending` is still None.
         if not callable(method):
-            advice = "name the method as in after: self.cancel(self.retry)"
+            advice = "pass the same method as to after(), as in self.cancel(self.retry)"
         elif function and not _accepts_argument_count(function, 1 + len(arguments)):
-            advice = f"give cancel the same arguments for {function.__name__} as after"
+            advice = f"pass the same arguments for {function.__name__} to cancel() as to after()"
         elif self._has_timer_with_changed_arguments(method, arguments):
             # Only in this case does the intended timer still fire, so it is an error.
-            advice = "an argument has changed since after; pass a constant, such as a tuple"
+            advice = (
+                "an argument has changed since the call to after(); pass a value that cannot "
+                "change, such as a tuple"
+            )
             report = self._code.blame
         else:
             return
         caller = sys._getframe(2)  # The caller of `Node.cancel`.
-        report(caller.f_code, f"this cancels nothing; {advice}", caller.f_lineno)
+        report(caller.f_code, f"this call does not cancel any timer; {advice}", caller.f_lineno)
 
     def _has_timer_with_changed_arguments(self, method: Any, arguments: tuple[Any, ...]) -> bool:
         if _PLAIN.issuperset(map(type, arguments)):
@@ -606,7 +613,9 @@ class NodeRunner:
         """Implement `Node.reply` and `Node.refuse`: end the client's operation with `outcome`."""
         clients = self._host.clients
         if type(client) is not int or not 0 < client <= clients.count:
-            raise ValueError(f"{client!r} is no client; pass on the one that the handler was given")
+            raise ValueError(
+                f"{client!r} is not a client; use the client that was passed to the handler"
+            )
         if client in clients.late:
             clients.answer_late(self._now, client, outcome, value)
         call = clients.pending.get(client)

@@ -196,7 +196,7 @@ def pack(kind: str, fields: dict[str, Any]) -> bytes:
         except (pickle.PicklingError, TypeError) as error:
             raise TypeError(
                 f"the field {name} of the message {kind!r} cannot be copied ({error}); send "
-                "numbers, texts, lists, dicts, sets or dataclasses"
+                "numbers, strings, lists, dicts, sets or dataclasses"
             ) from None
     body: bytes = cloudpickle.dumps(fields, 4)
     return body

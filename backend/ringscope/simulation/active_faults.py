@@ -160,7 +160,10 @@ class ActiveFaults:
         """
         now, line = self._cluster.tick, str(fault)
         if fault.end_tick is not None and fault.end_tick <= now:
-            return f"Tick {fault.end_tick} is over; a fault that begins now ends later than that."
+            return (
+                f"Tick {fault.end_tick} has already passed; a fault that begins now must end at a "
+                "later tick."
+            )
         reason = fault.rejection_reason(self._cluster)
         if reason is not None:
             return reason

@@ -330,7 +330,7 @@ class Cluster:
         if self.group.state[peer - 1] != DOWN:
             return f"Peer {peer} is already running."
         if peer <= self.scenario.peers and self.down_states[peer - 1] == "waiting":
-            return f"Peer {peer} starts by itself at tick {self.scenario.start_tick(peer)}."
+            return f"Peer {peer} will start automatically at tick {self.scenario.start_tick(peer)}."
         self.start(peer, keep=keep)
         return None
 
@@ -515,16 +515,21 @@ class Cluster:
         if isinstance(action, Request) != bool(self.capabilities.workload):
             return f"{action.text} was written for another workload."
         if not self.capabilities.handles(action.kind):
-            return f"The node {self.capabilities.name} has no handler {action.kind}."
+            return (
+                f"The node {self.capabilities.name} has no handler for the operation {action.kind}."
+            )
         if self.tick < self._first_client_tick:
-            return f"The course starts the store at tick {self._first_client_tick}."
+            return (
+                "The course's framework does not start the store until tick "
+                f"{self._first_client_tick}."
+            )
         live = self._coordinators = self._coordinators or self.unpaused_members()
         if action.via is not None and action.via not in live:
             paused = action.via in self.active_faults.paused()
             why = "it is paused" if paused else "it is not a running member of the group"
             return f"Peer {action.via} cannot coordinate: {why}."
         if not live:
-            return "No live member of the group is there to coordinate."
+            return "The group has no live member that can coordinate the operation."
         coordinator = action.via or live[self._client_stream.randbelow(len(live))]
         if not self._transactions:
             self._admit_clients()

@@ -229,8 +229,8 @@ class Examination:
             if _content(step) != _content(other) and _text(step[1]) != _text(other[1]):
                 return (
                     f"{self._code.name} behaves differently when the same run is repeated: at "
-                    f"tick {step[0]}, one run has {shorten(_text(step[1]))}, but the other has "
-                    f"{shorten(_text(other[1]))}; {ADVICE}"
+                    f"tick {step[0]}, one run shows {shorten(_text(step[1]))}, but the other run "
+                    f"shows {shorten(_text(other[1]))}; {ADVICE}"
                 )
         return None
 

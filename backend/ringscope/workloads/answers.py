@@ -41,6 +41,6 @@ def _plain(value: object) -> object:
     if hasattr(value, "__dict__") and not callable(value):
         return _plain(vars(value))
     raise TypeError(
-        f"an answer cannot contain a {type(value).__name__}; use numbers, texts, lists, sets, "
+        f"an answer cannot contain a {type(value).__name__}; use numbers, strings, lists, sets, "
         "dicts or dataclasses"
     )

@@ -206,7 +206,7 @@ class DeclaredWorkload:
         if self.cls.judge is not Workload.judge and (
             flaw := source.describe_always_true(self.cls.judge) or idle * self.has_idle_judge
         ):
-            self.judge_cure = f"The function judge {flaw}."
+            self.judge_cure = f"The function judge() {flaw}."
 
     def _may_wait(self, kind: str) -> bool:
         method = self.members[kind]
@@ -231,7 +231,7 @@ class DeclaredWorkload:
             )
         if self.has_keys and parameters and parameters[0].name == "key":
             raise ScenarioError(
-                f"{where}: with has_keys, each key has its own model; remove the parameter key"
+                f"{where}: with has_keys, each key has its own model; remove the parameter `key`"
             )
         reads = (self.cls.reads,) if isinstance(self.cls.reads, str) else self.cls.reads
         has_answer = found.return_annotation not in (None, "None")
@@ -443,7 +443,8 @@ def declared_workload(
             signature(handlers[kind]).bind(*names)
         except TypeError:
             raise ScenarioError(
-                f"{node}: with the workload {workload.name}, write def {kind}({', '.join(names)})"
+                f"{node}: this handler has the wrong parameters for the workload {workload.name}; "
+                f"write def {kind}({', '.join(names)})"
             ) from None
     return workload
 

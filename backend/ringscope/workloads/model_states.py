@@ -87,8 +87,8 @@ class ModelStates:
             self._keep(after, model)
         if kind.reads and after != state:
             raise WorkloadError(
-                f"{workload.name}.{kind.kind} changes the model, but it is listed in reads; set "
-                "reads = () in the class"
+                f"{workload.name}.{kind.kind} changes the model, but the attribute `reads` lists "
+                "it as read-only; set reads = () in the class"
             )
         return None if kind.reads and answer is None else text, after
 

@@ -178,9 +178,9 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         "second-quorum", STORE_PROPERTIES,
-        "a surviving peer that was cut off had continued with a new peer",
-        "Since tick {since}, a surviving peer had continued with a new peer, while cut off from "
-        "the peers that held {key}.",
+        "a surviving peer was cut off, and had continued to work with a new peer",
+        "Since tick {since}, a surviving peer was cut off from the peers that held {key}, and had "
+        "continued to work with a new peer.",
         _second_quorum, is_of_key=True,
     ),
     Excuse(
@@ -214,7 +214,7 @@ EXCUSES = {excuse.name: excuse for excuse in (
         _no_member,
     ),
     Excuse(
-        "silence", ["accuracy"], "a fault had silenced a live peer",
+        "silence", ["accuracy"], "a fault had kept other peers from hearing a live peer",
         "No peer can distinguish a silent peer from a crashed peer.",
         partial(_removal, Silences.by_fault),
     ),

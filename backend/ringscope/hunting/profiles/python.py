@@ -115,12 +115,15 @@ class PythonProfile(SearchProfile):
         """
         scenario, assumed = self.scenario, self.scenario.assumptions
         if reason == OUTSIDE:
-            return "Remove these lines, or switch off the assumption with ALLOW."
+            return (
+                "Remove the scenario lines that break the assumption, or switch off the "
+                "assumption with ALLOW."
+            )
         if reason == LOST_STATE:
             most = max_lost_peers(scenario, scenario.peers)
             setting = "tolerates" if assumed.crashes is None else "crashes"
             more = (
-                f"; to raise the limit, increase the value of {setting}"
+                f"; to raise the limit, increase the value of `{setting}`"
                 if most < scenario.peers - 1
                 else ""
             )
@@ -128,7 +131,7 @@ class PythonProfile(SearchProfile):
         missing = [name for name in ("loss", "delay", "skew") if name not in assumed.declared]
         if reason == "silence" and missing and scenario.membership == "NODE":
             names = join_words(["loss=False" if name == "loss" else name for name in missing])
-            return f"To check every removal, declare {names} in assumes."
+            return f"To check every removal, declare {names} in the node's attribute `assumes`."
         return ""
 
     def advise_on_unchecked(self, name: str) -> str:
@@ -234,7 +237,8 @@ class PythonProfile(SearchProfile):
             took = ends[0].tick - related[0].tick
             yield (
                 f"The answer would have come after {took} ticks, but a client waits only "
-                f"{timeout}. If the protocol needs that much time, add this line to its scenario:"
+                f"{timeout} ticks. If the protocol needs that much time, add this line to its "
+                "scenario:"
             )
             yield f"OPERATION_TIMEOUT: {2 * took}"
         elif any(isinstance(action, Fault) for action in scenario.timeline):

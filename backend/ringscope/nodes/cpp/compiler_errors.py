@@ -158,8 +158,9 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
 
 def _changed_framework_message(name: str, sign: str) -> str:
     return (
-        f"{name} has changed the course's framework ({_quote(sign)}), so its peers cannot be run "
-        "live; use `ringscope grade-program` to grade the solution with its own Application.cpp"
+        f"{name} has changed the course's framework ({_quote(sign)}), so Ringscope cannot "
+        "simulate its peers; use `ringscope grade-program` to grade the solution with its own "
+        "Application.cpp"
     )
 
 

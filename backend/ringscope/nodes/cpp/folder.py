@@ -170,8 +170,8 @@ def _main_file(path: Path, files: Mapping[str, UserFile]) -> str:
         return next(filter(files.__contains__, (join(found[0], name) for name in CPP_FILES)))
     if any(name.endswith(".c") for name in files):
         raise ScenarioError(
-            f"{path}: is written for the course's old C framework, which cannot run live; use "
-            "`ringscope grade-program` to grade it"
+            f"{path}: is written for the course's old C framework, which Ringscope cannot "
+            "simulate; use `ringscope grade-program` to grade it"
         )
     raise ScenarioError(
         f"{path}: has no {CPP_MAIN}; pass the folder with your C++ files, or use `ringscope "

@@ -206,10 +206,13 @@ class CppPeer(StoreWatcher):
         if not self._host.is_watched or stack in self._refused:
             return
         self._refused.add(stack)
-        why = f"has {size:,} bytes, and the course's network takes up to {wire.MAX_PAYLOAD:,}"
+        why = (
+            f"has {size:,} bytes, but the course's network accepts at most {wire.MAX_PAYLOAD:,} "
+            "bytes"
+        )
         if 0 <= size <= wire.MAX_PAYLOAD:
-            why = "has an address that no peer has"
-        where = "".join(f" of {place}" for place in self._host.code.lines.of(stack)[:1])
+            why = "was sent to an address that does not belong to any peer"
+        where = "".join(f" sent at {place}" for place in self._host.code.lines.of(stack)[:1])
         self._emit(NodeSaid(self.now, self._peer, f"The message{where} is lost: it {why}."))
 
     def _task(self) -> str:

@@ -131,7 +131,9 @@ class Process:
             return _decode(memoryview(answer)[4:])
         except (BrokenPipeError, msgspec.DecodeError):
             self._check_machine()
-            raise ProcessEndedError("has ended, probably because memory is damaged") from None
+            raise ProcessEndedError(
+                "has ended, probably because its memory was corrupted"
+            ) from None
 
     def _check_machine(self) -> None:
         # On a timeout, the process is alive but sent an invalid reply.

@@ -102,21 +102,22 @@ class RunawayWatch:
         limit: RunLimit = "memory" if has_taken_memory else "time"
         if exceeded == wire.NO_MEMORY:
             text = (
-                f"The peers have used up their memory, and {line} failed for lack of it. Another "
-                "line may have taken it."
+                f"The peers have used up their memory, so {line} failed. A different line may "
+                "have allocated most of the memory."
             )
         else:
-            took = f"have taken {megabytes:,} MB of memory, and " if has_taken_memory else ""
+            took = f"have allocated {megabytes:,} MB of memory, and " if has_taken_memory else ""
             text = (
-                f"The peers {took}have used up their processor time. Of the last {len(stacks)} "
-                f"samples, {count} were in {line}. On a faster machine they may get further."
+                f"The peers {took}have used up their processor time. Ringscope sampled which line "
+                f"was running: {count} of the last {len(stacks)} samples were in {line}. On a "
+                "faster machine, the run may get further."
             )
         return NodeFailed(now, call[1], *where, "", text, places[1:], limit=limit)
 
 
 _NETWORK_FULL = (
-    f"The peers sent more messages in one tick than the {wire.MAX_SENT:,} that the course's "
-    "network holds."
+    f"The peers sent more than {wire.MAX_SENT:,} messages in one tick, which is more than the "
+    "course's network can hold."
 )
 
 

@@ -46,7 +46,7 @@ def sharing_complaint(code: NodeCode, label: Label, change: tuple[str, int] | No
     name = f"{label.name} (from {defined})" if defined not in ("", where) else label.name
     return (
         f"{where}: {'this line' if change else 'the node'} changes {name}, which all peers share; "
-        "keep state in attributes of self that you set in start, and send messages to inform "
+        "keep state in attributes of self that you set in start(), and send messages to inform "
         "other peers"
     )
 

@@ -236,8 +236,8 @@ class ProgramCode(NodeCode):
         pace, how = (
             self.pace,
             (
-                "set member_list to the name of the list's variable, or return members from the "
-                "method view"
+                "set member_list to the name of the list's variable, or return the key "
+                '"members" from the method view()'
             ),
         )
         if self.settings.detects_within:
@@ -268,8 +268,8 @@ class ProgramCode(NodeCode):
                 raise ScenarioError(pace.refusal)
             raise ScenarioError(
                 f"{self.files.main}: no variable called {self.settings.member_list} ever contains "
-                "a peer's host, address or port; check the setting member_list, or return "
-                "members from the method view"
+                "a peer's host, address or port; check the setting member_list, or return the "
+                'key "members" from the method view()'
             )
         if self.unjudged:
             yield f"{name}: {self.unjudged[0].lower()}{self.unjudged[1:-1]}"

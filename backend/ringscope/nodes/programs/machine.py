@@ -124,7 +124,9 @@ class Machine:
                     )  # fmt: skip
             except OSError as error:
                 ours.close()
-                reason = f"{python} cannot be started ({error.strerror}); check the setting python"
+                reason = (
+                    f"{python} cannot be started ({error.strerror}); check the setting `python`"
+                )
                 raise ScenarioError(f"{self._file}: {reason}") from None
         return self._templates[seed]
 

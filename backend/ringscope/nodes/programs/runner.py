@@ -138,7 +138,7 @@ class ProgramRunner(NodeRunner):
                 case "answer", client, is_done, value:
                     self.answer(client, "success" if is_done else "failure", value)
                 case "unknown", client, place, error if host.reports_prints:
-                    self._print(f"Operation {client} has ended at {place} with {error}\n")
+                    self._print(f"Operation {client} ended with an error at {place}: {error}\n")
                 case "observed", kind, place, sentence:
                     self._observe(kind, place, sentence)
                 case "error", place, thread, error, goes_on:

@@ -80,13 +80,13 @@ def _settings(members: Mapping[str, Any]) -> Settings:
     _expect(
         all(map(_ADDRESS.fullmatch, ips)),
         "ips",
-        '"10.0.0.{n}"; for localhost, use the setting ports instead',
+        '"10.0.0.{n}"; for localhost, use the setting `ports` instead',
     )
     if ports:
         if "hosts" in members or "ips" in members:
             raise ValueError(
-                "with the setting ports, all peers run on localhost; remove ports, or remove "
-                "hosts and ips"
+                "with the setting `ports`, all peers run on localhost; remove `ports`, or remove "
+                "`hosts` and `ips`"
             )
         hosts, ips = ["localhost"] * len(ports), ["127.0.0.1"] * len(ports)
     size, command = min(len(hosts), len(ips), MAX_PEERS), members["command"]
@@ -134,8 +134,8 @@ def _bounds(members: Mapping[str, Any]) -> tuple[float, float] | None:
     pair = given if isinstance(given, list | tuple) else (given, given)
     are_numbers = len(pair) == 2 and all(type(bound) in (int, float) for bound in pair)
     example = (
-        "5, 10 (the seconds until the first member list drops a crashed peer, and until all lists "
-        "do; at most 600)"
+        "5, 10 (the first member list must drop a crashed peer within 5 seconds, and all lists "
+        "within 10; the maximum is 600)"
     )
     _expect(are_numbers and 0 < pair[0] <= pair[1] <= 600, "detects_within", example)
     if members.get("keeps_members") is False:
@@ -149,7 +149,9 @@ def _is_path(value: object) -> bool:
 
 def _expect(is_right: object, name: str, example: str) -> None:
     if not is_right:
-        raise ValueError(f"{name} has an invalid value; write for example {name} = {example}")
+        raise ValueError(
+            f"the setting {name} has an invalid value; write for example {name} = {example}"
+        )
 
 
 def _filled(name: str, text: Any, example: str, **values: object) -> str:
@@ -159,7 +161,8 @@ def _filled(name: str, text: Any, example: str, **values: object) -> str:
     except (LookupError, ValueError, AttributeError):
         known = ", ".join(f"{{{key}}}" for key in values)
         raise ValueError(
-            f"the only placeholders allowed in {name} are {known}; write any other brace twice"
+            f"the only placeholders allowed in the setting {name} are {known}; write any other "
+            "brace twice"
         ) from None
 
 
@@ -171,8 +174,8 @@ def _by_peer(members: Mapping[str, Any], name: str, default: str) -> list[str]:
     short = {item if name == "ips" else item.partition(".")[0] for item in given}
     if len(short) < len(given):
         raise ValueError(
-            f'{name} must be different for each peer, as in "{default}"; if the peers share one '
-            "host, use the setting ports instead"
+            f'the setting `{name}` must be different for each peer, as in "{default}"; if the '
+            "peers share one host, use the setting `ports` instead"
         )
     return [*given]
 

@@ -326,12 +326,12 @@ class _Trial:
             words = " ".join(self._last_output[min(ended)].split())[-300:]
             raise ScenarioError(
                 f"{file}: the program ends before it has sent anything; check the settings "
-                "command and types. "
+                "`command` and `types`. "
                 + (f"Peer {min(ended)} has printed: {words}" if words else "It prints nothing.")
             )
         if self._view_error:
             raise ScenarioError(
-                f"{self._view_error}; the method view failed every time it was called"
+                f"{self._view_error}; the method view() failed every time it was called"
             )
 
     # --- ticks ----------------------------------------------------------------------------------

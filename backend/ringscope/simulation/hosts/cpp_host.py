@@ -324,7 +324,7 @@ class CppHost(CourseHost[CppPeer]):
         except ProcessEndedError as error:
             self._process.close()
             self._process = None  # A peer that starts later gets a new process.
-            text = f"the process of all peers {error}"
+            text = f"the process that runs all peers {error}"
             for peer in self.running_peers():
                 self.on_error(NodeFailed(now, peer, self.code.name, 0, "the program", "", text))
             return []

@@ -180,7 +180,7 @@ def refute(
             return ""
         # Other values are ambiguous. The string "two leaders" is truthy, and a list could hold
         # either leaders or errors.
-        raise TypeError(f"it returned {_name(result)}; return True or False")
+        raise TypeError(f"the function returned {_name(result)}; return True or False")
     except (Exception, SystemExit) as error:
         file, line = code.locate(error, claim.function)
         return f"{file}:{line}: {describe_error(error)}"

@@ -70,7 +70,8 @@ class NodeLists(MemberLists):
         listed = set(heard)
         if strangers := listed - self._all.listed:
             raise ValueError(
-                f"self.members has {min(map(repr, strangers))}; peers are 1 to {self.size}"
+                f"self.members contains {min(map(repr, strangers))}, but the peers are numbered 1 "
+                f"to {self.size}"
             )
         suspects = getattr(node, "suspects", None)
         if suspects is None:

@@ -135,7 +135,7 @@ class StoreHost(LocalHost[KeyValueNode]):
     def forget(self, now: int, peer: int) -> str | None:
         """Take a crashed peer out of service for good. Return an error message, or None."""
         if peer not in self._roster.peers:
-            return f"Peer {peer} is forgotten already."
+            return f"Peer {peer} has already been forgotten."
         self._roster.remove(now, peer, heirs=0)
         return None
 

@@ -23,7 +23,10 @@ class StoreHost7(StoreHost8):
         Host.stop(self, now, peer)
 
     def forget(self, now: int, peer: int) -> str | None:
-        return "The store of this run's rules cannot forget a peer; write RULES: 8."
+        return (
+            "This run uses older simulation rules, in which the store cannot forget a peer; write "
+            "RULES: 8 in the scenario."
+        )
 
     def is_only_peer(self, peer: int) -> bool:
         return False

@@ -57,7 +57,9 @@ class Program:
                 value for value in every if name in (cls.__name__ for cls in type(value).__mro__)
             )
             if (first := next(fitting, None)) is None:
-                raise LookupError(f"no variable of the program has an object of the class {name}")
+                raise LookupError(
+                    f"no variable of the program contains an object of the class {name}"
+                )
             self._found[name] = first
         return self._found[name]
 
@@ -80,7 +82,7 @@ class Program:
         """
         if callable(setting):
             if not isinstance(given := setting() or "", str):
-                raise TypeError(f"{setting.__name__} must return a text, not {given!r}")
+                raise TypeError(f"{setting.__name__}() must return a string, not {given!r}")
             return given
         text: str = setting.format(n=self.id, host=self.host, ip=self.ip, port=self.port)
         return text

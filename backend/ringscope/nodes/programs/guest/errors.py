@@ -118,7 +118,10 @@ def _describe_missing(error: BaseException) -> str:
         case UnsupportedError() | RefusedLibraryError():
             return str(error.args[-1])
         case ModuleNotFoundError(name=name):
-            fix = "install it, name its folder in libraries, or give it a stand-in in prepare"
+            fix = (
+                "install it, add its folder to the setting `libraries`, or replace it with a stub "
+                "in prepare()"
+            )
             return f"the program needs the module {name}; {fix}"
         case AttributeError(name=name) if name not in ("send_fds", "recv_fds"):
             return _limit(error)
@@ -127,9 +130,15 @@ def _describe_missing(error: BaseException) -> str:
                 if repr(name) in str(error):
                     return f"a peer has no {name}, which is a limit of Ringscope"
         case KeyError() if functions[-1:] == ["_Environ.__getitem__"]:
-            return f"the program needs the variable {error.args[0]}; set it in environment"
+            return (
+                f"the program needs the environment variable {error.args[0]}; add it to the "
+                "setting `environment`"
+            )
         case FileNotFoundError(filename=str(name)) if os.path.basename(name).startswith("."):
-            return f"the program needs {name}, and hidden files are not copied; write it in prepare"
+            return (
+                f"the program needs {name}, but hidden files are not copied; create the file in "
+                "prepare()"
+            )
         case OSError():
             return next(filter(None, (vars(cause).get("_excuse_") for cause in _causes(error))), "")
     return ""
@@ -185,7 +194,10 @@ def check_unread() -> float:
             return due
         if lack:
             note_limit(lack, where)
-        sentence = f"A task has ended with {text}, and in {LONG} s nobody has asked for its result."
+        sentence = (
+            f"A task ended with {text}, and the program did not read the task's result within "
+            f"{LONG} s."
+        )
         observe("dead-thread", sentence, where)
         del _UNREAD[number]
     return inf

@@ -82,7 +82,7 @@ class Guard:
         if name in REFUSED_LIBRARIES and not any(map(os.path.exists, user_paths)):
             raise RefusedLibraryError(
                 f"{name} would bypass the virtual network and reach the real one, so Ringscope "
-                "cannot play a program that needs it",
+                "cannot run a program that needs it",
                 name=name,
             )
 
@@ -107,11 +107,13 @@ class Guard:
         for named in (arguments[at] for at in _CHANGING[event] if writes or self.left_out):
             path = os.devnull if isinstance(named, int) else os.path.abspath(os.fsdecode(named))
             if not writes and path in self.left_out and not os.path.exists(path):
-                unsupported(f"read {named}", "that file is too large to be copied, so shorten it")
+                unsupported(
+                    f"read {named}", "that file is too large to be copied, so make it smaller"
+                )
             is_inside = any(f"{path}/".startswith(f"{folder}/") for folder in self.folders)
             has_no_effect = path == os.devnull or (event == "os.mkdir" and os.path.isdir(path))
             if writes and not (is_inside or has_no_effect):
-                unsupported(f"change {named} outside its folder", "give it a relative path")
+                unsupported(f"change {named} outside its folder", "use a relative path")
 
 
 GUARD = Guard()

@@ -32,7 +32,7 @@ _WRAPPERS = (
     "subprocess", "os", "socket", "ssl", "multiprocessing", "asyncio", "concurrent", "logging",
     "pathlib", "shutil", __package__,
 )  # fmt: skip
-_DEFAULT_FIX = "replace that call in prepare"
+_DEFAULT_FIX = "replace that call in the method prepare() of your Program class"
 
 real_exit, _read, _write = os._exit, os.read, os.write
 _noted: set[tuple[str, str]] = set()
@@ -142,7 +142,7 @@ def failure(number: int) -> OSError:
 def describe_limit(action: str, fix: str = _DEFAULT_FIX) -> str:
     """Return the message that a peer cannot do `action`, followed by the suggested `fix`."""
     return (
-        f"a peer cannot {action}, which is a limit of Ringscope and no fault of the program; {fix}"
+        f"a peer cannot {action}, which is a limit of Ringscope and not a bug in the program; {fix}"
     )
 
 

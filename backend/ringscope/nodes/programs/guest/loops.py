@@ -118,7 +118,12 @@ def _on_round(where: str) -> None:
         loop[1] = state
     elif state == loop[1]:
         _polling.add(where)
-        observe("polling", "This loop polls without ever waiting, and so burns a core.", where)
+        observe(
+            "polling",
+            "This loop keeps checking a condition without waiting, so it keeps a processor core "
+            "busy.",
+            where,
+        )
         loop[0] = 1
         SCHEDULER.doze()
     elif rounds > _MAX_ITERATIONS_PER_TICK:

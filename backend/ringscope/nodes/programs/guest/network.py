@@ -200,15 +200,20 @@ class Network:
         if peer := self._peers.get(name.partition(".")[0].lower()):
             return self.ips[peer]
         if ":" not in name or name.count(":") == 1:  # With more colons, a library is trying IPv6.
-            observe("unknown-host", f"No peer is called {name!r}; name the peers in hosts.")
+            observe(
+                "unknown-host",
+                f"No peer is called {name!r}; list the peers' host names in the setting `hosts`.",
+            )
         error = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
         if re.fullmatch(r"[\da-f]*(:[\da-f]*){2,}", name):
-            limit = describe_limit("use IPv6", "give it addresses of IPv4")
+            limit = describe_limit("use IPv6", "use IPv4 addresses")
             raise mark_exempt_since_rules_10(error, limit)
         if (
             re.fullmatch(r"[\w.-]+", name) and not is_number
         ):  # Any other name would also fail on a real network.
-            raise mark_exempt(error, f"the program needs the host {name}; name it in hosts")
+            raise mark_exempt(
+                error, f"the program needs the host {name}; add it to the setting `hosts`"
+            )
         raise error
 
     def peer_at(self, ip: str) -> int:
@@ -221,7 +226,10 @@ class Network:
         if 224 <= int(ip.partition(".")[0]) < 240:
             unsupported_with_note("use multicast")
         if not (peer := self.peer_at(ip)):
-            observe("unknown-host", f"No peer has the address {ip}; name the peers in ips.")
+            observe(
+                "unknown-host",
+                f"No peer has the address {ip}; list the peers' addresses in the setting `ips`.",
+            )
         if not (peer and self.owners) or (type, port) in self.bound:
             return peer
         if port in self.owners:
@@ -242,7 +250,7 @@ class Network:
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:
             return False
         if is_local := self.peer_at(ip) == self.me:
-            observe("localhost", f"Port {port} is bound to {end.host}, and not open at {ip}.")
+            observe("localhost", f"Port {port} is bound to {end.host}, so it is not open at {ip}.")
         return is_local
 
     def free_port(self, type: int) -> int:
@@ -276,12 +284,22 @@ class Network:
             return None
         if not end and type == UDP:
             if (where := self.closed_at.get(port)) is not None:
-                observe("closed", "An answer has come for this socket, which is closed.", where)
+                observe(
+                    "closed",
+                    "An answer arrived for this socket, but the socket is already closed.",
+                    where,
+                )
             elif peer == self.me and self.is_up:
-                sentence = f"This datagram stays on this host, where port {port} is not open."
-                observe("nobody", f"{sentence} If the peers share one host, declare their ports.")
+                sentence = (
+                    f"This datagram was sent to the peer's own host, where port {port} is not open."
+                )
+                observe(
+                    "nobody",
+                    f"{sentence} If the peers share one host, list their ports in the setting "
+                    "`ports`.",
+                )
             elif self.is_up:
-                observe("nobody", f"A datagram has come for port {port}, which is not open.", "")
+                observe("nobody", f"A datagram arrived for port {port}, which is not open.", "")
         return end
 
     def transmit(self, peer: int, packet: Packet, ip: str, where: str) -> None:
@@ -308,7 +326,8 @@ class Network:
             if header == BROADCAST and end.host != ANY:
                 observe(
                     "localhost",
-                    f"Port {port} is bound to one address, so it gets no broadcast.",
+                    f"Port {port} is bound to a specific address, so it does not receive "
+                    "broadcasts.",
                     "",
                 )
             elif not end.is_full():
@@ -340,7 +359,10 @@ class Network:
         since, peer, where = self._unanswered
         if SCHEDULER.until <= since + LONG:
             return since + LONG
-        sentence = f"Its first packet went to peer {peer}, and in {LONG} s no peer has sent it one."
+        sentence = (
+            f"This peer sent its first packet to peer {peer}, but received no packet from any "
+            f"peer within {LONG} s."
+        )
         observe("unanswered", sentence, where)
         self.note_packet()
         return inf

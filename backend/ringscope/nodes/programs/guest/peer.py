@@ -174,7 +174,7 @@ class Peer:
         if not (words and os.path.isfile(words[0]) and COMPILER.name_of(words[0])):
             sentence = f"the command {command!r} does not start a file in the program's folder"
             give_up(
-                f"{sentence}; set command to the text that you type after `python`",
+                f"{sentence}; set `command` to the text that you type after `python`",
                 self._setup["file"],
             )
         sys.argv = words
@@ -332,8 +332,12 @@ class Peer:
         except Exception as error:  # `view` often fails while the program starts or leaves.
             self._report("no view", f"{place_of(error) or self._setup['file']}: {describe(error)}")
             if self._has_view and not self._is_leaving:
-                sentence = f"The method view of your class has raised {describe(error)}."
-                observe("view", f"{sentence} The page shows its last result.", place_of(error))
+                sentence = f"The method view() of your class raised {describe(error)}."
+                observe(
+                    "view",
+                    f"{sentence} The page shows the last result that view() returned.",
+                    place_of(error),
+                )
             lists = lists or self._seen.get("lists", {})  # type: ignore[assignment]
         # The commands for joining and leaving may empty a member list.
         if self._has_joined and not self._is_leaving:

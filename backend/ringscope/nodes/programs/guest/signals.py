@@ -37,7 +37,7 @@ def _set_handler(number: int, handler: Any) -> Any:
 
 def send(*_: object) -> None:
     """Reject the call as unsupported. This replaces functions such as `signal.raise_signal`."""
-    unsupported_with_note("get signals")
+    unsupported_with_note("receive signals")
 
 
 def install() -> None:

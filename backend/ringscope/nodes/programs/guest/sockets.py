@@ -76,7 +76,10 @@ class _StormWatch:
         self._count += 1
         self._different.add((peer, data))
         if self._count > min(_STORM_DATAGRAMS, len(self._different) + _STORM_REPEATS):
-            said = f"a storm: more than {self._count // 1000 * 1000:,} datagrams in one second"
+            said = (
+                f"a message storm: the peer sent more than {self._count // 1000 * 1000:,} "
+                "datagrams in one second"
+            )
             RECORDS.append(("error", place(), getattr(getcurrent(), "title", ""), said, False))
             os._exit(1)
 
@@ -167,10 +170,14 @@ class Socket:
     def bind(self, address: Any) -> None:
         ip, port = _address(address)
         if NETWORK.peer_at(ip) != NETWORK.me:
-            observe("unknown-host", f"{ip} is not this peer's address; name the peers in ips.")
+            observe(
+                "unknown-host",
+                f"{ip} is not this peer's address; list the peers' addresses in the setting `ips`.",
+            )
             sentence = f"peer {NETWORK.me} binds to {ip}, which is not its address"
             raise mark_exempt(
-                failure(errno.EADDRNOTAVAIL), f"{sentence}; check ips, hosts and command"
+                failure(errno.EADDRNOTAVAIL),
+                f"{sentence}; check the settings `ips`, `hosts` and `command`",
             )
         if self._open.port:
             raise failure(errno.EINVAL)
@@ -315,7 +322,7 @@ class Socket:
             if callable(handler):
                 handler(_signal.SIGPIPE, sys._getframe())
             elif handler != _signal.SIG_IGN:  # Linux would kill the process.
-                refuse("get the signal SIGPIPE")
+                refuse("receive the signal SIGPIPE")
             raise failure(errno.EPIPE)
         room = end.room()
         if self.timeout is not None and "SO_SNDBUF" in end.options and NETWORK.is_faithful:
@@ -352,7 +359,7 @@ class Socket:
         peeks, data, sender = flags & _socket.MSG_PEEK, b"", None
         if end.type == TCP:
             if len(end.buffer) < min(size, end.option("SO_RCVLOWAT")) and not end.at_end:
-                refuse("wait for the bytes of the socket option SO_RCVLOWAT")
+                refuse("wait for the minimum number of bytes set by the socket option SO_RCVLOWAT")
             data = bytes(end.buffer[:size])
             del end.buffer[: 0 if peeks else size]
         elif end.queue:
@@ -360,7 +367,11 @@ class Socket:
             if len(data) > size and flags & _socket.MSG_TRUNC and NETWORK.is_faithful:
                 refuse("use the flag MSG_TRUNC")
             if len(data) > size and not peeks:
-                observe("cut", f"A datagram of {len(data):,} bytes was cut to {size:,}.")
+                observe(
+                    "cut",
+                    f"A datagram of {len(data):,} bytes was cut to {size:,} bytes, the size of "
+                    "the receive buffer.",
+                )
         if data:
             note_progress()
         return data[:size], sender
@@ -503,8 +514,8 @@ def getaddrinfo(
     unknown = _socket.gaierror(_socket.EAI_NONAME, "Name or service not known")
     if family not in (_socket.AF_UNSPEC, _socket.AF_INET):
         error = _socket.gaierror(_socket.EAI_FAMILY, "ai_family not supported")
-        raise mark_exempt(error, describe_limit("use IPv6", "give it addresses of IPv4"))
-    other_protocols = "look up addresses for other protocols than UDP and TCP"
+        raise mark_exempt(error, describe_limit("use IPv6", "use IPv4 addresses"))
+    other_protocols = "look up addresses for protocols other than UDP and TCP"
     if type not in (0, *_PROTOCOLS):
         refuse(other_protocols)
     if proto not in (0, *_PROTOCOLS.values()):  # The address is the same for all protocols.
@@ -534,7 +545,8 @@ def gethostbyaddr(name: str) -> tuple[str, list[str], list[str]]:
         return rules9.find_host(name)
     if not (peer := NETWORK.peer_at(ip := NETWORK.resolve(name))):
         raise mark_exempt(
-            _socket.herror(1, "Unknown host"), f"no peer has the address {ip}; check ips"
+            _socket.herror(1, "Unknown host"),
+            f"no peer has the address {ip}; check the setting `ips`",
         )
     return "localhost" if ip == LOOPBACK else NETWORK.hosts[peer], [], [ip]
 

@@ -94,7 +94,9 @@ def _guard_times_of_files() -> None:
             frame: Any = sys._getframe(1)
             frame = frame.f_back if frame.f_globals.get("__name__") == "genericpath" else frame
             if "_is_own_" in frame.f_globals:
-                note_limit(describe_limit("get the virtual time of a file that it has written"))
+                note_limit(
+                    describe_limit("get simulated timestamps for a file that it has written")
+                )
         return value
 
     for name in ("st_atime", "st_mtime", "st_ctime"):
@@ -247,7 +249,7 @@ def _install_threads() -> None:
 
 def _install_network() -> None:
     def ask_real_system(real: Callable[..., object], *arguments: object) -> object:
-        tolerate("look at its interfaces")
+        tolerate("list its network interfaces")
         return real(*arguments)
 
     _set(
@@ -264,7 +266,7 @@ def _install_network() -> None:
         getnameinfo=sockets.getnameinfo,
         close=lambda fd: sockets.Socket(fileno=fd).close(),
         has_ipv6=False,
-        sethostname=lambda _: _deny("change its name"),
+        sethostname=lambda _: _deny("change its host name"),
         **{
             name: partial(ask_real_system, getattr(_socket, name))
             for name in ("if_nameindex", "if_nametoindex", "if_indextoname")
@@ -330,7 +332,7 @@ def _report_failed_request(*_: object) -> None:
     """Report an exception from a `socketserver` request handler, which would only be printed."""
     if error := sys.exception():
         give_up_if_unsupported(error)
-        observe("dead-thread", f"A request has ended with {describe(error)}.", place_of(error))
+        observe("dead-thread", f"A request handler ended with {describe(error)}.", place_of(error))
 
 
 def _share_semaphores(module: Any) -> None:
@@ -379,7 +381,7 @@ _AFTER_IMPORT: dict[str, Callable[[Any], object]] = {
     "socketserver": lambda module: _set(module.BaseServer, handle_error=_report_failed_request),
     "ssl": lambda module: _set(
         module.SSLContext,
-        wrap_socket=lambda *_, **__: unsupported_with_note("use TLS", "switch it off"),
+        wrap_socket=lambda *_, **__: unsupported_with_note("use TLS", "switch TLS off"),
     ),
 }
 

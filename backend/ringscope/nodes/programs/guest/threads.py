@@ -107,7 +107,9 @@ class Scheduler:
             if task is self.hub or (ready and self.now < self.until):
                 return False
         elif task is self.hub:
-            raise RuntimeError("it must not wait, as for a lock; read the variables directly")
+            raise RuntimeError(
+                "this method must not wait, for example for a lock; read the variables directly"
+            )
         else:
             task.loops.clear()
             self.news += 1
@@ -197,11 +199,14 @@ class Lock:
     def _report_long_wait(self) -> bool:
         holder, took = self._holder, f" at {self._taken_at}" if self._taken_at else ""
         if holder is getcurrent():
-            who = f"it has taken itself{took}"
+            who = f"it already acquired itself{took}"
         else:
             waits_at = holder.gr_frame and place(holder.gr_frame)
-            state = "has ended" if holder.dead else f"waits at {waits_at or 'another place'}"
-            who = f"the thread {getattr(holder, 'title', 'main')} took{took}; that thread {state}"
+            state = "has ended" if holder.dead else f"is waiting at {waits_at or 'another place'}"
+            who = (
+                f"the thread {getattr(holder, 'title', 'main')} acquired{took}; the thread that "
+                f"holds the lock {state}"
+            )
         title = getattr(getcurrent(), "title", "")
         observe("lock", f"The thread {title} has waited {LONG} s for a lock that {who}.")
         return False
