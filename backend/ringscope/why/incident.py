@@ -61,7 +61,7 @@ class WhyIncident(msgspec.Struct, frozen=True, tag=True):
         steps = in_order(
             incident_steps(begun), ends, (new_step(effect, "effect") for effect in effects)
         )
-        question = f"Why did that happen at tick {self.tick}?"
+        question = f"What caused the change at tick {self.tick}?"
         return new_explanation(rerun, question, answer, steps, tick=self.tick, without=actions)
 
 

@@ -66,7 +66,7 @@ UNEXPLAINED = Defect("unexplained", "Tests without an explanation")
 
 # --- The first steps from a template --------------------------------------------------------------
 
-FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this one is alive", link="sent")
+FIRST_MESSAGE = Defect("first-message", "Tell the other peers that this peer is alive", link="sent")
 FIRST_ANSWER = Defect("first-answer", "Answer the peers that ask to join", link="joined")
 FIRST_RING = Defect("first-ring", "Build the ring", link="sent")
 FIRST_REQUEST = Defect(
@@ -145,9 +145,13 @@ NOT_ERASED = Defect(
     "not-erased", "A removal is logged, but the entry is not erased", link="removed"
 )
 WRONG_ERASED = Defect("wrong-erased", "The wrong entry is erased", link="removed")
-JOIN_UNLOGGED = Defect("join-unlogged", "Members are added but not logged", link="logged")
+JOIN_UNLOGGED = Defect(
+    "join-unlogged", "Members are added, but the joins are not logged", link="logged"
+)
 WRONG_JOINED = Defect("wrong-joined", "Joins are logged with the wrong address", link="logged")
-REMOVAL_UNLOGGED = Defect("removal-unlogged", "Members are erased but not logged", link="logged")
+REMOVAL_UNLOGGED = Defect(
+    "removal-unlogged", "Members are erased, but the removals are not logged", link="logged"
+)
 LOGGED_TWICE = Defect("logged-twice", "One removal is logged twice", link="logged")
 
 # --- Steps of an operation that only a live run shows ---------------------------------------------
@@ -265,7 +269,7 @@ class Need(NamedTuple):
 
 
 A_PROGRAM = Need("a program", NOT_BUILT)
-AN_MP1 = Need("an MP1 for the store", NO_MP1)
+AN_MP1 = Need("an MP1 solution for the store", NO_MP1)
 A_LOG = Need("a log", NO_LOG, "unseen-stop")
 A_READABLE_LOG = Need("a log that can be graded")
 NO_CRASH = Need("a run without a crash", CRASHES, "crash")

@@ -128,7 +128,7 @@ def _with_location(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
     if cause.line and not place:
         place, origin = live.origin(cause.line)
     elif cause.link in ("sent", "answered") and (caller := live.caller(place)):
-        origin = f"That line is reached from {caller}."
+        origin = f"That line of code is called from {caller}."
     if cause.task and not place:
         place = live.function(cause.task).place
     if len(reasons) == 1 and not is_proven:

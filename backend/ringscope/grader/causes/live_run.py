@@ -135,11 +135,11 @@ class Turn:
 
     @property
     def doing(self) -> str:
-        """The start of a sentence about this turn, such as "At tick 7 peer 2 takes its turn"."""
+        """The start of a sentence about this turn, such as "At tick 7 peer 2 runs its code"."""
         if message := self.handled:
             sender = "itself" if message.source == self.peer else f"peer {message.source}"
             return f"At tick {self.tick} peer {self.peer} handles {message.name} from {sender}"
-        return f"At tick {self.tick} peer {self.peer} takes its turn"
+        return f"At tick {self.tick} peer {self.peer} runs its code"
 
 
 class Refused(NamedTuple):

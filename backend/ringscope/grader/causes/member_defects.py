@@ -111,8 +111,8 @@ def swapped_addresses(lost: LostCheck) -> Iterator[LossCause]:
     if nearly_all(swapped, removals):
         yield LossCause(
             defects.WRONG_REMOVED,
-            "The removal lines start with the addresses of failed peers, as if those peers had "
-            f"logged them{at_lines(swapped)}.",
+            "The removal lines start with the addresses of failed peers, as if the failed peers "
+            f"had logged these lines{at_lines(swapped)}.",
             OfCpp(
                 "the arguments of logNodeRemove are swapped; the peer's own address must come first"
             ),
@@ -206,8 +206,8 @@ def short_timeout(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.LIVE_REMOVED,
             f"Peer {false[0].peer} removed the live peer {false[0].member} at tick "
-            f"{false[0].tick}{at_lines(false)}. So early in the run, that peer cannot have been "
-            f"silent for TREMOVE ({TREMOVE}) ticks.",
+            f"{false[0].tick}{at_lines(false)}. The run had only just started, so peer "
+            f"{false[0].member} cannot have been silent for TREMOVE ({TREMOVE}) ticks.",
             reasons,
             false,
         )

@@ -160,7 +160,8 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
     all_peers = set(group.members)
     examples = list(incomplete)[:4]
     pairs = join_words(
-        f"peer {p} did not log {peer_set(all_peers - incomplete[p], 4)}" for p in examples
+        f"peer {p} did not log the join of {peer_set(all_peers - incomplete[p], 4)}"
+        for p in examples
     )
     text = f"Some joins were never logged: {pairs}"
     text += (
@@ -174,7 +175,7 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
         text += " Some of the missing members are removed later, so they were in the member list."
         reasons = [_UNLOGGED_JOIN]
     elif absent == {INTRODUCER} and len(incomplete) == group.peers - 1:
-        text += " That peer is the introducer."
+        text += f" Peer {INTRODUCER} is the introducer."
         reasons = [
             "the introducer does not include itself in the member lists that it sends",
             _UNLOGGED_JOIN,
@@ -300,8 +301,8 @@ def late_removals(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.REMOVED_LATE,
             f"Peer {slowest.peer} did not remove peer {slowest.member} until {delay} ticks after "
-            f"that peer failed{at_lines([slowest])} ({pluralize(len(late), 'late removal')} in "
-            "total).",
+            f"peer {slowest.member} failed{at_lines([slowest])} "
+            f"({pluralize(len(late), 'late removal')} in total).",
             [
                 "the timeout is too long",
                 "updates about the failure spread too slowly",
@@ -407,7 +408,7 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
         text += f" and still logged a line at tick {max(logged)}"
     pattern, reasons = _describe_pattern(lost, pairs)
     if _is_listed_twice(lost, first):
-        pattern += f" Peer {first.peer} had logged the join of this member twice."
+        pattern += f" Peer {first.peer} had logged the join of peer {first.member} twice."
         reasons = ["the member is in the list twice, and the extra entry times out", *reasons]
     victims = sorted({r.member for r in false})
     yield LossCause(defects.LIVE_REMOVED, f"{text}.{pattern}", reasons, false, victims)
@@ -437,7 +438,7 @@ def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str
     ):
         reasons = wording.OTHER_ADDRESS, *_WHY_REMOVED
         return (
-            " Each peer that removes a live member also does not remove one of the failed peers.",
+            " Every peer that removes a live member also misses the removal of a failed peer.",
             reasons,
         )
     many = len(pairs) >= max(2, (group.peers - 1) // 2)
@@ -535,7 +536,9 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
     about = {member: sum(1 for _, m in removed if m == member) for member in failed}
     short = {member: seen for member, seen in about.items() if seen < len(survivors)}
     if lost.is_official and log.test == "multifailure" and short and removed:
-        counts = join_words((f"peer {m} was removed by {n}" for m, n in short.items()), 6)
+        counts = join_words(
+            (f"peer {m} was removed by {pluralize(n, 'peer')}" for m, n in short.items()), 6
+        )
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
             defects.REMARK,
@@ -591,9 +594,10 @@ def _missing_removal_cause(lost: LostCheck, failure: FailedRecord, missing: list
         f"{failure.tick}{at_lines([failure])}. "
     )
     text += (
-        f"{pluralize(len(done), 'other peer')} removed it{ticks_of([r.line for r in done])}"
+        f"{pluralize(len(done), 'other peer')} removed peer "
+        f"{failure.peer}{ticks_of([r.line for r in done])}"
         if done
-        else "No other peer removed it either"
+        else f"No other peer removed peer {failure.peer} either"
     )
     unknown = [peer for peer in missing if failure.peer not in joins.get(peer, {})]
     likely = ["the search for timed-out entries skips an entry, or erases the wrong entry"]

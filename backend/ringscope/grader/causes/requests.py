@@ -397,8 +397,9 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
         other = _why_missing(lost, request)[1] if request.refused else _WHY_SILENT
         yield LossCause(
             defects.KEY_MISSING if request.refused else defects.TOO_FEW_ANSWER,
-            f"Too few replicas had the key of {name}. At tick {first.tick} peer {first.peer} had "
-            f"removed peer {first.member}, which had not failed{at_lines(false)}.",
+            f"Too few replicas {'had the key for' if request.refused else 'answered'} {name}. At "
+            f"tick {first.tick} peer {first.peer} had removed peer {first.member}, which had not "
+            f"failed{at_lines(false)}.",
             [
                 "the membership protocol removes live peers, which gives peers different rings",
                 *other,
@@ -437,7 +438,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     elif failures and answering <= log.requests.creators(repaired.key):
         finding = (
             f"had removed the failed {peer_set(crash.peer for crash in failures)}, but no new "
-            "replica answered instead"
+            "replica answered the request"
         )
         reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
         if not any(other.refused for other in log.requests.of(request.operation.kind)):
@@ -483,8 +484,8 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
             (
                 [
                     (
-                        "the replicas and the coordinator do not log a failure for an unknown key, "
-                        "but all of them must"
+                        "the replicas and the coordinator do not log a failure for an unknown "
+                        "key; each of them must log one"
                     )
                 ]
                 if request.key == INVALID_KEY
@@ -760,10 +761,10 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     log = lost.log
     creators = log.requests.creators(request.key)
     if request.operation.kind == "create":
-        return "", [f"{lost.names.keep} reports a failure", "the create arrives twice"]
+        return "", [f"{lost.names.keep} reports a failure", "the create request arrives twice"]
     if not creators:
         return " No peer had stored the key.", [
-            "the create of this key failed; fix the create operation first"
+            "creating this key failed; fix the create operation first"
         ]
     if (former_holders := creators & request.refused) and len(creators) > 1:
         return (
@@ -911,7 +912,7 @@ def other_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iterat
             defects.DIFFERENT_RINGS,
             f"{capitalize(peer_set(others))} answered {name}, but {peer_set(creators)} had stored "
             "the key.",
-            [wording.RINGS_DIFFER, "the ring has changed since the create"],
+            [wording.RINGS_DIFFER, "the ring has changed since the key was created"],
             request.replies,
             sorted(others),
         )
@@ -984,9 +985,9 @@ def missing_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         yield request_cause(
             request,
             defects.TOO_FEW_ANSWER,
-            f"{capitalize(peer_set(silent))} stored the key for {name} and "
-            f"{verb(len(silent), 'is', 'are')} alive, but never logged an answer. Success was "
-            f"logged by {peer_set(request.accepted)}.",
+            f"{capitalize(peer_set(silent))} never logged an answer to {name}, although "
+            f"{verb(len(silent), 'this peer is', 'these peers are')} alive and had stored the "
+            f"key. Success was logged by {peer_set(request.accepted)}.",
             _WHY_SILENT,
             (),
             sorted(silent),

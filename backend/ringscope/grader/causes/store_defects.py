@@ -141,7 +141,7 @@ def other_kind(lost: LostCheck) -> Iterator[LossCause]:
         outcome = "Success" if wrong[0].ok else "Fail"
         yield LossCause(
             defects.WRONG_KIND,
-            f"The {log.test} is logged as {quote_line(wrong[0].line)}{at_lines(wrong)}.",
+            f"The {log.test} operation is logged as {quote_line(wrong[0].line)}{at_lines(wrong)}.",
             [
                 OfCpp(
                     f"log{wrong[0].kind.title()}{outcome} is called instead of "
@@ -261,8 +261,8 @@ def logged_copies(log: CourseLog, finding: str, lines: Sequence[ResultRecord]) -
     """
     reasons = [
         (
-            "stabilisation sends ordinary requests, and they are logged like client requests; they "
-            "must not be logged that way"
+            "stabilisation sends ordinary requests, and the replicas log them like client "
+            "requests; requests from stabilisation must not be logged that way"
         )
     ]
     removals = [
@@ -382,12 +382,14 @@ def silent_replicas(lost: LostCheck) -> Iterator[LossCause]:
                 ),
                 "the coordinator logs success without asking the replicas",
             ]
-        yield request_cause(requests[0], defect, f"No replica ever logged any {test}.", reasons)
+        yield request_cause(
+            requests[0], defect, f"No replica ever logged any {test} operation.", reasons
+        )
     elif succeeded and any(request in valid for request, _ in lost.requests):
         yield request_cause(
             succeeded[0],
             defect,
-            f"Replicas log only the {test}s that fail.",
+            f"Replicas log only the {test} operations that fail.",
             OfCpp(
                 f"the replicas do not call log{name}Success; every replica must call it, not only "
                 "the coordinator"
@@ -470,7 +472,8 @@ def asks_replica_twice(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.REPLICA_TWICE,
             f"{pluralize(len(doubled), 'key')} {verb(len(doubled))} only {log.copies - 1} "
-            f"different replicas: the create of {create.key} was logged {log.copies} times by "
+            f"different replicas. The create operation for {create.key} was logged {log.copies} "
+            "times, but only by "
             f"{peer_set(create.accepted | create.refused)}{at_lines(create.replies)}.",
             [
                 f"{lost.names.replicas} returns one replica twice",
@@ -564,13 +567,14 @@ def asks_other_peers(lost: LostCheck) -> Iterator[LossCause]:
         yield request_cause(
             first,
             defects.DIFFERENT_RINGS,
-            f"Key {first.key} was stored at {peer_set(creators(first.key))}, but its {log.test} "
-            f"went to {peer_set(first.accepted | first.refused)}{at_lines(first.replies)}.",
+            f"Key {first.key} was stored at {peer_set(creators(first.key))}, but the {log.test} "
+            "request for this key went to "
+            f"{peer_set(first.accepted | first.refused)}{at_lines(first.replies)}.",
             ring_defects(log)
             or [
                 f"{lost.names.client(log.test)} and {lost.names.client('create')} choose the "
                 "replicas differently",
-                "the ring has changed since the create",
+                "the ring has changed since the key was created",
             ],
             [reply for reply in first.replies if not reply.ok],
         )
@@ -621,8 +625,9 @@ def stores_nothing(lost: LostCheck) -> Iterator[LossCause]:
         yield request_cause(
             first,
             defects.KEY_MISSING,
-            f"The same peers that logged the create of {first.key} log a failure for the "
-            f"{log.test} of that key{at_lines(first.replies)}.",
+            f"The replicas logged that they had created key {first.key}. Later, the same replicas "
+            f"logged a failure when they were asked to {log.test} this "
+            f"key{at_lines(first.replies)}.",
             [
                 f"{lost.names.keep} does not keep the key in the {lost.names.store}",
                 "stabilisation erases the key",

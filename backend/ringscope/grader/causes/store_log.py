@@ -46,7 +46,7 @@ def never_created(lost: LostCheck) -> Iterator[LossCause]:
             f"No replica ever logged that it stored {'key' if len(keys) == 1 else 'keys'} "
             f"{join_words(keys, 4)}. Fix the create operation first.",
             [
-                "the create does not reach the replicas",
+                "the create request does not reach the replicas",
                 "the replicas do not store the key, or do not log that they stored it",
             ],
             [
@@ -167,11 +167,11 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
         first = redundant[0]
         yield LossCause(
             defects.NEEDLESS_COPIES,
-            f"{len(redundant)} of the {len(copies)} copies that were logged after the failures "
-            "were not needed, because the peer already had the key or enough other peers had it. "
-            f"Peer {first.peer} logged the first of them at tick {first.tick}{at_lines([first])}. "
-            "Only one peer that has the key should send copies, and it should send only the "
-            "missing copies.",
+            f"After the failures, {len(copies)} copies were logged. {len(redundant)} of these "
+            "copies were not needed, because the receiver already had the key or enough other "
+            f"peers had it. Peer {first.peer} logged the first unnecessary copy at tick "
+            f"{first.tick}{at_lines([first])}. Only one peer that has the key should send copies, "
+            "and it should send only the missing copies.",
             (),
             redundant,
         )
@@ -215,8 +215,8 @@ def misaddressed_creates(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.WRONG_ADDRESS,
             f"The log does not show which peers stored {join_words((o.key for o in wrong), 4)}. "
-            "All 'server' lines for the create have the address of the coordinator, peer "
-            f"{first.coordinator}{at_lines(first.replies)}.",
+            "All 'server' lines for the create operation have the address of the coordinator, "
+            f"peer {first.coordinator}{at_lines(first.replies)}.",
             wording.ONE_ADDRESS,
             [reply for create in wrong for reply in create.replies],
         )
@@ -246,8 +246,8 @@ def results_without_request(lost: LostCheck) -> Iterator[LossCause]:
         return
     first = unmatched[0]
     finding = (
-        f"{pluralize(len(unmatched), 'line')} about {log.test}s "
-        f"{verb(len(unmatched), 'does', 'do')} not belong to any {log.test} that a client "
+        f"{pluralize(len(unmatched), 'line')} about {log.test} operations "
+        f"{verb(len(unmatched), 'does', 'do')} not belong to any operation that a client "
         f"requested. The first is {quote_line(first.line)}{at_lines(unmatched)}."
     )
     if not first.key:

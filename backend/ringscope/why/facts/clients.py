@@ -5,7 +5,7 @@ from typing import Literal, TypeAlias
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.events import LoggedEnd, Outcome
-from ringscope.phrasing import OUTCOME_WORDS, join_words, peer_list, peer_set, verb
+from ringscope.phrasing import OUTCOME_WORDS, capitalize, join_words, peer_list, peer_set, verb
 from ringscope.why.facts.fact import NAMED, Fact, name_copy
 
 KeyState: TypeAlias = Literal["absent", "exists", "differs"]
@@ -37,11 +37,11 @@ class ClientAsked(Fact, frozen=True):
         if not self.round:
             return f"A client asked {peer} to {self.operation} {self.key}."
         did = (
-            f"In the query round, that peer asked {replicas}, for "
+            f"In the query round, {peer} asked {replicas}, for "
             f"{verb(size, 'its copy', 'their copies')}"
         )
         if self.round == "write":
-            did = f"In the write round, that peer sent the new copy to {replicas}"
+            did = f"In the write round, {peer} sent the new copy to {replicas}"
         asked = f"A client asked {peer} to {self.operation} key {self.key}."
         return f"{asked} {did}. The quorum is {self.quorum}."
 
@@ -70,7 +70,7 @@ class ClientGot(Fact, frozen=True):
             return f"The client got {self.got}."
         if self.logged:
             what = (
-                "a fail where a success was expected"
+                "a failure where a success was expected"
                 if self.logged == "fail"
                 else "no clear result"
             )
@@ -125,7 +125,7 @@ class CoordinatorLost(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{self.who}, which the client had asked, stopped at tick {self.tick}."
+        return f"{self.who}, which had received the client's request, stopped at tick {self.tick}."
 
 
 class NeverWritten(Fact, frozen=True):
@@ -224,7 +224,11 @@ class CopiesNow(Fact, frozen=True):
         if not self.peers:
             return f"No running peer has {copy}."
         do = verb(len(self.lacking), "does", "do")
-        others = f", and {peer_set(self.lacking)} {do} not" if self.lacking else ""
+        others = (
+            f". {capitalize(peer_set(self.lacking))} {do} not have this copy"
+            if self.lacking
+            else ""
+        )
         return f"{self.who} {verb(len(self.peers))} {copy}{others}."
 
 
@@ -237,8 +241,8 @@ class NoCopySent(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"From tick {self.since} on, no peer sent {peer_set(self.peers)} a message about key "
-            f"{self.key}."
+            f"Since tick {self.since}, no peer has sent {peer_set(self.peers)} a message about "
+            f"key {self.key}."
         )
 
 

@@ -41,8 +41,8 @@ Oddity: TypeAlias = Literal["restart", "forgets", "copy", "stale", "lowers"]
 _ODDITIES: dict[Oddity, str] = {
     "restart": "the peer restarts",
     "forgets": "the peer restarts with less data than it had before",
-    "copy": "the peer acts on a repeated message",
-    "stale": "the peer acts on a message whose {field} is lower than its own",
+    "copy": "the peer reacts to a message that it has received before",
+    "stale": "the peer reacts to a message whose {field} is lower than the peer's own {field}",
     "lowers": "the peer decreases {place}",
 }
 
@@ -151,7 +151,7 @@ class Answering(msgspec.Struct, frozen=True):
         """Words for what the handler did, such as `answered operation 3 with 'a'`."""
         operation = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
         if self.outcome != "success":
-            logged = "a fail" if self.logged == "fail" else "no clear result"
+            logged = "a failure" if self.logged == "fail" else "no clear result"
             return (
                 f"{'refused' if self.outcome == 'failure' else f'logged {logged} for'} {operation}"
             )
@@ -244,11 +244,11 @@ class HandlerRan(Fact, frozen=True):
         did += [f"cancelled the timer for {join_words(self.cancelled)}"] if self.cancelled else []
         if did and not (sent or self.answers or self.error or self.is_complete):
             did.append("sent nothing")
-        ending = "lost a thread" if self.goes_on else "crashed"
+        ending = "one of its threads crashed" if self.goes_on else "crashed"
         did += [f"{ending} ({self.error})"] if self.error else []
         nothing = "changed nothing and sent nothing" if self.is_complete else "sent nothing"
         if self.trigger.is_restart and self.is_complete:
-            nothing = "has the values from before the crash, and sent nothing"
+            nothing = "it has the same values as before the crash, and sent nothing"
         text = f"{self.who} {trigger}: {join_words(did) or nothing}."
         return f"{text} {self.unusual.text}" if self.unusual else text
 

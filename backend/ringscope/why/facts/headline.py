@@ -222,8 +222,8 @@ class Headline(NamedTuple):
             case CheckOutgrown(how="removals") if self._are_stops:
                 them = verb(len(self._named), "it", "them")
                 return (
-                    f"the other peers correctly removed {them}, but the test allows only its own "
-                    "crashes"
+                    f"the other peers correctly removed {them}, but the test does not expect "
+                    "extra crashes"
                 )
             case CheckOutgrown():
                 return fact.clause
@@ -247,8 +247,7 @@ class Headline(NamedTuple):
             )
         since = "because" if fact.is_listed == fact.is_up else "although"
         state = "up" if fact.is_up else "down"
-        who = "it" if member == "it" else "that peer"
-        return f"{self._peer(fact.peers[0])} {lists}, {since} {who} is {state}"
+        return f"{self._peer(fact.peers[0])} {lists}, {since} {member} is {state}"
 
     def _detection(self, is_wrong: bool) -> str:
         """Describe the explanation's last suspicion or removal, as in `peer 1 removed peer 2`.
@@ -289,7 +288,7 @@ class Headline(NamedTuple):
                 return self._tally(fact)
             case ReplicasLogged():
                 agreed = pluralize(len(fact.agreed), "replica")
-                return f"{agreed} reported success for {asked}, which needed {fact.quorum}"
+                return f"{agreed} reported success for {asked}, and the quorum is {fact.quorum}"
             case WrongResult():
                 did = f"peer {fact.peers[0]} wrongly {fact.deed}"
                 if missed := self._find(WriteMissed):
@@ -301,15 +300,20 @@ class Headline(NamedTuple):
                     return f"{fact.key} was never written, and {asked} found nothing"
                 if fact.state == "absent":
                     return f"{asked} found nothing"
-                return f"{asked} found {'the key' if fact.state == 'exists' else 'another value'}"
+                return (
+                    f"{asked} found that the key "
+                    f"{'already existed' if fact.state == 'exists' else 'had another value'}"
+                )
             case CoordinatorLost():
-                return f"{asked} lost its coordinator and got no answer"
+                return f"the coordinator stopped, and {asked} got no answer"
             case NoTimeLeft():
                 return f"{asked} had no time left for its last round of messages"
             case OperationSlow():
                 return f"{asked} took {fact.took} ticks rather than {fact.usual}"
             case PeerAnswered():
-                did = {"success": "answered", "failure": "refused"}.get(fact.outcome, "gave up on")
+                did = {"success": "answered", "failure": "refused"}.get(
+                    fact.outcome, "stopped working on"
+                )
                 return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
             case NoResult():
                 end = f"{asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
@@ -340,7 +344,10 @@ class Headline(NamedTuple):
             return tally
         if fact.outcome == "success" and replies >= fact.quorum:
             return f"{tally}, so it succeeded"
-        return f"{tally}, but it counts as {'a success' if fact.outcome == 'success' else 'failed'}"
+        return (
+            f"{tally}, but the store reported "
+            f"{'a success' if fact.outcome == 'success' else 'a failure'}"
+        )
 
 
 def _did(changes: Sequence[PeersChanged]) -> str:

@@ -37,7 +37,7 @@ class FaultActive(Fact, frozen=True):
     @property
     def clause(self) -> str:
         """The fact as a clause that can be part of a longer sentence."""
-        return f"from tick {self.tick} on, {self.says} ({self.line})"
+        return f"starting at tick {self.tick}, {self.says} ({self.line})"
 
     @property
     def text(self) -> str:
@@ -165,7 +165,7 @@ class IncidentOrigin(Fact, frozen=True):
         if self.by == "code":
             return "An error in the peers' code caused this."
         if self.by == "settings":
-            return "The scenario's settings cause this. There is no AT line for it."
+            return "The scenario's settings cause this event. The scenario has no AT line for it."
         origins = {
             "you {}": [self.deeds.get(line, f"injected {line}") for line in self.injected],
             "the scenario has {}": self.written,

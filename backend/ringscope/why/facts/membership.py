@@ -64,15 +64,19 @@ class NoHeartbeat(Fact, frozen=True):
         observer, member = f"peer {self.observer}", f"peer {self.member}"
         newer, fates = f"newer heartbeat of {member}", self.fates.clause if self.fates else ""
         shun = (
-            f"peers that had a {newer} suspected {observer} or did not list it, so they did not "
-            "gossip to it"
+            f"peers with a {newer} suspected {observer} or did not have it in their member "
+            f"lists. So these peers sent no gossip to {observer}"
         )
         text = {
             "hindered": f"no {newer} reached {observer}: {fates}",
             "stopped": f"{member} did not increase its heartbeat",
-            "unlisted": f"{member} did not list {observer}, and so sent it no heartbeat",
+            "unlisted": (
+                f"{member} did not have {observer} in its member list, so it sent no heartbeat to "
+                f"{observer}"
+            ),
             "far": (
-                f"no {newer} reached the peers that could have passed it on to {observer}: {fates}"
+                f"some peers could have forwarded a {newer} to {observer}, but these peers did "
+                f"not get one: {fates}"
             ),
             "all-shun": f"all {shun}",
             "most-shun": f"most {shun}",
@@ -134,9 +138,9 @@ class MemberDetected(Fact, frozen=True):
             )
         how = _when_and_where(self.trigger, self.place)
         if self.by_goodbye:
-            how = ", when that peer's goodbye message arrived"
+            how = f", when the goodbye message of peer {self.member} arrived"
         elif self.limit is not None:
-            how = f": that peer's entry in members was more than {limit} ticks old"
+            how = f": the entry members[{self.member}] was more than {limit} ticks old"
         return f"{capitalize(did)} at tick {self.tick}{how}."
 
 
@@ -170,8 +174,8 @@ class DetectionJudged(Fact, frozen=True):
             again = "" if self.back is None else f" again since tick {self.back}"
             return f"{subject} was wrong{due}: peer {self.member} was up{again}."
         if self.is_cause:
-            return f"{subject} was right{due}."
-        return f"{subject} was still right: {self.down.clause}."
+            return f"{subject} was correct{due}."
+        return f"{subject} was correct anyway: {self.down.clause}."
 
 
 class LastNews(Fact, frozen=True):
@@ -265,7 +269,8 @@ class ListState(Fact, frozen=True):
             )
         if self.is_listed and not self.is_up:
             return (
-                f"{self.who} still lists {member}. It has listed that peer since tick {self.since}."
+                f"{self.who} still lists {member}. Peer {self.member} has been in this member "
+                f"list since tick {self.since}."
             )
         return f"{self.who} {did} {member}, at tick {self.since}, and has not {before} it since."
 

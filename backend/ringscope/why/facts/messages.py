@@ -21,8 +21,11 @@ ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
 #: A sentence names at most this many members. If there are more, it gives their number.
 _MEMBERS_NAMED = 12
 _CONTENTS = {
-    "settle": "a query for its copy of {key}, because operation {number} left a contested copy",
-    "query": "a query for its copy of {key}, because operation {number} needs to {kind} it",
+    "settle": (
+        "a query for its copy of {key}, because operation {number} left a contested copy (a copy "
+        "that does not count until it is repaired)"
+    ),
+    "query": "a query for its copy of {key}, because operation {number} needs to {kind} the key",
     "repair": "the newest copy of {key} ({copy}), to repair the replicas",
     "write": "the new copy of {key} ({copy}), in the write round of operation {number}",
     "reply": "its reply to operation {number} on {key}: {copy}",
@@ -32,7 +35,9 @@ _CONTENTS = {
     "transfer": "copies of {key}",
     "hand-over-request": "a request to hand over a range of the ring",
     "hand-over": "a range of the ring, with its copies of {key}",
-    "term": "its term, which is the tick in which the group last continued without a missing peer",
+    "term": (
+        "its term (the last tick in which the group decided to continue without a missing peer)"
+    ),
     "relay": "a hand-over message that travels through a third peer",
     "leave-transfer": "copies of {key}, before it leaves",
     "leave-reply": "its confirmation that it has taken over {key}",
@@ -40,7 +45,9 @@ _CONTENTS = {
 _REACTIONS: dict[Reaction, str] = {
     "nothing": "The message changed nothing when it arrived at tick {tick}.",
     "began-writing": "{who} had a quorum of replies, and began the write round.",
-    "handed-over": "{who} handed over the part of the ring on which both member lists agree.",
+    "handed-over": (
+        "{who} handed over the part of the ring for which the two peers' member lists agree."
+    ),
     "lists-differ": "{who} did not reply, because the two peers' member lists do not agree yet.",
     "still-waits": "{who} still waited for a hand-over of that range.",
     "waits-no-more": "{who} no longer waited for a hand-over of that range.",
@@ -169,13 +176,14 @@ class ListUpdated(Fact, frozen=True):
     def text(self) -> str:
         did = {
             "newer": "got newer heartbeats of",
-            "added": "added to its list",
+            "added": "added",
             "trusted": "no longer suspected",
             "removed": "removed",
         }[self.how]
         count = len(self.members)
         members = f"{count} members" if count > _MEMBERS_NAMED else peer_list(self.members)
-        return f"{self.who} {did} {members}."
+        where = " to its member list" if self.how == "added" else ""
+        return f"{self.who} {did} {members}{where}."
 
 
 class ReplyDecided(Fact, frozen=True):
@@ -186,7 +194,7 @@ class ReplyDecided(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"Operation {self.transaction} ended in {self.outcome}."
+        return f"Operation {self.transaction} ended with the outcome “{self.outcome}”."
 
 
 class MessagesMissed(Fact, frozen=True):

@@ -113,7 +113,10 @@ class ListOtherwise(Fact, frozen=True):
     @property
     def text(self) -> str:
         would = "would" if self.is_listed else "would not"
-        return f"{_without(self.lines, self.deeds)} it {would} list that peer."
+        return (
+            f"{_without(self.lines, self.deeds)} peer {self.peers[0]} {would} list peer "
+            f"{self.member}."
+        )
 
 
 class CheckOtherwise(Fact, frozen=True):
@@ -148,7 +151,7 @@ class MaybeLuck(Fact, frozen=True):
     @property
     def text(self) -> str:
         lines, more = " or without ".join(self.lines[:_FEW]), len(self.lines) - _FEW
-        others = f", or without any one of {more} more" if more > 0 else ""
+        others = f", or without any one of {more} other lines" if more > 0 else ""
         also = "also " if self.has_roots else ""
         return f"The result is {also}better without {lines}{others}, but that may be a coincidence."
 
@@ -205,8 +208,8 @@ class LongOver(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"But these faults had ended by tick {self.tick}. They only left the peers in a bad "
-            "state, and the peers had not recovered from it."
+            f"But these faults had ended by tick {self.tick}. They left the peers in a bad state, "
+            "and the peers had not yet recovered from that state."
         )
 
 

@@ -31,6 +31,6 @@ class SystemObserved(Fact, frozen=True):
     @property
     def text(self) -> str:
         return (
-            f"The simulated system of {peer_list(self.peers)} noticed this in tick {self.tick}: "
-            f"{self.sentence}"
+            f"The simulated operating system of {peer_list(self.peers)} reported this in tick "
+            f"{self.tick}: {self.sentence}"
         )

@@ -18,8 +18,8 @@ NextRound: TypeAlias = Literal[
 
 REJECTIONS: dict[Rejection, str] = {
     "newer-copy": "kept a newer copy",
-    "newer-query": "rejected the copy after receiving the query of a newer write",
-    "replica-gone": "rejected the copy, because a replica that had allowed the write was gone",
+    "newer-query": "rejected the copy, because a newer write had already sent its query",
+    "replica-gone": "rejected the copy, because a replica that had agreed to the write was gone",
 }
 
 
@@ -35,22 +35,22 @@ class RoundBegan(Fact, frozen=True):
     def text(self) -> str:
         peer, name = peer_list(self.peers), "query" if self.round == "query" else "write"
         again = f"so {peer} began the {name} round again"
-        unconfirmed = f"No quorum had confirmed the newest copy, {again}, to repair it."
+        unconfirmed = f"No quorum had confirmed the newest copy, {again}, to repair that copy."
         if self.round == "repair":
-            sent = f"so {peer} sent it to all replicas"
+            sent = f"so {peer} sent this copy to all replicas"
             unconfirmed = f"Write round: no quorum had confirmed the newest copy, {sent}."
         return {
             "replicas": f"The replicas had changed to {peer_list(self.replicas)}, {again}.",
             "allowed": (
-                f"Write round: the replicas' copies allowed the write, so {peer} sent the new "
-                "copy to all replicas."
+                f"Write round: the replicas' replies showed that the write was allowed, so {peer} "
+                "sent the new copy to all replicas."
             ),
             "unconfirmed": unconfirmed,
             "declined": f"A replica rejected the repair, {again}.",
             "newer-write": f"A replica knew of a newer write, {again}.",
             "too-few-promises": (
-                "The newest copy allowed the write, but too few replicas had promised the key to "
-                f"this write, {again}."
+                "The replies showed that the write was allowed. But too few replicas had "
+                f"reserved the key for this write, {again}."
             ),
         }[self.reason]
 
@@ -94,8 +94,8 @@ class ReplicasDown(Fact, frozen=True):
             f"{it} went down before {it} could reply"
             if self.went_later
             else (
-                f"{it} {was} down, but still on the member list. A peer is removed only after "
-                f"more than T_cleanup = {self.t_cleanup} ticks of silence"
+                f"{it} {was} down, but still in the member list. A peer is removed only after "
+                f"more than T_cleanup = {self.t_cleanup} ticks without a new heartbeat"
             )
         )
         return f"{self.who} got no reply from {peer_list(self.replicas)}: {why}."
@@ -144,30 +144,31 @@ class NoReplyReason(msgspec.Struct, frozen=True):
     asked: tuple[int, ...] = ()
 
 
-def describe_no_replies(reasons: Sequence[NoReplyReason]) -> str:
+def describe_no_replies(reasons: Sequence[NoReplyReason], was: str = "it was") -> str:
     """Combine the reasons why replicas did not reply into one clause, without duplicates."""
-    clauses = [*dict.fromkeys(filter(None, map(_no_reply_clause, reasons)))]
+    clauses = [*dict.fromkeys(filter(None, (_no_reply_clause(reason, was) for reason in reasons)))]
     # The last reason names the peers that were the slowest to hand over.
     if waits := [reason.named for reason in reasons if reason.why == "hand-over"]:
-        clauses.append(f"waiting for {peer_set(waits[-1])} to hand the key over")
+        clauses.append(f"{was} waiting for {peer_set(waits[-1])} to hand the key over")
     if writers := dict.fromkeys(reason.writer for reason in reasons if reason.writer):
         noun = verb(len(writers), "operation", "operations")
         clauses.append(f"{noun} {join_words(writers)} had a lease on the key")
     return join_words(clauses)
 
 
-def _no_reply_clause(reason: NoReplyReason) -> str:
+def _no_reply_clause(reason: NoReplyReason, was: str) -> str:
     return {
-        "leaving": "leaving the group",
-        "outside": "not in the group yet",
+        "leaving": f"{was} leaving the group",
+        "outside": f"{was} not in the group yet",
         "not-replica": (
-            f"according to the member list there, the key belongs to {peer_list(reason.named)}"
+            f"according to the replica's member list, the key belongs to {peer_list(reason.named)}"
         ),
-        "incomplete": "a copy of the key might still have been missing there",
+        "incomplete": "the replica might still have been missing a copy of the key",
         "outage": (
-            f"waiting for {peer_set(reason.named)}, which may have served clients in the meantime"
+            f"{was} waiting for {peer_set(reason.named)}, which may have served clients in the "
+            "meantime"
         ),
-        "group": "waiting for contact with the group that holds the keys",
+        "group": f"{was} waiting for contact with the group that holds the keys",
     }.get(reason.why, "")
 
 
@@ -180,7 +181,8 @@ class ReplicasSilent(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        at_first, why = " at first" if self.at_first else "", describe_no_replies(self.reasons)
+        at_first = " at first" if self.at_first else ""
+        why = describe_no_replies(self.reasons, verb(len(self.peers), "it was", "they were"))
         return f"{self.who} did not reply{at_first}{f': {why}' if why else ''}."
 
 
@@ -199,8 +201,8 @@ class RepliesUseless(Fact, frozen=True):
     def text(self) -> str:
         if self.why == "disagreement":
             return (
-                f"{self.who} replied, but that did not count, because the replicas disagreed on "
-                "the replica set."
+                f"{self.who} replied, but the replicas disagreed about which peers store the key. "
+                "So this did not count towards the quorum."
             )
         writer = f" (from operation {self.writer})" if self.writer else ""
         return f"{self.who} {REJECTIONS[self.why]}{writer}."
@@ -253,14 +255,14 @@ class RoundTally(Fact, frozen=True):
             return f"The operation is still running: {clause}."
         if self.outcome == "failure":  # Only a buggy store fails without a quorum.
             return (
-                f"The operation had no quorum by tick {self.tick}: {clause}. But it still counts "
-                "as failed."
+                f"The operation had no quorum by tick {self.tick}: {clause}. Even so, the store "
+                "reported that the operation had failed."
             )
         # Only a buggy store succeeds without a quorum.
         if self.outcome == "success" and len(self.replied) < self.quorum:
             return (
-                f"The operation had no quorum by tick {self.tick}: {clause}. But it still counts "
-                "as a success."
+                f"The operation had no quorum by tick {self.tick}: {clause}. Even so, the store "
+                "reported that the operation had succeeded."
             )
         if self.same:
             same = _share(self.same, len(self.peers))
@@ -372,9 +374,10 @@ class ReplicasEmpty(Fact, frozen=True):
     def text(self) -> str:
         why = "no live peer had the key any more"
         if self.holders:
-            why = f"{peer_list(self.holders)} had not copied the key there yet"
+            why = f"{peer_list(self.holders)} had not sent a copy of the key yet"
         if self.started is not None:
-            why = f"the memory was empty after the start at tick {self.started}, and {why}"
+            it = verb(len(self.peers), "it", "they")
+            why = f"{it} had started with empty memory at tick {self.started}, and {why}"
         return f"{self.who} had no copy: {why}."
 
 
@@ -443,7 +446,7 @@ class WriteMissed(Fact, frozen=True):
             "not-sent": f"missed {name}: {belonged}",
             "not-yet": f"did not have {name} yet at tick {self.until}",
             "network": f"missed {name}: {self.fates.clause if self.fates else ''}",
-            "down": f"missed {name} while down",
+            "down": f"{verb(len(self.peers), 'was', 'were')} down, and so missed {name}",
             "ignored": f"received {name}, but did not store it",
         }
         return f"{self.who} {did[self.why]}."
@@ -552,8 +555,8 @@ class CopyRepaired(Fact, frozen=True):
         ends = {"failure": ", refused", "timeout": ", timed out"}
         end = ends.get(self.promised_outcome or "", "")
         return (
-            f"{text} The repair had to override a promise to operation {self.promised_to} "
-            f"({self.promised_kind} {self.key}{end})."
+            f"{text} The key was reserved for operation {self.promised_to} ({self.promised_kind} "
+            f"{self.key}{end}), so the repair had to override that reservation."
         )
 
 

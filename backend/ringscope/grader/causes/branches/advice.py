@@ -110,7 +110,7 @@ def _explain_missing_step(
         f"{cause.finding} {when}, the code at {target.place} does not run on peer {step.peer}, "
         f"because {_describe(branch, code)}.",
         *(
-            f"Also, on the way to {skipped.place}, {_describe(other, code)}."
+            f"The code at {skipped.place} is also skipped, because {_describe(other, code)}."
             for other, skipped in others
         ),
     ]

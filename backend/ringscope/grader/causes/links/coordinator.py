@@ -31,14 +31,14 @@ def find_counting_defect(trace: OperationTrace) -> LossCause | None:
     if replies:
         found = "a success" if trace.should_succeed else "a failure"
         got += (
-            f" at tick {replies[0].tick + 1}, {'each ' * (len(replies) > 1)}sent after {found} at "
-            "the replica"
+            f" at tick {replies[0].tick + 1} (the operation was {found} at "
+            f"{'each replica that replied' if len(replies) > 1 else 'the replica that replied'})"
         )
     if len(trace.asked) > len(trace.requests):
         got += ", in addition to its own result"
     finding = (
-        f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. "
-        f"It {logs}."
+        f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. Peer "
+        f"{trace.coordinator} {logs}."
     )
     if rival := _find_same_transaction(trace):
         finding += f" The same transID, {trace.own_id}, is also used for {rival.name}."

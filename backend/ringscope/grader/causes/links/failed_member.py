@@ -81,9 +81,9 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
     finding = f"Peer {peer} never removes {about}."
     if entry := (view := run.view(run.end, peer)).entry(member):
         finding = (
-            f"At tick {run.end} peer {peer} still has {about} in its member list. This is entry "
-            f"{view.ids.index(member) + 1} of {len(view.ids)}, and it has had {entry} since tick "
-            f"{changes[-1].tick}."
+            f"At tick {run.end} peer {peer} still has {about} in its member list. The entry is "
+            f"number {view.ids.index(member) + 1} of {len(view.ids)} in the list, and has had "
+            f"{entry} since tick {changes[-1].tick}."
         )
     if others := [other for other, removed in group.removals.items() if member in removed]:
         reasons = [
@@ -187,7 +187,8 @@ def _diagnose_repetition(
         return cause(defects.LOGGED_TWICE, finding)
     return cause(
         defects.NOT_ERASED,
-        f"{twice} After the first removal, peer {member} is still in its member list.",
+        f"{twice} After the first removal, peer {member} is still in the member list of peer "
+        f"{peer}.",
     )
 
 

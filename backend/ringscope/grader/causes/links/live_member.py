@@ -334,8 +334,9 @@ class _HeartbeatTrace(GivenUp):
         if not sent or (len(gap) <= _SHORT_TIMEOUT_TICKS and not has_fixed_targets):
             return None
         finding = (
-            f"Its entry for peer {member} has had {self.entry} since tick {gap.start}. During "
-            f"that time, peer {member} sends {pluralize(len(sent), 'message')}, to "
+            f"Peer {self.peer}'s entry for peer {member} has had {self.entry} since tick "
+            f"{gap.start}. During that time, peer {member} sends "
+            f"{pluralize(len(sent), 'message')}, to "
             f"{peer_set((message.target for message in sent), 9)}."
         )
         if late := next(filter(self._likely_contains, self._received_updates), None):
@@ -354,11 +355,15 @@ class _HeartbeatTrace(GivenUp):
 
     def blame_timeout(self) -> LossCause:
         """Return the fallback diagnosis: the peer removed a live member after too short a time."""
-        action = f"stored {self.entry} for that peer" if self.entry else "added that peer"
+        action = (
+            f"stored {self.entry} for peer {self.member}"
+            if self.entry
+            else f"added peer {self.member}"
+        )
         when = (
             f"only {pluralize(len(self.gap), 'tick')} earlier" if self.gap else "in the same tick"
         )
-        finding = f"It {action} {when}."
+        finding = f"Peer {self.peer} {action} {when}."
         reasons = [
             "the age of an entry is computed or compared wrongly",
             "the timeout is too short",
@@ -368,7 +373,8 @@ class _HeartbeatTrace(GivenUp):
         defect = defects.TOO_SOON
         if self.turn and (message := self.turn.handled):
             finding += (
-                f" The removal happens while it handles {message.name} from peer {message.source}."
+                f" The removal happens while peer {self.peer} handles {message.name} from peer "
+                f"{message.source}."
             )
             reasons.insert(0, "your code treats that message as a reason to remove the peer")
             defect = defects.REMOVED_ON_MESSAGE
@@ -440,9 +446,9 @@ class _HeartbeatTrace(GivenUp):
         if not (sent := sent_to_others(run, gap, member)):
             return None
         finding = (
-            f"This happens {len(gap)} ticks after it added that peer, and the other removals have "
-            f"about the same delay. But peer {member} sends {pluralize(len(sent), 'message')} "
-            "during that time."
+            f"This happens {len(gap)} ticks after peer {self.peer} added peer {member}, and the "
+            f"other removals have about the same delay. But peer {member} sends "
+            f"{pluralize(len(sent), 'message')} during that time."
         )
         reasons = [
             "a newer heartbeat is not stored with a new timestamp",

@@ -67,8 +67,8 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
         return find_silence(run, ticks, member)
     finding = (
         f"Only {peer_set(knowing)} ever {'knows' if len(knowing) == 1 else 'know'} about peer "
-        f"{member}. Up to tick {ticks.stop}, "
-        f"{'this peer sends' if len(knowing) == 1 else 'these peers send'} messages only to "
+        f"{member}. Up to tick {ticks.stop}, {peer_set(knowing)} "
+        f"{'sends' if len(knowing) == 1 else 'send'} messages only to "
         f"{peer_set(message.target for message in from_knowing)}, and never to peer {peer}."
     )
     return find_refusal(run, ticks) or cause(

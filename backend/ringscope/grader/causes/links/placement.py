@@ -79,8 +79,9 @@ def _diagnose_unsent(trace: OperationTrace) -> LossCause | None:
         is_blank = is_blank and function.is_empty
         return cause(
             defects.FIRST_RING if is_blank else defects.EMPTY_RING,
-            f"At tick {tick} peer {peer} has {len(view.ids)} members in its memberList, but "
-            f"{len(ring)} in its ring. So it finds no replicas for {trace.name}.",
+            f"At tick {tick} peer {peer} has {len(view.ids)} members in its memberList, but its "
+            f"ring has only {pluralize(len(ring), 'member')}. So the peer finds no replicas for "
+            f"{trace.name}.",
             place=run.function("ring").place,
             kind="start" if is_blank else "",
         )
@@ -125,8 +126,8 @@ def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
     if removed := group.false_removals and diagnose_false_removal(run.with_mp1, trace.tick):
         return _with_mp1_hint(removed)
     finding = (
-        f"{sends}, but peer {creation.coordinator} sent the create of this key to "
-        f"{peer_set(creation.asked)} at tick {creation.tick}."
+        f"{sends}. But at tick {creation.tick}, peer {creation.coordinator} sent the create "
+        f"request for this key to {peer_set(creation.asked)}."
     )
     ring, create_ring = (
         run.ring(operation.tick, operation.coordinator) for operation in (trace, creation)
@@ -139,8 +140,8 @@ def _find_other_targets(trace: OperationTrace, sends: str) -> LossCause | None:
             finding += " The rings of both coordinators have the same order."
         else:
             finding += (
-                f" The first coordinator's ring is {_format_ring(ring)}. The ring used for the "
-                f"create is {_format_ring(create_ring)}."
+                f" Peer {trace.coordinator}'s ring is {_format_ring(ring)}. When the key was "
+                f"created, peer {creation.coordinator}'s ring was {_format_ring(create_ring)}."
             )
             finding += f" Peer {trace.coordinator} is not in its own ring." * (
                 trace.coordinator not in ring
@@ -175,9 +176,9 @@ def diagnose_stale_ring(
     task, finding = "ring", f"{since}. It is no longer in the memberList of peer {peer}"
     if (ring := run.ring(tick, peer)) is not None:
         finding += (
-            ", but it is still in that peer's ring"
+            f", but it is still in the ring of peer {peer}"
             if failed in ring
-            else ", or in that peer's ring"
+            else f", and it is not in the ring of peer {peer} either"
         )
         task = "ring" if failed in ring else "place"
     return cause(defects.STALE_RING, f"{finding}.", place=run.function(task).place)

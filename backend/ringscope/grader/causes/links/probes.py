@@ -27,7 +27,7 @@ def find_unanswered_ping(trace: GivenUp) -> LossCause | None:
         location = trace.live.sender(turn.sent[0])
     return trace.cause(
         defects.NO_ACK,
-        f"{_describe_ping(ping)}. That peer then sends {to}.",
+        f"{_describe_ping(ping)}. Peer {ping.target} then sends {to}.",
         place=location,
         tick=turn.tick,
     )
@@ -75,7 +75,7 @@ def _pings(trace: GivenUp) -> list[Sent]:
 
 
 def _describe_ping(ping: Sent) -> str:
-    return f"At tick {ping.tick} it sends {ping.name} to that peer"
+    return f"At tick {ping.tick} peer {ping.source} sends {ping.name} to peer {ping.target}"
 
 
 # Their names in release 0.11.

@@ -104,7 +104,7 @@ def _diagnose_missing_key(trace: OperationTrace, request: Sent) -> LossCause | N
     )
     has_had = any((copy.peer, copy.key) == (peer, trace.key) for copy in run.copies)
     if given and not has_had:
-        finding = f"{lacks} It got the create at tick {given.tick + 1}"
+        finding = f"{lacks} Peer {peer} got the create request at tick {given.tick + 1}"
         finding += ", but never stored the key." if run.copies else "."
         if not run.copies:
             finding += f" No peer ever has a key in its {run.names.store}."
@@ -178,7 +178,7 @@ def find_wrong_field(
     """
     value = trace.operation.value
     if line.kind != trace.kind:
-        return defects.WRONG_KIND, f"but the operation to log is the {trace.kind}"
+        return defects.WRONG_KIND, f"but it should log a result for the {trace.kind} operation"
     if line.key != trace.key:
         return defects.WRONG_KEY, f"but the correct key is {trace.key}"
     if line.ok and trace.kind in ("read", "update") and value and value not in (line.value or ""):

@@ -65,8 +65,8 @@ def find_silence(run: LiveRun, ticks: range, peer: int | None = None) -> LossCau
         and last.turn
     ):
         finding += (
-            f" The last message is {last.name} to peer {last.target}, and that peer sends nothing "
-            "afterwards."
+            f" The last message is {last.name} to peer {last.target}, and peer {last.target} "
+            "sends nothing afterwards."
         )
     location = (to_self and run.sender(to_self[0])) or function.place
     return LossCause(defects.NO_HEARTBEATS, finding, peers=[sender], place=location, tick=since)
