@@ -78,7 +78,7 @@ class FrozenValue:
         state.update(zip(names, values), **named)  # noqa: B905
         is_twice = named and not named.keys().isdisjoint(names[: len(values)])
         if is_twice or not len(values) <= len(names) == len(state):
-            raise TypeError(f"{type(self).__name__} takes {', '.join(names)}")
+            raise TypeError(f"{type(self).__name__}() takes the arguments {', '.join(names)}")
 
     def __setattr__(self, name: str, value: object) -> None:
         raise AttributeError(

@@ -229,7 +229,7 @@ class UntilType(ParamType):
         later = f"an UNTIL tick that is later than its start at tick {line.tick}"
         until = line.read(word, later, read_whole, line.tick + 1)
         if line.ticks is not None and until > line.ticks:
-            raise line.error(f"an UNTIL of at most {line.ticks}, the end of the run", word)
+            raise line.error(f"an UNTIL tick of at most {line.ticks} (the end of the run)", word)
         return until
 
 
@@ -239,7 +239,7 @@ class SpanType(ParamType):
         "1-4",
         f"a number of ticks from 1 to {MAX_TICKS}, or a range such as 1-4",
     )
-    label = "Ticks longer"
+    label = "Extra ticks"
 
     def parse(self, line: LineParser) -> tuple[int, int]:
         word = line.take_range(self.expected)

@@ -196,8 +196,8 @@ def print_results(results: BenchmarkResults) -> None:
     if not console.is_terminal:
         console.width = 150  # This is wide enough for the notes.
     titles = {
-        "ratio": "Times as fast as the reference",
-        "against": "Times as fast as the other installation",
+        "ratio": "How many times as fast as the reference",
+        "against": "How many times as fast as the other installation",
     }
     tables: dict[str, list[Measurement]] = {title: [] for title in (*titles.values(), "Figures")}
     for figure in results.figures:

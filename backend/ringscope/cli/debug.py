@@ -96,7 +96,7 @@ def debug(
         raise BadInput(refusal)
     debugger = debugger or installed_debugger()
     if debugger is None or not (debugger == "none" or shutil.which(debugger)):
-        raise BadInput(f"there is no {debugger or 'gdb or lldb'} on this machine; install it")
+        raise BadInput(f"{debugger or 'gdb or lldb'} is not installed on this machine; install it")
     if out.exists() and any(out.iterdir()) and not (out / _MARKER_FILE).exists():
         raise BadInput(
             f"{out} contains files that Ringscope did not write; choose another folder with --out"

@@ -109,7 +109,7 @@ def _print_class(console: Console, grades: Sequence[GradedLogSet]) -> None:
             bar = "█" * round(40 * bucket.sets / highest)
             console.print(f"  {label:>6} {bucket.sets:>4} {bar}".rstrip())
         for lost in points_of_kind.lost[:8]:
-            where = f"{lost.sets} of {lost.of}: {lost.title}"
+            where = f"{lost.sets} of {lost.of} log sets: {lost.title}"
             console.print(f"  {lost.check} lost points in {where}", soft_wrap=True)
 
 

@@ -198,7 +198,7 @@ def _print_interrupted(
     from ringscope.course.campaign import needs_confirmation
 
     if has_cpp:
-        reason = "The grading was interrupted before the course's driver confirmed these points."
+        reason = "The grading was interrupted before the official runs confirmed these points."
         pending = [
             Check(f"{scenario.name}.official", "Official runs", 0, 0, None, reason)
             for scenario in filter(needs_confirmation, scenarios)

@@ -82,8 +82,8 @@ WORTH_PROCESSES_BYTES = 50_000_000
     type=click.Choice(["mp1", "mp2", "both", "auto"]),
     default="auto",
     help=(
-        'Choose the assignment for the grade table of a learning platform. "auto" chooses each '
-        "assignment that most students submitted."
+        'Choose which assignment goes into the grade table for a learning platform. With "auto", '
+        "an assignment is included if most students submitted it."
     ),
 )
 @staff_options

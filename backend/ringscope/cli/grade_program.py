@@ -96,8 +96,8 @@ _GRADING_OPTIONS = (
         type=click.IntRange(1, 1000),
         default=5,
         help=(
-            "Run each scenario this many times. Without this option, a class's grade book skips "
-            "the runs that cannot change the points."
+            "Run each scenario this many times. If you write a grade book for a class without "
+            "this option, Ringscope skips the runs that cannot change the points."
         ),
     ),
     click.option(
@@ -220,8 +220,8 @@ def _errors_as_bad_input() -> Iterator[None]:
     "--logs/--no-logs",
     default=None,
     help=(
-        "Grade students who submitted no program by their logs. This is on by default when you "
-        "grade a class without --skeleton."
+        "If a student submitted no program, grade the student's logs instead. This is on by "
+        "default when you grade a class without --skeleton."
     ),
 )
 @staff_options
@@ -291,8 +291,8 @@ def grade_program(
     DIR contains one submission, or the submissions of a whole class. It can be a folder, an
     archive, or a download from a learning platform.
 
-    Each program runs in a copy of its folder, with resource limits. It is isolated as well as this
-    machine allows. This does not protect against an attacker.
+    Each program runs in a copy of its folder, with resource limits. Ringscope isolates the
+    program as much as this machine allows. This does not protect against an attacker.
     """
     if refusal := missing_posix("the sandbox of grade-program"):
         raise BadInput(refusal)

@@ -254,8 +254,8 @@ class LazyGroup(click.Group):
             if os.environ.get("RINGSCOPE_TRACEBACK"):
                 raise
             raise BadInput(
-                f"this is a bug in Ringscope ({type(error).__name__}: {error}); "
-                "set RINGSCOPE_TRACEBACK=1 to see where"
+                f"this is a bug in Ringscope ({type(error).__name__}: {error}); set the "
+                "environment variable RINGSCOPE_TRACEBACK=1 to see where it happened"
             ) from None
 
 

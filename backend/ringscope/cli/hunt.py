@@ -71,7 +71,7 @@ def _quiet_scenario() -> "list[Scenario]":
     "--ticks",
     type=NOT_EMPTY,
     metavar="A-B",
-    help="Try the fault of --every only from tick A to tick B.",
+    help="Try the fault that you chose with --every only from tick A to tick B.",
 )
 @click.option(
     "--operations", type=click.IntRange(0, 10_000), default=_DEFAULT_OPERATIONS, show_default=True,
@@ -80,14 +80,16 @@ def _quiet_scenario() -> "list[Scenario]":
 @click.option(
     "--promise",
     metavar="A,B,...",
-    help="Report violations of these properties even if they are normally exempt.",
+    help=(
+        "Report violations of these properties even in the cases that the search normally ignores."
+    ),
 )
 @click.option(
     "--allow",
     metavar="A,B,...",
     help=(
-        'Also try faults that the node assumes never happen, such as loss. Use "all" to ignore '
-        "all its assumptions."
+        "Also try these faults, such as loss, even though the node assumes that they never "
+        'happen. Use "all" to ignore all the node\'s assumptions.'
     ),
 )
 @click.option("--seed", type=click.IntRange(0, MAX_SEED), default=1, show_default=True,
@@ -262,7 +264,7 @@ def _report_coverage(tried: "SearchProgress", is_asked: bool, as_json: bool) -> 
         every_gap = [*coverage.code.describe(None)]
         gaps = every_gap if is_asked else [*coverage.code.describe(SHORT_REPORT_GAPS)]
         if gaps != every_gap:
-            gaps[-1] += "; --coverage lists all"
+            gaps[-1] += "; use --coverage to see the full list"
         lines += [*coverage.lines, *gaps]
     lines += [check.text for check in coverage.checks]
     if is_clean:

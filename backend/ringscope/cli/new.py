@@ -35,7 +35,8 @@ def new(name: str, file: Path | None, example: bool) -> None:
     if source is None:
         raise BadInput(
             f"there is no {'example' if example else 'skeleton'} {name}; choose from "
-            f"{', '.join(skeletons)}, program, or with --example from {', '.join(shipped_nodes())}"
+            f"{', '.join(skeletons)}, program, or use --example and choose from "
+            f"{', '.join(shipped_nodes())}"
         )
     file = file or Path(source.name)
     if not is_node_name(file.name):

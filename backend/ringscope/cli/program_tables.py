@@ -51,7 +51,8 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
         f"{protection}: {method}" for protection, method in book.grades[0].protections.items()
     )
     console.print(
-        f"Isolation of the programs. {escape(words)}. This does not protect against an attacker."
+        f"How the programs were isolated: {escape(words)}. This does not protect against an "
+        "attacker."
     )
 
 

@@ -237,8 +237,8 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     of_properties = _worst_property_outcome(runs)
     if overall != of_properties:
         click.echo(
-            f"With the course's test, the verdict is {overall}. But the exit code of --properties "
-            f"depends only on the properties, and their verdict is {of_properties}."
+            f"If the course's test is included, the verdict is {overall}. But with --properties, "
+            f"the exit code depends only on the properties, and their verdict is {of_properties}."
         )
 
 
@@ -323,7 +323,7 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
         if not lost and (undecided := sum(prop.standing == "open" for prop in checked)):
             colour, detail = (
                 "yellow",
-                f"none, but it is still open at the end of {undecided} of the runs",
+                f"none, but the property is still undecided at the end of {undecided} of the runs",
             )
         if others := len(column) - len(checked):
             detail = f"{detail or 'none'} (not checked in {others} more)"

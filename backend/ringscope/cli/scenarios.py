@@ -207,8 +207,8 @@ def announce(scenarios: "Sequence[Scenario]", at_once: int = 1, graded: bool = F
     if available is not None and needed > available:
         fewer = " or --jobs" if at_once > 1 and graded else ""
         raise BadInput(
-            f"{largest.name}: {largest.peers:,} peers need {need}, and {machine}; "
-            f"lower MAX_NNB{fewer}"
+            f"{largest.name}: {largest.peers:,} peers need {need}, but {machine}; lower "
+            f"MAX_NNB{fewer}"
         )
     click.echo(f"{largest.peers:,} peers: {'; '.join(filter(None, (need, machine)))}", err=True)
 

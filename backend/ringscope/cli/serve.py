@@ -62,8 +62,8 @@ from ringscope.testcases import shipped
     envvar="RINGSCOPE_GUESTS",
     default=True,
     help=(
-        "Let visitors without the token take lessons, run scenarios and have logs graded "
-        "(default). With --no-guests, they can only watch."
+        "Allow visitors without the token to take lessons, run scenarios and upload logs for "
+        "grading (default). With --no-guests, they can only watch."
     ),
 )
 @click.option(

@@ -52,7 +52,10 @@ def _load_run(name: "RunName") -> "RunInputs":
     "--by",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Choose the peer whose member list --suspect, --removed or --listed asks about.",
+    help=(
+        "Choose the observing peer for --suspect, --removed or --listed. These options ask about "
+        "this peer's member list."
+    ),
 )
 @click.option(
     "--before",

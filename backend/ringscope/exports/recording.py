@@ -48,15 +48,15 @@ def read_recording(path: str | PathLike[str]) -> Iterator[AnyEvent]:
             location = f"{path}, line {number}"
             if line.startswith(BOM_UTF16_LE):
                 raise RecordingError(
-                    f"{path} is encoded as UTF-16, which is what > writes in PowerShell; export "
-                    "it again with --out"
+                    f"{path} is encoded as UTF-16, as happens when you redirect output with > in "
+                    "PowerShell; export the recording again with --out"
                 )
             if not line.endswith(b"\n"):
                 raise RecordingError(f"{location}: the recording is cut off here; record it again")
             try:
                 event: AnyEvent = decoder.decode(line)
             except (msgspec.DecodeError, UnicodeDecodeError) as error:
-                raise RecordingError(f"{location}: not an event ({error})") from None
+                raise RecordingError(f"{location}: this line is not an event ({error})") from None
             if (number == 1) is not isinstance(event, RunStarted):
                 raise RecordingError(
                     f"{location}: RunStarted must be the first event of a recording and must not "

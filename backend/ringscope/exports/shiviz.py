@@ -37,7 +37,7 @@ def shiviz_log(rerun: Rerun, span: range) -> Iterator[bytes]:
     peers = rerun.scenario.peers
     if peers > MAX_PEERS:
         raise ExportTooLargeError(
-            f"a log for ShiViz can have at most {MAX_PEERS} peers, and this run has {peers}"
+            f"a log for ShiViz can have at most {MAX_PEERS} peers, but this run has {peers} peers"
         )
     yield f"{EXPRESSION}\n\n".encode()
     clocks = VectorClocks()

@@ -134,7 +134,7 @@ class Fault(Action):
         deed: The verb phrase for explanations, such as "crashed" in "You crashed peer 3". The
             fault's `peer` is appended if the phrase does not name it. If empty, explanations quote
             the fault's scenario line.
-        undone: The past participle of `deed`, if it differs, as in "Had you not given up".
+        undone: The past participle of `deed`, if it differs, as in "Had you not given up on".
         offer: The label of a button that injects the fault. If empty, the fault's line is used.
         on: Whether the fault affects peers or the network.
         does: The kind of effect, such as "crashes" or "slows".

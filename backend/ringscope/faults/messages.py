@@ -32,7 +32,7 @@ def unknown_kind(kind: str, kinds: Sequence[str] | None) -> str | None:
         return None
     close = suggest(kind, kinds)
     advice = f"did you mean {close}?" if close else f"the kinds are {', '.join(kinds)}"
-    return f"no message is of the kind {shown(kind)}" + (f"; {advice}" if kinds else "")
+    return f"there is no kind of message called {shown(kind)}" + (f"; {advice}" if kinds else "")
 
 
 class MessageFault(NetworkFault):

@@ -99,15 +99,15 @@ class Split(NetworkFault):
     """
 
     fewest: ClassVar[int] = 0
-    ended, deed = "The network is whole again.", "split the network"
+    ended, deed = "The network is connected again.", "split the network"
 
     def rejection_reason(self, cluster: FaultContext) -> str | None:
         live = len(cluster.live_members())
         if live >= self.fewest:
             return super().rejection_reason(cluster)
         return (
-            f"A partition of this shape needs at least {self.fewest} live members, and there are "
-            f"{live}."
+            f"This kind of partition needs at least {self.fewest} live members, but the group has "
+            f"only {live}."
         )
 
     @property
@@ -189,7 +189,7 @@ class PartitionRing(Split):
     until: Until = None
 
     title, demo, fewest = "Ring of majorities", "majority-ring", 4
-    says = "every peer reaches only its nearest neighbours, just enough for a majority"
+    says = "every peer reaches only its nearest neighbours, which are just enough for a majority"
     ended = "All peers reach each other again."
 
     def effect(self, peers: Peers) -> Effect:

@@ -44,7 +44,7 @@ class Crash(Fault):
         victims = self.victims(live, cluster) if live else ()
         for peer in victims:
             cluster.fail(peer, group_failure=isinstance(self, FailHalf))
-        return None if victims else "No live peer can be crashed for this."
+        return None if victims else "There is no live peer that this fault can crash."
 
     def validate(self, timeline: TimelineValidator) -> None:
         timeline.random_failures = True
@@ -194,7 +194,7 @@ class Leave(Fault):
     peer: Peer
 
     title, demo, ended_by, does = "Leave", "leave-and-join", "JOIN {peer}", "leaves"
-    deed, offer = "sent away", "Let peer {peer} leave"
+    deed, offer = "shut down", "Let peer {peer} leave"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if self.peer not in cluster.live_members():
@@ -234,7 +234,7 @@ class Forget(Fault):
     peer: Peer
 
     title, demo, ended_by, does = "Forget a peer", "gone-for-good", "RESTART {peer}", "ends"
-    deed, undone = "gave up", "given up"
+    deed, undone = "gave up on", "given up on"
 
     def apply(self, cluster: FaultContext) -> str | None:
         if not 1 <= self.peer <= cluster.size or cluster.state_of(self.peer) != "failed":
@@ -299,7 +299,7 @@ class Resume(Fault):
     def apply(self, cluster: FaultContext) -> str | None:
         if cluster.active_faults.end(self._slows_peer):
             return None
-        return f"Peer {self.peer} cannot go on: it is neither paused nor slow."
+        return f"Peer {self.peer} cannot resume: it is neither paused nor slow."
 
     def validate(self, timeline: TimelineValidator) -> None:
         timeline.require_running(self.peer)

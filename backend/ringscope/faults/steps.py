@@ -14,8 +14,8 @@ from ringscope.phrasing import as_sentence
 #: The message kind that represents a reply to a client.
 REPLY = ""
 NO_STEPS = (
-    "only a node that is a class in Python can crash within a step; "
-    "lose the last messages of the peer with DROP MESSAGE, and then FAIL it"
+    "only a node that is a Python class can crash in the middle of a handler; instead, use DROP "
+    "MESSAGE to lose the peer's last messages, and then use FAIL to crash the peer"
 )
 
 Number = Annotated[
@@ -32,7 +32,7 @@ class StepCrash(LastingFault):
 
     is_before: ClassVar[bool] = False
     may_miss, deed = True, "prepared a crash of peer {peer}"
-    ended = "No crash of peer {peer} is pending any more."
+    ended = "The planned crash of peer {peer} is no longer pending."
 
     @property
     def sender(self) -> int:

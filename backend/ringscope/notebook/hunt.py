@@ -76,7 +76,7 @@ def hunt(
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
         if node == "":
-            logging.getLogger("ringscope").warning("node is empty, so it is ignored")
+            logging.getLogger("ringscope").warning("the argument node= is empty, so it is ignored")
         default_source = node or quiet_scenario()
         overrides = {"node": node or None, "rules": rules}
         given: dict[str, Any] = {
@@ -87,18 +87,18 @@ def hunt(
         plan, seconds = RandomSchedules(scenario, seed, faults, operations), seconds_left()
     elif node is not None:
         raise ValueError(
-            "node cannot be used with a plan; set the node in the plan's scenario, or pass a "
-            "scenario instead of a plan"
+            "the argument node= cannot be used with a plan; set the node in the plan's scenario, "
+            "or pass a scenario instead of a plan"
         )
     elif allow is not None:
         raise ValueError(
-            "allow cannot be used with a plan; set ALLOW in the plan's scenario, or pass a "
-            "scenario instead of a plan"
+            "the argument allow= cannot be used with a plan; set ALLOW in the plan's scenario, or "
+            "pass a scenario instead of a plan"
         )
     elif rules is not None:
         raise ValueError(
-            "rules cannot be used with a plan; set the rules in the plan's scenario, or pass a "
-            "scenario instead of a plan"
+            "the argument rules= cannot be used with a plan; set the rules in the plan's "
+            "scenario, or pass a scenario instead of a plan"
         )
     else:
         _check_ignored_arguments(plan, faults, operations, seed)
@@ -128,10 +128,11 @@ def _check_ignored_arguments(
         has_no_effect = name == "seed" or (name == "operations" and operations == 0)
         if isinstance(plan, RandomSchedules) or not has_no_effect:
             raise ValueError(
-                "a plan has its own faults, operations and seed; set them in the plan instead"
+                "a plan has its own faults, operations and seed; set them in the plan instead of "
+                "passing them to hunt()"
             )
         logging.getLogger("ringscope").warning(
-            "%s is ignored, because the plan generates the schedules", name
+            "the argument %s= is ignored, because the plan generates the schedules", name
         )
 
 

@@ -115,7 +115,7 @@ def _read_measure(given: object) -> type[Measure]:
     if callable(given) and hasattr(given, "__name__"):
         return cast(type[Measure], given)
     if not isinstance(given, str):
-        raise TypeError(f"a measure is a class derived from rs.Measure, found {given!r}")
+        raise TypeError(f"a measure must be a subclass of rs.Measure, found {given!r}")
     known = {cls.__name__: cls for cls in Measure.__subclasses__() if _is_shipped(cls)}
     try:
         return known[read_choice(given, sorted(known))]
@@ -144,7 +144,8 @@ def read_seeds(seeds: Iterable[int] | str) -> list[int]:
     except UnreadableError as error:
         raise ScenarioError(f"a seed {error}") from None
     raise ScenarioError(
-        f"seeds must be a collection of numbers, such as range(1, 21), found {seeds!r}"
+        "the argument seeds= must be a collection of numbers, such as range(1, 21), found "
+        f"{seeds!r}"
     )
 
 
@@ -182,12 +183,15 @@ def sweep_rows(
     given_seed: Any = values.pop("seed", None)
     if given_seed is not None:
         if seeds is not DEFAULT_SEEDS:
-            raise ScenarioError("give either seed or seeds, not both")
+            raise ScenarioError("pass either the argument seed= or the argument seeds=, not both")
         several = _distinct(given_seed) if _is_several(given_seed) else [given_seed]
         seeds = [ScenarioSettings.seed if seed is None else seed for seed in several]
     lists = {name: _distinct(value) for name, value in values.items() if _is_several(value)}
     if empty := [name for name, choices in lists.items() if not choices]:
-        warning = f"{empty[0]} has no value to try, so nothing is run and the table is empty"
+        warning = (
+            f"the argument {empty[0]}= has no value to try, so nothing is run and the table is "
+            "empty"
+        )
         logging.getLogger("ringscope").warning("%s", warning)
     labels = _labels([node for node in lists.get("node", ()) if isinstance(node, type)])
     chosen, runs, parameters = read_seeds(seeds), list[RunInputs](), list[dict[str, object]]()

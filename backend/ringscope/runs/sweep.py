@@ -77,7 +77,10 @@ def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
 
 @cache  # The cache limits the warning to once per name.
 def _warn_of_sharing(name: str) -> None:
-    sentence = f"{name} is modified, but all runs share it; set it on self in __init__ instead"
+    sentence = (
+        f"the measure changes {name}, but all runs share this value; set it as an attribute of "
+        "self in __init__() instead"
+    )
     logging.getLogger("ringscope").warning("%s", sentence)
 
 

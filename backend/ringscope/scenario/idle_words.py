@@ -91,8 +91,8 @@ class IdleWords(NamedTuple):
         if not isinstance(action, Read | Delete) or not action.value:
             return ""
         logged = (
-            f"{shown(action.value)} after the key of a {action.kind} is only written to the log "
-            "and has no other effect"
+            f"the value {shown(action.value)} in this {action.kind.upper()} line is only written "
+            "to the log and has no other effect"
         )
         if not is_level(action.value):
             return "" if is_noted or _DRIVER_VALUE.fullmatch(action.value) else logged

@@ -574,8 +574,8 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
         at_line = _last_line_of(lines, ("T_FAIL", "T_CLEANUP"))
         complaints.add(
             ScenarioError(
-                f"T_CLEANUP must be more than T_FAIL, found {scenario.t_cleanup} and "
-                f"{scenario.t_fail}; write for example T_CLEANUP: {2 * scenario.t_fail}"
+                f"T_CLEANUP must be more than T_FAIL, but T_CLEANUP is {scenario.t_cleanup} and "
+                f"T_FAIL is {scenario.t_fail}; write for example T_CLEANUP: {2 * scenario.t_fail}"
             ),
             at_line,
         )
@@ -587,8 +587,8 @@ def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: Erro
             at_line = _last_line_of(lines, ("REPLICAS", key))
             complaints.add(
                 ScenarioError(
-                    f"{key} must be at most REPLICAS, found {quorum} and {scenario.replicas}; "
-                    f"write for example {key}: {scenario.replicas // 2 + 1}"
+                    f"{key} must be at most REPLICAS, but {key} is {quorum} and REPLICAS is "
+                    f"{scenario.replicas}; write for example {key}: {scenario.replicas // 2 + 1}"
                 ),
                 at_line,
             )

@@ -123,7 +123,7 @@ class ScenarioSettings:
         False,
         read_flag,
         "1",
-        "Turns message loss in ticks 51 to 300 on (1) or off (0).",
+        "Whether messages can be lost in ticks 51 to 300: yes (1) or no (0).",
         "DROP_MSG",
     )
     drop_probability: float = setting(

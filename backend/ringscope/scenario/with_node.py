@@ -76,7 +76,7 @@ def course_scenarios(code: NodeCode) -> list[Scenario]:
     if not fitting:
         raise ScenarioError(
             f"the course's tests have nothing to grade in {code.name}; set self.members for MP1, "
-            "or handle create, read, update and delete for MP2"
+            "or write handlers for the create, read, update and delete operations for MP2"
         )
     return fitting
 

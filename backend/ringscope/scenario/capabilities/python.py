@@ -168,9 +168,9 @@ def _words(code: "NodeCode") -> PeerWords:
         outcomes={
             "failure": "is refused",
             "timeout": "times out: no peer answered",
-            "lost": "is lost: that peer went down",
+            "lost": "is lost: the peer that received the request went down",
         },
-        no_answer="No peer called reply or refuse for it",
+        no_answer="No peer called reply() or refuse() for it",
         joins="starts",
         leaves="leaves",
         returns_with_disk="starts again, with its disk",

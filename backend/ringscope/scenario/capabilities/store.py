@@ -15,7 +15,7 @@ _WORDS = PeerWords(
     },
     no_answer="Too few replicas answered it",
     joins="asks to join",
-    leaves="says goodbye and hands its keys over",
+    leaves="announces that it is leaving and hands over its keys",
     returns_with_disk="starts again, with the store it had on disk, and joins",
     returns_without_disk="starts again, with empty memory, and joins",
     no_error="The store has not failed.",
