@@ -1,8 +1,8 @@
 """A grow-only counter, the simplest CRDT: clients `ADD` to it, and `READ` it at any peer.
 
-Each peer counts in a slot of its own, and merges the slots of others by their maximum, so messages
-may be lost, late or duplicated.  Every peer answers at once, even in a partition; a read may be
-behind, but all peers converge.
+Each peer counts in its own slot. When it receives the slots of another peer, it keeps the higher
+count of each slot. So messages may be lost, late or duplicated. Every peer answers at once, even in
+a partition. A read may return an old total, but in the end all peers have the same total.
 """
 
 from ringscope import Cell, Look, Node
@@ -27,7 +27,9 @@ class Counter(Node):
     workload = "g-counter"
 
     def start(self):
-        if not self.disk:  # a new slot: in its old one, a higher count would hide what is added
+        # A peer that has lost its disk takes a new slot. Other peers still have a higher count for
+        # its old slot, which would overwrite the new additions.
+        if not self.disk:
             self.disk.update(slot=(self.id, self.now), counts={})
         self.merge(self.disk["counts"])
         self.gossip()
@@ -61,7 +63,7 @@ class Counter(Node):
         self.total = sum(self.disk["counts"].values())
 
     def _look_(self):
-        cells = {peer: Cell(0) for peer in self.peers}  # the slots of a peer's earlier lives add up
+        cells = {peer: Cell(0) for peer in self.peers}  # a cell is the sum of that peer's slots
         for (owner, _), count in self.disk["counts"].items():
             cells[owner] = Cell(cells[owner].text + count, owner, hollow=owner != self.id)
         title = "Counts: a row for each peer, with its own slot filled"

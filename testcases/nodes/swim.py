@@ -1,7 +1,8 @@
-"""SWIM: in each period a peer pings one member, and news of members ride on pings and acks.
+"""SWIM: in each period a peer pings one member. Pings and acks also carry membership updates.
 
-After Das, Gupta and Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group
-Membership Protocol" (2002).  Unlike there, a message carries all news, and the dead may come back.
+It follows Das, Gupta and Motivala, "SWIM: Scalable Weakly-consistent Infection-style Process Group
+Membership Protocol" (2002), with two differences. Each message carries all recent updates, which
+the code calls `news`. And a peer that was declared dead can join again.
 """
 
 from math import ceil, log
@@ -24,19 +25,19 @@ ALIVE, SUSPECT, DEAD = range(3)  # within an incarnation, the higher status over
 class Swim(Node):
     INTRODUCER = 1
     ROUND_TRIP = 2  # ticks
-    PERIOD = 3 * ROUND_TRIP  # one for a ping, two for an indirect one
+    PERIOD = 3 * ROUND_TRIP  # one round trip for a ping, and two for an indirect ping
     K = 3  # members that are asked to ping indirectly
 
     def start(self):
         self.members, self.suspects = set(), set()
-        self.states = {}  # by peer, (incarnation, status)
-        self.news = {}  # by peer, how often its state has been passed on
+        self.states = {}  # peer -> (incarnation, status)
+        self.news = {}  # peer -> how often its latest state has been sent
         self.queue, self.target, self.incarnation = [], None, 0
         self.learn({self.id: (self.incarnation, ALIVE)})
         self.probe()
 
     def spread(self):
-        """Return the number of periods in which news reach all members, almost surely."""
+        """Return the number of periods in which an update almost surely reaches all members."""
         return 3 * ceil(log(len(self.members) + 1))
 
     # --- failure detection ---
@@ -81,7 +82,7 @@ class Swim(Node):
             self.tell(origin, "ack", origin=origin, target=target)
         elif target == self.target:
             if sender != target:
-                self.say(f"Peer {sender} has reached peer {target} for me, so that one is alive.")
+                self.say(f"Peer {sender} has reached peer {target} for me, so it is alive.")
             self.target = None
 
     def suspect(self, peer):
@@ -90,12 +91,15 @@ class Swim(Node):
     def confirm(self, peer, incarnation):
         if self.states[peer] == (incarnation, SUSPECT):
             self.say(f"Peer {peer} has not refuted the suspicion, so I declare it dead.")
-        self.learn({peer: (incarnation, DEAD)})  # old news if the suspect has refuted
+        self.learn({peer: (incarnation, DEAD)})  # ignored if the peer has refuted the suspicion
 
     # --- dissemination ---
 
     def tell(self, to, kind, **fields):
-        """Send a message with the news, and with the states of both ends, which heals old gaps."""
+        """Send a message with the recent updates.
+
+        It also has the states of its sender and receiver, in case an earlier update was lost.
+        """
         about = {self.id, to, *self.news} & self.states.keys()
         self.send(to, kind, **fields, news={peer: self.states[peer] for peer in sorted(about)})
         self.news = {peer: sent + 1 for peer, sent in self.news.items() if sent < self.spread()}
@@ -104,12 +108,12 @@ class Swim(Node):
         for peer, (incarnation, status) in news.items():
             if peer in self.states and (incarnation, status) <= self.states[peer]:
                 continue
-            if peer == self.id:  # refute: only a peer itself raises its incarnation
+            if peer == self.id:  # only the peer itself may increase its incarnation
                 if status != ALIVE:
                     self.say(f"I am suspected, and refute that as incarnation {incarnation + 1}.")
                 incarnation, status = incarnation + 1, ALIVE
                 self.incarnation = incarnation
-            elif peer not in self.members:  # a newcomer is probed in this round already
+            elif peer not in self.members:  # ping a new member in the current round
                 self.queue.insert(self.random.randint(0, len(self.queue)), peer)
             self.states[peer], self.news[peer] = (incarnation, status), 0
             self.members = {one for one, state in self.states.items() if state[1] != DEAD}
@@ -127,7 +131,8 @@ class Swim(Node):
 
     def on_join(self, sender, news):
         self.learn(news)
-        # Not the dead: after a partition, they are the sender's own side.
+        # Leave out the peers that we consider dead. After a partition, these are the live peers
+        # on the sender's side.
         about = sorted(self.members | {sender})
         self.send(sender, "welcome", news={peer: self.states[peer] for peer in about})
 

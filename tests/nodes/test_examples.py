@@ -327,9 +327,13 @@ def test_an_example_can_be_drawn_at_every_tick(example: str) -> None:
 @pytest.mark.parametrize(
     "old",
     [
+        "counter@330599759be4",
         "gossip@2e06d1b960da",
+        "gossip@44313308d313",
+        "paxos@61cee18101b3",
         "raft@97b464ce2191",
         "swim@bfcdc6a2b703",
+        "swim@d4ca0301845e",
         "two-phase-commit@3e42a182178a",
     ],
 )
@@ -341,22 +345,26 @@ def test_an_example_sends_the_same_messages_as_its_earlier_version(old: str) -> 
 def test_links_to_every_published_version_still_work() -> None:
     published = {
         "abd@d6cd6d287971",
+        "cassandra@2a03415d5eb7",
         "cassandra@b3a702ce4e5d",
-        "cassandra@8e710986f89e",
         "chord@2fee366fdd40",
-        "chord@acb2c2072f73",
+        "chord@3666cbb55dd1",
         "counter@1189b09cc965",
         "counter@330599759be4",
+        "counter@b158ad1aa31f",
+        "gossip@0f80286090af",
         "gossip@2e06d1b960da",
         "gossip@3b5bf2762f88",
         "gossip@44313308d313",
         "paxos@61cee18101b3",
+        "paxos@f5394f807062",
         "raft@97b464ce2191",
         "raft@e4da763aa0d5",
         "store@52e5d11648d7",
         "store@f8e9d5b6e2e9",
         "swim@bfcdc6a2b703",
         "swim@d4ca0301845e",
+        "swim@f37702e9e9a4",
         "two-phase-commit@24c58ec33cc3",
         "two-phase-commit@3e42a182178a",
     }
