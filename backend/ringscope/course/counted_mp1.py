@@ -100,7 +100,10 @@ class CountedLog:
         exact = min(expected, int(np.count_nonzero(self._removals - named == wanted)))
 
         def result(rule: str, good: int, wants: str) -> OfficialResult:
-            reason = f"{wants} for each of {expected} failed peers", f"this for {good} of them"
+            reason = (
+                f"{wants} for each of {expected} failed peers",
+                f"the expected number for {good} of them",
+            )
             return official_result(f"multi.{rule}", 10 * good // expected, reason, decided=None)
 
         return (

@@ -110,7 +110,8 @@ def _join(
     lost = (
         f"{expected} different (peer, joined member) pairs, or {peers} peers that each logged "
         f"exactly {peers - 1} other members",
-        f"{len(pairs)} pairs and {pluralize(complete, 'such peer')}{detail}",
+        f"{len(pairs)} pairs, and {pluralize(complete, 'peer')} with the right number of "
+        f"members{detail}",
     )
     return official_result(f"{test}.join", False, lost, joins[-5:], decided=decided)
 
@@ -204,7 +205,7 @@ def _multi_completeness(
     reason = (
         f"each of {pluralize(expected, 'failed peer')} to be removed in at least "
         f"{pluralize(survivors, 'line')}",
-        f"this for {good} of them"
+        f"enough lines for {good} of them"
         + (f"; removed in too few lines: {', '.join(lacking[:5])}" if lacking else "")
         + ("" if failed else "; the log has no failed peer"),
     )
@@ -233,13 +234,13 @@ def _multi_accuracy(
     for victim in split_words(failed):
         good += others[victim] == wanted
         if others[victim] != wanted:
-            wrong.append(f"{others[victim]} for {victim}")
+            wrong.append(f"{pluralize(others[victim], 'removal')} of peers other than {victim}")
         if is_capped and good == expected:
             break
     false_removals = _unrelated_lines(split_words(failed), removals, peers)
     reason = (
         f"exactly {pluralize(wanted, 'removal')} of other peers for each failed peer",
-        f"this for {good} of {expected} failed peers"
+        f"the expected number for {good} of {expected} failed peers"
         + (f"; {', '.join(wrong[:5])}" if wrong else "")
         + (f"; false removal {false_removals[0].text.strip()!r}" if false_removals else ""),
     )

@@ -108,8 +108,8 @@ def _success_per_key(
         )
     elif passed:
         reason = (
-            f"Each of the {expected} {verb}s has {RESULT_LINES} success lines"
-            f"{ticks_of(successes)}: three replicas and the coordinator."
+            f"Each of the {expected} {verb} operations has {RESULT_LINES} success "
+            f"lines{ticks_of(successes)}: three from replicas and one from the coordinator."
         )
     elif not operations:
         reason = (
@@ -118,7 +118,8 @@ def _success_per_key(
         )
     else:
         reason = (
-            f"{total} {verb} success lines, {RESULT_LINES} for each of {pluralize(expected, verb)}",
+            f"{total} {verb} success lines, {RESULT_LINES} for each of "
+            f"{pluralize(expected, f'{verb} operation')}",
             f"{len(successes)}{ticks_of(successes)}"
             + (f"; key {wrong[0]} has {wrong[1]}" if wrong else ""),
         )
@@ -260,7 +261,7 @@ class _SixOperations:
                 f"six {self.test} operations in the log",
                 f"{len(self.times)}, so the rule cannot tell which ticks belong to check {part}",
             )
-        window = f"from tick {start}" + (f" to {end - 1}" if end is not None else " on")
+        window = f"from tick {start}" + (f" to {end - 1}" if end is not None else " to the end")
         expected = " or ".join(map(str, allowed))
         return f"{expected} {self._wanted_lines(part)} {window}", f"{len(seen)}{ticks_of(seen)}"
 

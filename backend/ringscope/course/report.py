@@ -77,7 +77,10 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
         *others, last = self.reasons
         if not others:
             return f"{self.finding} Cause: {last}."
-        return f"{self.finding} The cause is uncertain: {'; '.join(others)}; or {last}."
+        return (
+            f"{self.finding} The cause is uncertain. It could be any of these: "
+            f"{'; '.join(others)}; or {last}."
+        )
 
 
 class LostPoints(msgspec.Struct, frozen=True, gc=False):

@@ -81,14 +81,14 @@ def _steps(test: str) -> dict[str, OfficialRule]:
         f"{test}.4": OfficialRule(
             6,
             f"{verb} the key after a non-replica failed",
-            f"A peer that is not a replica of the key fails. From the fifth {test} on, the grader "
-            "expects 3 or 4 success lines.",
+            f"A peer that is not a replica of the key fails. After the fifth {test} starts, the "
+            "grader expects 3 or 4 success lines.",
         ),
         f"{test}.5": OfficialRule(
             3,
             f"{verb} a key that does not exist",
-            f"The sixth {test} uses a key that does not exist. From then on, the grader expects 3 "
-            "or 4 fail lines about invalidKey.",
+            f"The sixth {test} uses a key that does not exist. After this {test} starts, the "
+            "grader expects 3 or 4 fail lines about invalidKey.",
         ),
     }
 
@@ -119,7 +119,7 @@ RULES: Mapping[str, OfficialRule] = {
     "drop.join": _join(15, "One failure under message loss"),
     "drop.completeness": _completeness(15, "One failure under message loss"),
     "create.1": _all_written("create"),
-    "delete.1": _all_written("delete", " The delete of invalidKey is not counted."),
+    "delete.1": _all_written("delete", " The delete operation on invalidKey is not counted."),
     "delete.2": _simple_rule(
         4,
         "Delete a key that does not exist",

@@ -84,9 +84,15 @@ class Inventory(msgspec.Struct, frozen=True):
                 f"The submissions were read as a download from {join_words(self.platforms)}."
             ]
         if self.missing:
-            remarks.append(f"On the roster, without a submission: {'; '.join(self.missing)}.")
+            remarks.append(
+                "These students are on the roster, but have no submission: "
+                f"{'; '.join(self.missing)}."
+            )
         if self.left:
-            remarks.append(f"Submitted, but no longer on the roster: {'; '.join(self.left)}.")
+            remarks.append(
+                "These students have a submission, but are no longer on the roster: "
+                f"{'; '.join(self.left)}."
+            )
         return remarks
 
     @property
@@ -101,9 +107,9 @@ class Inventory(msgspec.Struct, frozen=True):
             )
         if self.unknown:
             problems.append(
-                f"Not on the roster, or on it more than once: {'; '.join(self.unknown)}. Add each "
-                "student to the roster, rename the folder to the student's id, or enter "
-                "`dropped` in the corrections."
+                "These students are not on the roster, or are on it more than once: "
+                f"{'; '.join(self.unknown)}. Add each student to the roster, rename the folder to "
+                "the student's id, or enter `dropped` in the corrections."
             )
         return problems
 

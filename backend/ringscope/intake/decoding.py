@@ -84,7 +84,9 @@ def decode(data: bytes, charset: str | None = None) -> NotedText:
         try:
             decoded = NotedText(data.decode(wide).lstrip("\ufeff"))
         except UnicodeDecodeError:
-            raise IntakeError(f"only a part of it is {wide[:6]}; save it as UTF-8") from None
+            raise IntakeError(
+                f"only a part of the file is encoded as {wide[:6]}; save the file as UTF-8"
+            ) from None
     else:
         decoded = _decode_narrow(data.removeprefix(codecs.BOM_UTF8), charset)
     if "\0" in decoded.text:

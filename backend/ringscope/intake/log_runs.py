@@ -96,8 +96,8 @@ def _refuse_copy(head: bytes, limit: str) -> None:
     """
     if _restore(head).notes:
         raise IntakeError(
-            f"it is a changed copy of a log, and too large to restore (more than {limit}); use "
-            "the file that the program wrote"
+            "this log was changed when it was copied, and it is too large to repair (more than "
+            f"{limit}); use the file that the program wrote"
         )
 
 

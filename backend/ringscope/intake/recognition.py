@@ -83,7 +83,10 @@ def describe_if_code(text: str) -> str | None:
     The message is worded to follow the file's name. Returns None for any other text.
     """
     if re.match(r"\ufeff?\s*+\{", text) and re.search(r'"cell_type"\s*:|"nbformat"\s*:', text):
-        return "is a Jupyter notebook, not a scenario; save the cell with its node as a .py file"
+        return (
+            "is a Jupyter notebook, not a scenario; save the cell that defines your node as a .py "
+            "file"
+        )
     if re.search(_CONTENT_PATTERNS["node"], text, re.MULTILINE):
         return "is Python code, not a scenario; to run it, give the file a name that ends in .py"
     return None

@@ -280,5 +280,5 @@ def _clean_word(text: str) -> str:
 
 def _bounds(low: int | None, high: int | None, before: str = "") -> str:
     if high is None:
-        return "" if low is None else f"{before} from {low} upwards"
+        return "" if low is None else f" ({low} or more)"
     return f"{before} up to {high}" if low is None else f"{before} from {low} to {high}"

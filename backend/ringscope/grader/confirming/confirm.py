@@ -255,7 +255,8 @@ class _Confirmer:
             notes.insert(
                 0,
                 f"With Ringscope's driver and seed {self._live.seed}, {join_words(self._doubted)} "
-                f"{verb(len(self._doubted), 'fails', 'fail')}. The advice is about that run.",
+                f"{verb(len(self._doubted), 'fails', 'fail')}. The advice is about the run with "
+                "Ringscope's driver.",
             )
         summary = f"All {count} runs with the course's driver earn full points."
         return self._decided(standing, Confirmation("passed", summary, count, count, notes))
@@ -300,8 +301,8 @@ def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
     ]:
         yield (
             f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'differs', 'differ')} "
-            "from every edition of the course's code that Ringscope knows. The official runs "
-            "here use your version, but the course uses its own version."
+            "from every edition of the course's code that Ringscope knows. Ringscope runs your "
+            "version of this code, but the course grades with its own version."
         )
 
 

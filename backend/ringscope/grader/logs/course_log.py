@@ -519,10 +519,14 @@ class CourseLog:
             missing = not self.records.of(FailedRecord) and last < self.conditions.crash_tick
             return f"the failure at tick {self.conditions.crash_tick}" if missing else None
         if not operations and last < self.conditions.crash_tick:
-            return f"the creates at tick {self.conditions.crash_tick}"
+            return f"the create operations at tick {self.conditions.crash_tick}"
         seen = {operation.tick for operation in operations if operation.kind == self.test}
         steps = self.conditions.step_ticks
         ticks = {"create": (), "delete": steps[:1]}.get(self.test, steps)
         due = [tick for tick in ticks if tick > last and tick not in seen]
         # A log with enough operations is complete, even if their ticks are not the course's.
-        return f"the {self.test} at tick {due[0]}" if due and len(seen) < len(ticks) else None
+        return (
+            f"the {self.test} operation at tick {due[0]}"
+            if due and len(seen) < len(ticks)
+            else None
+        )

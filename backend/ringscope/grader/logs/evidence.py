@@ -135,8 +135,8 @@ def collect_evidence(
         ordered = in_course_order(inside := _drop_copies(inside, notes, doubts))
         if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
             doubts.append(
-                "a later log with one failure may belong to another run; name each log after its "
-                "scenario"
+                "a later log in which one peer fails may belong to another run; name each log "
+                "after its scenario"
             )
             ordered = inside
         logs = others + ordered

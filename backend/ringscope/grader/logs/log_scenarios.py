@@ -193,12 +193,17 @@ def _guess(records: Records) -> Guess:
     if kinds and records.last_tick > TEST_TICKS[0]:
         return Guess(("create",), "the clients only create keys", True)
     if kinds:
-        why = "it ends after the creates, and all tests of the store begin with creates"
+        why = (
+            "it ends after the keys are created, and every test of the store begins by creating "
+            "keys"
+        )
         return Guess(tuple(TESTS["mp2"]), why, True)
     why = f"it ends at tick {records.last_tick} without a failure or an operation"
     is_store = any(created.store for created in records.of(CreatedRecord))
     return Guess(
-        (), why if any(records) else "it has no line that the course's program writes", is_store
+        (),
+        why if any(records) else "it has no line in the format of the course's program",
+        is_store,
     )
 
 

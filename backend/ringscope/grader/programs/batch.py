@@ -111,7 +111,10 @@ MAX_STOPPED = 2
 _decode_results = msgspec.json.Decoder(list[ProgramResults]).decode
 _WRONG_ASSIGNMENT_REASONS: Mapping[Assignment, str] = {
     "mp1": "the assignment is MP1, but the node does not set self.members",
-    "mp2": "the assignment is MP2, but the node has no handler for create, read, update or delete",
+    "mp2": (
+        "the assignment is MP2, but the node has no handler for any of the operations create, "
+        "read, update and delete"
+    ),
 }
 
 

@@ -64,7 +64,7 @@ _FATAL = {
     "SEGV|BUS": "uses an invalid pointer, index or iterator",
     "FPE": "divides by zero, with / or %",
     "stack-overflow": "overflows the stack, because of endless recursion or a huge local variable",
-    "ILL|execution reached": "belongs to a function that ends without returning its value",
+    "ILL|execution reached": "is in a function that ends without returning a value",
     "requested allocation|allocator is out": "asks for more memory than is available",
     "ABRT": "aborts the program",
 }

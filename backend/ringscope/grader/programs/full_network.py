@@ -47,8 +47,8 @@ def full_network_cause(tick: int, details: str = "") -> Cause:
     """Return the advice for a run in which the course's network is full from `tick` on."""
     finding = (
         "The course's network keeps every message that is sent to a failed peer or an unknown "
-        f"address. At about tick {tick} it is full, with {MAX_SENT:,} messages. From then on it "
-        f"refuses all new messages, even messages to live peers. {details}"
+        f"address. At about tick {tick}, the network is full, with {MAX_SENT:,} messages. After "
+        f"that, it refuses all new messages, even messages to live peers. {details}"
     )
     reason = "peers keep sending to members that have failed; send only to members that are alive"
     return defects.FULL_NETWORK.cause(finding.strip(), reasons=(reason,), tick=tick)

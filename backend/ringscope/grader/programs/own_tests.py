@@ -39,7 +39,7 @@ _FLAG = "true or false"
 #: A description of the valid values of each field, for error messages.
 _VALUES = {
     "test": "tables that begin with [[test]]", "official": _FLAG, "hidden": _FLAG, "nodes": _FLAG,
-    "conf": 'a name such as "twenty.conf"', "text": 'a scenario between """',
+    "conf": 'a name such as "twenty.conf"', "text": 'a scenario in triple quotes (""")',
     "points": "a whole number from 1 to 10,000", "rubric": '"strict" or "official"',
     "assignment": '"mp1" or "mp2"', "properties": 'a list such as ["consistency"]',
     "succeed": 'a list of ticks such as [20, 60], or "all"',
@@ -94,8 +94,8 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
         why = first.explanation and LostPoints(
             rule=(
-                "This test gives the same share of its points as the run earns in the "
-                f"{self.rubric} rubric, rounded down."
+                f"The run is graded with the {self.rubric} rubric. This test then gives the same "
+                "percentage of its own points, rounded down."
             ),
             expected=f"{section.max} of {section.max}",
             seen=f"{section.total}. {reason}",
@@ -155,7 +155,9 @@ def _parse(text: str) -> OwnTests:
         )
         raise IntakeError(f"{line} cannot be read; {_SYNTAX}") from None
     except (RecursionError, ValueError):
-        raise IntakeError(f"the file has too many brackets or digits in a row; {_SYNTAX}") from None
+        raise IntakeError(
+            f"the file has too many nested brackets, or a number with too many digits; {_SYNTAX}"
+        ) from None
     tests = table.get("test")
     if isinstance(tests, list) and all(isinstance(test, dict) for test in tests):
         table["test"] = [_convert(test, OwnTest, f"test {n}: ") for n, test in enumerate(tests, 1)]
@@ -180,7 +182,7 @@ def _convert(table: dict[str, Any], kind: type[_Table], where: str) -> _Table:
             values[name] = msgspec.convert(value, fields[name].type)
         except msgspec.ValidationError:
             found = shown(str(value))
-            raise IntakeError(f"{where}{name} must be {_VALUES[name]}, found {found}") from None
+            raise IntakeError(f"{where}`{name}` must be {_VALUES[name]}, found {found}") from None
     if lacking := [name for name, field in fields.items() if field.required and name not in table]:
         raise IntakeError(f"{where}the field `{lacking[0]}` is missing; {_SYNTAX}")
     return kind(**values)
@@ -203,8 +205,8 @@ def _with_scenario(test: OwnTest, find: Callable[[str], Path]) -> OwnTest:
     if test.demands != Demands() or test.succeed == "all":
         raise IntakeError(
             f"{test.conf}: a scenario with SINGLE_FAILURE or CRUD_TEST is graded by a rubric, so "
-            "its test cannot have properties, succeed, tolerates or recovers_within; remove "
-            "these fields, or remove that setting from the scenario"
+            "its test cannot have the fields `properties`, `succeed`, `tolerates` or "
+            "`recovers_within`; remove these fields, or remove that setting from the scenario"
         )
     return test
 
@@ -219,13 +221,13 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
         named = _DEFAULT_PROPERTIES[kind] if test.properties is None else test.properties
         properties = tuple(read_choice(name, known) for name in named)
     except UnreadableError as error:
-        raise IntakeError(f"{test.conf}: each of its properties {error}") from None
+        raise IntakeError(f"{test.conf}: each item in the field `properties` {error}") from None
     ticks = {*operation_ticks(scenario)}
     if isinstance(test.succeed, tuple):
         if unused := {*test.succeed} - ticks:
             raise IntakeError(
-                f"{test.conf}: `succeed` lists tick {min(unused)}, but no operation begins at "
-                "that tick"
+                f"{test.conf}: the field `succeed` lists tick {min(unused)}, but no operation "
+                "begins at that tick"
             )
         ticks = {*test.succeed}
     elif test.succeed is None and kind == "mp1":

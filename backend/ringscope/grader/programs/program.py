@@ -118,7 +118,11 @@ def build_node(
     with log_of(sandbox) as log:
         written = log.read(_CHARACTERS)
     kinds = [kind for kind in TESTS if kind.encode() in written]
-    reason = "" if kinds else "the node neither sets self.members nor handles an operation"
+    reason = (
+        ""
+        if kinds
+        else "the node does not set self.members, and has no handler for any client operation"
+    )
     if stopped := _stop_reason(outcome, limits, 0):
         reason = _describe_exceeded_limit(stopped, limits)
     elif outcome.code:
@@ -142,6 +146,8 @@ def _build_result(reason: str, printed: Path, seconds: float) -> Build:
 
 
 def _failure(outcome: CommandResult, program: Path) -> str:
+    if outcome.stopped == "interrupted":
+        return "make was stopped, because the grading was interrupted"
     if outcome.stopped:
         return f"make was stopped: too much {outcome.stopped}"
     if outcome.code < 0:
@@ -246,6 +252,8 @@ def _with_full_network(section: Section, test: ProgramTest, sandbox: Path) -> Se
 
 
 def _describe_exceeded_limit(limit: str, limits: SandboxLimits) -> str:
+    if limit == "interrupted":
+        return "the run was stopped because the grading was interrupted"
     if limit == "output":
         return (
             "the run was stopped because it wrote too much to files (the limit is "

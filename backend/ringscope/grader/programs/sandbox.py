@@ -140,7 +140,7 @@ class Sandboxes:
             return {
                 "network": "blocked",
                 "files": "sees only its own folder, and compilers and libraries (read-only)",
-                "processes": "can see and reach only its own processes",
+                "processes": "can see and access only its own processes",
                 "user": user,
             }
         return {

@@ -63,10 +63,14 @@ def check_assignment(
     """
     kinds = [kind] if kind else [named for named in skeleton if named]
     if kinds and not any(maxima[named] for named in kinds):
-        raise IntakeError(f"--tests has no test for {kinds[0].upper()}; add one, or change --kind")
+        raise IntakeError(
+            f"the file passed to --tests has no test for {kinds[0].upper()}; add a test, or "
+            "change --kind"
+        )
     if kind and skeleton and skeleton.keys().isdisjoint((kind, None)):
         raise IntakeError(
-            f"--skeleton is not the skeleton of {kind.upper()}; pass that assignment's folder"
+            f"the folder passed to --skeleton is not the skeleton of {kind.upper()}; pass that "
+            "assignment's folder"
         )
 
 
@@ -89,8 +93,8 @@ def check_staff_files(
             or any(name in why for name in lacking)
         ):
             raise IntakeError(
-                f"--skeleton does not build ({why}), so nobody was graded; pass the assignment's "
-                "complete folder"
+                f"the code passed to --skeleton does not build ({why}), so nobody was graded; "
+                "pass the assignment's complete folder"
             )
     stores = (work.files for work in programs if SOLUTION["mp2"] in work.files)
     frameworks = [skeleton["mp2"]] if "mp2" in skeleton else [*islice(stores, _MAX_FRAMEWORKS)]
@@ -105,7 +109,9 @@ def check_staff_files(
         elif skeleton and built.error.removeprefix("./").partition(":")[0] in staff_mp1:
             defect = f"does not build with the skeleton ({built.error})"
     if defect:
-        raise IntakeError(f"--staff-mp1 {defect}, so nobody was graded; pass another MP1")
+        raise IntakeError(
+            f"the code passed to --staff-mp1 {defect}, so nobody was graded; pass another MP1"
+        )
 
 
 def _probe(files: Files) -> Files:

@@ -82,8 +82,8 @@ def _lock_folder() -> Path:
             if stat.S_ISDIR(found.st_mode) and found.st_uid == 0 and os.access(folder, os.W_OK):
                 return folder
     raise GraderError(
-        "cannot create the lock files that keep graders separate in any of "
-        f"{', '.join(_LOCK_PARENTS)}"
+        f"cannot create lock files in any of these folders: {', '.join(_LOCK_PARENTS)}; graders "
+        "that run at the same time need these files"
     )
 
 

@@ -55,9 +55,9 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
         raise IncompleteError(f"there is no Makefile; {files_found(own)}{hint}")
     if kind is None:
         raise IntakeError(
-            "cannot tell which assignment this is, because there is no MP1Node.cpp, no "
-            f"MP2Node.cpp and no set of scenarios for one assignment; {files_found(own)}; specify "
-            "the assignment with --kind"
+            "cannot tell which assignment this is, because the submission has neither "
+            "MP1Node.cpp nor MP2Node.cpp, and its scenarios do not identify an assignment; "
+            f"{files_found(own)}; specify the assignment with --kind"
         )
     if not skeleton:
         return own

@@ -181,7 +181,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         """
         runs = pluralize(self.runs, "run")
         rule = (
-            f"The {self.counted} of {runs} counts, graded with the scripts of edition "
+            f"The {self.counted} of {runs} counts. The grading scripts are those of edition "
             f"{self.edition}"
         )
         compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")

@@ -22,7 +22,8 @@ from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 
 _UNCLEAR_CORRECTION = (
-    "a correction may be meant for this grade, but it is ambiguous and was not applied"
+    "a correction by staff was not applied, because it is not clear which student or assignment "
+    "it is for"
 )
 
 

@@ -338,8 +338,8 @@ class _Export:
         merged = [new or old for new, old in zip(cells, before, strict=True)]
         if None in merged:
             return (
-                "an empty cell would delete the other assignment's grade; choose one assignment "
-                "with --kind"
+                "the table would have an empty cell, which would delete their grade for the other "
+                "assignment; choose one assignment with --kind"
             )
         self._rows[who] = [cell or "" for cell in merged]
         return ""
@@ -464,9 +464,10 @@ class _Export:
                 )
             else:
                 yield (
-                    f"{lead} go into the column {title}. They overwrite its grades, even for "
-                    f"excused students. If you use {platform}'s export as the roster, Ringscope "
-                    "scales the points, keeps students excused and lists the changes."
+                    f"{lead} go into the column {title}. The import overwrites the grades in that "
+                    f"column, even for excused students. If you use {platform}'s export as the "
+                    "roster, Ringscope scales the points, keeps students excused and lists the "
+                    "changes."
                 )
             if not worth and roster_maxima.get(title):
                 yield (

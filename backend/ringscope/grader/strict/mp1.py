@@ -16,8 +16,9 @@ FALSE_REMOVALS, FALSE_REMOVALS_UNDER_LOSS = 4, 8
     "join",
     10,
     "All peers list each other before the failures",
-    "Before the first failure, every peer must log the joins of all other peers, and no join of "
-    "any other address. The points depend on the share of peers that do so.",
+    "Before the first failure, every peer must log that each other peer has joined. It must not "
+    "log a join for any other address. The points depend on the percentage of peers that follow "
+    "this rule.",
 )
 def join(log: CourseLog) -> RuleResult:
     """Score the share of peers that logged the joins of all other peers before the first failure.
@@ -43,7 +44,8 @@ def join(log: CourseLog) -> RuleResult:
         (good, group.peers),
         f"{pluralize(group.peers, 'peer')} that logged the joins of the {group.peers - 1} others "
         f"by tick {first}, and no join of any other address",
-        pluralize(good, "such peer") + (f", but not {peer_set(incomplete)}" if incomplete else ""),
+        pluralize(good, "correct peer")
+        + (f" (not correct: {peer_set(incomplete)})" if incomplete else ""),
         unknown or log.records.of(JoinedRecord)[-5:],
         incomplete,
     )
@@ -73,8 +75,8 @@ def _count_failed(log: CourseLog) -> int:
     "completeness",
     5,
     "Every survivor removes every failed peer",
-    "Each surviving peer must remove each failed peer after its failure. Each pair of a survivor "
-    "and a failed peer counts once. The points depend on the share of correct pairs.",
+    "Each surviving peer must remove each failed peer after the failure. The points depend on the "
+    "percentage of these removals that are in the log. A repeated removal counts only once.",
 )
 def completeness(log: CourseLog) -> RuleResult:
     """Score the share of (survivor, failed peer) pairs in which the survivor removed the peer."""
@@ -92,7 +94,9 @@ def completeness(log: CourseLog) -> RuleResult:
             "no failure in the log",
         )
     elif missing:
-        names = join_words((f"peer {peer} never removed {member}" for peer, member in missing), 4)
+        names = join_words(
+            (f"peer {peer} never removed peer {member}" for peer, member in missing), 4
+        )
         seen += f" ({names})"
     return RuleResult(
         (len(found), wanted),
@@ -170,8 +174,9 @@ def once(log: CourseLog) -> RuleResult:
     8,
     "No live peer is removed",
     "No peer may remove a member that has not failed. This applies to the whole run, and also to "
-    "peers that fail later. Each pair of a peer and a wrongly removed member costs two points, or "
-    "one point under message loss. A log without any removal earns no points.",
+    "peers that fail later. Each wrong removal costs two points, or one point if the scenario "
+    "loses messages. If a peer removes the same member again, this counts only once. A log "
+    "without any removal earns no points.",
 )
 def accuracy(log: CourseLog) -> RuleResult:
     """Deduct points for each (peer, member) pair in which the peer removed a live member."""
@@ -188,8 +193,8 @@ def accuracy(log: CourseLog) -> RuleResult:
     if false_removals:
         first = false_removals[0]
         seen = (
-            f"{pluralize(len(pairs), 'pair')} of a peer and a wrongly removed member (first, peer "
-            f"{first.peer} removed {first.member} at tick {first.tick})"
+            f"{pluralize(len(pairs), 'different wrong removal')} (the first: peer {first.peer} "
+            f"removed peer {first.member} at tick {first.tick})"
         )
     victims = sorted({member for _, member in pairs})
     return RuleResult((max(0, limit - len(pairs)), limit), expected, seen, false_removals, victims)

@@ -114,8 +114,8 @@ def _repair_mistake(log: CourseLog, request: LoggedRequest) -> str | None:
     "replicas",
     1,
     "Three different replicas of every key",
-    "Exactly three different live replicas must log each create as a success, once each. No other "
-    "key may be created.",
+    "For each create operation, exactly three different live replicas must each log one success "
+    "line. No other key may be created.",
 )
 def created(log: CourseLog) -> RuleResult:
     """Check that each key was created on the right number of replicas, and no other key was."""
@@ -128,7 +128,10 @@ def created(log: CourseLog) -> RuleResult:
     unmatched = [result for result in log.requests.unmatched if result.kind == "create"]
     seen = _replicas_seen(creates, wrong)
     if unmatched:
-        seen += f", and {pluralize(len(unmatched), 'line')} about creates that no client requested"
+        seen += (
+            f", and {pluralize(len(unmatched), 'line')} about create operations that no client "
+            "requested"
+        )
     return RuleResult(
         bool(creates) and not wrong and not unmatched,
         f"{pluralize(log.copies, 'replica')} of each key, each logging its success once",
@@ -142,8 +145,9 @@ def created(log: CourseLog) -> RuleResult:
     "replicas",
     2,
     "Every replica deletes its copy",
-    "Each replica that stored the key must log the delete as a success once, and no other peer "
-    "may do so. The points depend on the share of correct deletes.",
+    "For each delete operation, each replica that stored the key must log one success line. No "
+    "other peer may log a success. The points depend on the percentage of correct delete "
+    "operations.",
 )
 def deleted(log: CourseLog) -> RuleResult:
     """Score the share of deletes that were logged by exactly the peers that stored the key."""
@@ -166,8 +170,8 @@ def deleted(log: CourseLog) -> RuleResult:
     "coordinator",
     1,
     "One correct answer to every {test}",
-    "The coordinator of each {test} must answer exactly once, with success. It must not answer "
-    "before a quorum of replicas has succeeded.",
+    "The coordinator of each {test} operation must answer exactly once, with success. It must not "
+    "answer before a quorum of replicas has succeeded.",
 )
 def all_succeed(log: CourseLog) -> RuleResult:
     """Check that each create or delete got one success from its coordinator, after a quorum.
@@ -185,7 +189,7 @@ def all_succeed(log: CourseLog) -> RuleResult:
         bool(requests) and not mistakes,
         "one success line from the coordinator of each operation, after a quorum of replicas has "
         "succeeded",
-        f"this for {len(requests) - len(mistakes)} of {len(requests)} operations"
+        f"the expected line for {len(requests) - len(mistakes)} of {len(requests)} operations"
         + (f" ({details})" if details else ""),
         _lines(request for request, _ in mistakes),
         keys=_keys(request for request, _ in mistakes),
@@ -196,8 +200,8 @@ def all_succeed(log: CourseLog) -> RuleResult:
     "invalid.replicas",
     2,
     "No replica deletes a key that does not exist",
-    "Three different replicas must log that the delete of the invalid key failed. No replica may "
-    "log a success.",
+    "When a client deletes the invalid key, three different replicas must log a fail line. No "
+    "replica may log a success.",
 )
 def refused_by_replicas(log: CourseLog) -> RuleResult:
     """Check that each replica logs exactly one failure when a nonexistent key is deleted."""
@@ -217,7 +221,7 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
         ),
         f"one fail line from each of {pluralize(log.copies, 'different replica')}, and no success "
         "line",
-        join_words(seen, 4) or "no delete of the invalid key in the log",
+        join_words(seen, 4) or "no delete operation on the invalid key in the log",
         _lines(requests),
         keys=(INVALID_KEY,),
     )
@@ -227,7 +231,8 @@ def refused_by_replicas(log: CourseLog) -> RuleResult:
     "invalid.coordinator",
     1,
     "The client learns that the key does not exist",
-    "The coordinator must answer the delete of the invalid key exactly once, with a fail line.",
+    "When a client deletes the invalid key, the coordinator must answer exactly once, with a fail "
+    "line.",
 )
 def refused_by_coordinator(log: CourseLog) -> RuleResult:
     """Check that the coordinator's only result for deleting a nonexistent key is one failure."""
@@ -240,7 +245,7 @@ def refused_by_coordinator(log: CourseLog) -> RuleResult:
         bool(requests)
         and all(len(request.failures) == 1 and not request.successes for request in requests),
         "exactly one fail line from the coordinator, and no success line",
-        join_words(seen, 4) or "no delete of the invalid key in the log",
+        join_words(seen, 4) or "no delete operation on the invalid key in the log",
         _lines(requests),
         keys=(INVALID_KEY,),
     )
@@ -264,7 +269,7 @@ def _replicas_seen(requests: Sequence[LoggedRequest], wrong: Sequence[LoggedRequ
         ),
         4,
     )
-    seen = f"this for {len(requests) - len(wrong)} of {len(requests)} operations"
+    seen = f"the expected lines for {len(requests) - len(wrong)} of {len(requests)} operations"
     return f"{seen} ({details})" if details else seen
 
 
@@ -290,7 +295,8 @@ def _stepwise(
     return RuleResult(
         (good, len(steps)),
         f"{expected} in steps {join_words(steps, 7)}",
-        f"this in {good} of {len(steps)} steps" + (f": {details}" if details else ""),
+        f"the expected result in {good} of {len(steps)} steps"
+        + (f": {details}" if details else ""),
         _lines(wrong),
         sorted({request.coordinator for request in wrong}),
         _keys(wrong),
@@ -318,7 +324,7 @@ def value(log: CourseLog) -> RuleResult:
     "stored",
     4,
     "Updates are kept",
-    "Once a key is updated, no copy or read of it has an older value, as far as the log shows.",
+    "After a key is updated, the log must not show an older value in any copy or read of that key.",
 )
 def stored(log: CourseLog) -> RuleResult:
     """Check that an update succeeded, and that no later read or copy has an older value."""
@@ -440,7 +446,7 @@ def stabilisation(log: CourseLog) -> RuleResult:
         seen = "no logged copies and " + ("repaired replicas" if repaired else "no repair")
     return RuleResult(
         earned if lost else False,
-        f"new copies only to replace the {lost} that were lost in the failures",
+        f"new copies only as replacements for lost copies ({lost} lost in the failures)",
         seen,
         redundant,
         sorted({result.peer for result in redundant}),

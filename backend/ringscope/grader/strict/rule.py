@@ -119,7 +119,7 @@ def silence(log: CourseLog) -> RuleResult:
 )
 def end(log: CourseLog) -> RuleResult:
     """Check that the log shows no sign that the program stopped early."""
-    expected, seen = "a log that reaches the end of the run", "such a log"
+    expected, seen = "a log that reaches the end of the run", "a complete log"
     if log.stopped_at is not None and log.time_is_due:
         expected = (
             f"the line in which peer {TIME_KEEPER} logs the time at tick {TIME_LINE_INTERVAL}"

@@ -117,15 +117,15 @@ def grade_scenarios(
     If the grading takes longer than `wait` seconds, it continues as a job that can be polled.
     """
     if seed is not None and seeds is not None:
-        raise invalid("give either seed or seeds, not both")
+        raise invalid("pass either the parameter `seed` or the parameter `seeds`, not both")
     seeds = seeds if seed is None else str(seed)
     given = [*([scenario] if isinstance(scenario, str) else scenario or ()), *(scenarios or ())]
     if text is not None:
         given.append(Conf("unnamed" if name is None else name, text))
     elif name is not None:
         raise invalid(
-            "`name` only gives a name to a single text or file; to choose a stored scenario, use "
-            "`scenario`"
+            "the parameter `name` only gives a name to a single text or file; to choose a stored "
+            "scenario, use the parameter `scenario`"
         )
     if not given and (scenario, scenarios) != (UNSET, UNSET):
         raise invalid(

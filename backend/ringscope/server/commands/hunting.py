@@ -48,7 +48,8 @@ def start_hunt(
         Sequence[str] | None,
         Meta(
             description=(
-                "node's assumptions that the search may break; replaces the scenario's ALLOW"
+                "assumptions of the node that the search may break; this replaces the scenario's "
+                "ALLOW setting"
             )
         ),
     ] = None,

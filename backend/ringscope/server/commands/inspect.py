@@ -85,7 +85,9 @@ def _tick_range(session: Session, first: int, to: int | None) -> tuple[int, int]
     Raises `ProblemError` if the range is reversed or starts in the future.
     """
     if to is not None and first > to:
-        raise invalid(f"`from` ({first}) must not be greater than `to` ({to})")
+        raise invalid(
+            f"the parameter `from` ({first}) must not be greater than the parameter `to` ({to})"
+        )
     if first > session.tick:
         raise invalid(
             f"tick {first} has not been computed yet; the run has only reached tick {session.tick}"
@@ -99,7 +101,7 @@ def _ticks_passed(tick: int | None, after: int | None) -> int | None:
     The synonym exists because the dashboard's URLs count differently: their `tick=9` is `after=10`.
     """
     if tick is not None and after is not None:
-        raise invalid("give either tick or after, not both")
+        raise invalid("pass either the parameter `tick` or the parameter `after`, not both")
     return after if tick is None else tick
 
 
@@ -217,7 +219,7 @@ def list_messages(
         try:
             read_choice(kind, {folded(name): name for name in (*kinds, *of_any_protocol)}.values())
         except UnreadableError as error:
-            raise invalid(f"kind {error}") from None
+            raise invalid(f"the parameter `kind` {error}") from None
     query = MessageQuery(
         *_tick_range(session, from_, to), layer, kind, peer, source, target, key, transaction, limit
     )
@@ -269,14 +271,16 @@ def why(
     subjects = suspect, removed, operation, message, incident, check, violated, listed, key
     if sum(subject is not None for subject in subjects) != 1:
         raise invalid(
-            "pass exactly one of these parameters: suspect (with by), removed (with by), listed "
-            "(with by), operation, message, key, incident, check or violated"
+            "pass exactly one of these parameters: `suspect` (with `by`), `removed` (with `by`), "
+            "`listed` (with `by`), `operation`, `message`, `key`, `incident`, `check` or "
+            "`violated`"
         )
     is_of_pair = (suspect, removed, listed) != (None, None, None)
     if not is_of_pair and (by is not None or (tick is not None and not (check or key))):
         raise invalid(
-            "`by` can only be used with suspect, removed or listed; `tick` can only be used with "
-            "suspect, removed, listed, check or key"
+            "the parameter `by` can only be used with `suspect`, `removed` or `listed`; the "
+            "parameter `tick` can only be used with `suspect`, `removed`, `listed`, `check` or "
+            "`key`"
         )
     if check is not None:
         session = _simulated_session(server, run)
@@ -294,8 +298,8 @@ def why(
         query = WhyMessage(str(message)) if operation is None else WhyOperation(operation)
     elif by is None:
         raise invalid(
-            "`by` is missing; pass the peer that suspected or removed the other peer, for example "
-            "by=7"
+            "the parameter `by` is missing; pass the peer that suspected or removed the other "
+            "peer, for example by=7"
         )
     elif listed is not None:
         query = WhyListed(by, listed, tick)

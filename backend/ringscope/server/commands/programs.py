@@ -23,7 +23,8 @@ RunsPerScenario = Annotated[
         ge=1,
         le=20,
         description=(
-            "runs per scenario; default: 5, and for a class only the runs that decide the points"
+            "runs per scenario; default: 5, but for a class, runs that cannot change the points "
+            "are skipped"
         ),
     ),
 ]

@@ -30,7 +30,11 @@ Seed = Annotated[int, Meta(ge=0, le=MAX_WEB_SEED)]
 TickNumber = Annotated[int, Meta(ge=0, le=2**53)]
 Speed = Annotated[float, Meta(description="ticks per second; 0 means as fast as possible")]
 ActionLine = Annotated[
-    str, Meta(max_length=20_000, description="a timeline line without its AT, e.g. FAIL 3")
+    str,
+    Meta(
+        max_length=20_000,
+        description="a line of the timeline without AT and the tick, for example FAIL 3",
+    ),
 ]
 ActionLines = (
     ActionLine
@@ -85,7 +89,7 @@ def start(
 ) -> RunInfo:
     """Start a run of a stored scenario, or of a .conf given as text."""
     if (parent is None) != (forked_at is None):
-        raise invalid("give both parent and forked_at, or neither")
+        raise invalid("pass both of the parameters `parent` and `forked_at`, or neither")
     if run_id and text is not None and has_lost_line_ends(text):
         text += "\n"  # A shared run must still open, so bypass the check for lost line ends.
     conf = choose_scenario(server, scenario, text, name, node, membership)
@@ -312,7 +316,8 @@ def watch(server: Services, run: str) -> Annotated[bytes, Frame]:
         raise conflict("the client has disconnected", "disconnected")
     if len(server.broadcast.runs_watched_by(server.caller.client) | {run}) > server.limits.watched:
         raise too_many(
-            f"you are already watching {server.limits.watched} runs; leave one of them first"
+            f"you are already watching {server.limits.watched} runs; stop watching one of them "
+            "first"
         )
     return server.broadcast.watch(server.caller.client, run)
 

@@ -92,7 +92,8 @@ def keep_scenario(
     """Upload a .conf and store it, under its file name unless `name` is given."""
     if name is None and text is not None:
         raise bad_request(
-            "`name` is missing; a scenario that is sent as text needs a name, as in ?name=mine"
+            "the parameter `name` is missing; a scenario that is sent as text needs a name, as in "
+            "?name=mine"
         )
     conf = choose_scenario(server, scenario, text, name)
     name, notes = name or conf.name, notes_on_chosen_name()

@@ -283,7 +283,7 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     }
     for field, texts in request.form.lists():
         if len(texts) > 1:
-            raise bad_request(f"{field} is given {len(texts)} times")
+            raise bad_request(f"the field `{field}` is given {len(texts)} times")
     rubric = request.form.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"the rubric must be one of {', '.join(RUBRICS)}, not {rubric[:40]!r}")

@@ -208,7 +208,9 @@ def _states(
 def _common_seed_range(scenarios: Sequence[Scenario]) -> tuple[int, int]:
     seeds = {scenario.seed for scenario in scenarios}
     if len(seeds) > 1:
-        raise invalid("the scenarios have different SEEDs; choose one, such as ?seed=7")
+        raise invalid(
+            "the scenarios have different SEED settings; choose one seed, for example with ?seed=7"
+        )
     (seed,) = seeds
     return seed, seed
 
@@ -221,4 +223,4 @@ def parse_seeds(seeds: str) -> tuple[int, int]:
     try:
         return read_range(seeds, 0, MAX_WEB_SEED)
     except UnreadableError as error:
-        raise invalid(f"seeds {error}") from None
+        raise invalid(f"the parameter `seeds` {error}") from None

@@ -129,8 +129,8 @@ class LogGradings:
         """
         if last < first or last - first >= self._limits.log_lines:
             raise invalid(
-                f"request 1 to {self._limits.log_lines} lines at a time; `to` must not be less "
-                "than `from`"
+                f"you can request 1 to {self._limits.log_lines} lines at a time, and the "
+                "parameter `to` must not be less than `from`"
             )
         if not self._storage.has(log):
             raise not_found(f"there is no log {log[:64]!r}", "unknown-log")

@@ -179,8 +179,8 @@ def _tests(folder: Path) -> OwnTests:
     tables = [path for path in files if path.suffix == ".toml"]
     if len(tables) != 1:
         raise invalid(
-            "`tests` must contain exactly one .toml file and its scenarios, but it contains "
-            f"{len(tables)} .toml files"
+            "the field `tests` must contain exactly one .toml file and its scenarios, but it "
+            f"contains {len(tables)} .toml files"
         )
 
     def find(conf: str) -> Path:

@@ -43,7 +43,7 @@ def uploaded_tables(
     paths = {}
     for field in "roster", "corrections":
         if len(uploads := files.get(field, {})) > 1:
-            raise IntakeError(f"`{field}` must be one file, not {len(uploads)}")
+            raise IntakeError(f"the field `{field}` must contain one file, not {len(uploads)}")
         for path in map(Path, uploads.values()):
             # Error messages show the file name, so it should be meaningful.
             paths[field] = path.rename(path.with_name(field))

@@ -2,6 +2,7 @@
 
 from typing import NamedTuple
 
+from ringscope.phrasing import verb
 from ringscope.server.limits import ServerLimits
 
 #: Extra processes for reading past states, because a comparison needs one for each of its runs.
@@ -59,7 +60,8 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             "graded", limits.jobs, "{} gradings are already running", seconds=limits.grade_seconds
         ),
         "hunts": TaskKind(
-            "searched", limits.hunts, "{} failure search is already running",
+            "searched", limits.hunts,
+            f"{{}} failure {verb(limits.hunts, 'search is', 'searches are')} already running",
             seconds=2 * limits.hunt_seconds,
         ),
         "experiments": TaskKind(

@@ -149,7 +149,7 @@ class SessionPool:
         if excess > len(unneeded):
             raise conflict(
                 f"{self._limits.large} large runs are already open, which is this server's limit; "
-                "leave or delete one of them",
+                "stop watching one of them, or delete one",
                 "busy",
             )
         for old in sorted(unneeded, key=lambda other: other.advancing)[: max(0, excess)]:

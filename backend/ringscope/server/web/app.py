@@ -160,7 +160,7 @@ def serve(
         path = _start_first_file(services, files) if files else path
         print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:
-            print_to_stdout(f"Others find it at {public.origin}{public.path}{path}")
+            print_to_stdout(f"Other people can open it at {public.origin}{public.path}{path}")
         for exercise in exercises().values():
             if services.files.find_code(exercise.node):
                 lesson_url = f"{_local_url(host, port)}/learn/{exercise.name}"

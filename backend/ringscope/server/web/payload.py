@@ -40,7 +40,7 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
             if inspect.ListType in forms:  # A list is sent as a repeated parameter, or with commas.
                 values[name] = [item.strip() for text in given for item in text.split(",")]
             elif len(given) > 1:
-                raise bad_request(f"{name} is given {len(given)} times")
+                raise bad_request(f"the parameter `{name}` is given {len(given)} times")
             elif inspect.DictType in forms:
                 values[name] = msgspec.json.decode(given[0])
             else:

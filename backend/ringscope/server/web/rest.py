@@ -75,7 +75,9 @@ def _handler(
             payload = {**_query(route), **path, **route.given}
             for name, value in _body(route, server).items():
                 if name in payload:
-                    raise invalid(f"{name[:40]} is given twice, in the URL and in the body")
+                    raise invalid(
+                        f"the parameter `{name[:40]}` is given twice, in the URL and in the body"
+                    )
                 payload[name] = value
             arguments = parse_payload(payload, route.command.arguments)
             return _reply(route, execute(route.command, arguments, server, caller))
