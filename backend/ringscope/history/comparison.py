@@ -91,7 +91,9 @@ class Comparison(msgspec.Struct, frozen=True):
         note = rules and f" These settings differ between the runs: {rules}."
         if self.differ_at is None:
             return f"Runs {self.a} and {self.b} are the same up to tick {self.until}.{note}"
-        lines = [f"Run {self.b} differs from run {self.a} from tick {self.differ_at} on.{note}"]
+        lines = [
+            f"Run {self.b} differs from run {self.a}, starting at tick {self.differ_at}.{note}"
+        ]
         lines += [f"- {line}" for line in self.actions_a] + [f"+ {line}" for line in self.actions_b]
         for pair in self.operations:
             shown = pair.a or pair.b

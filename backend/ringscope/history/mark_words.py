@@ -29,7 +29,8 @@ SENTENCES: Mapping[MarkKind, tuple[Lane, str]] = {
     "leaving": ("peer", "Peer {peer} {words.leaves}."),
     "forgotten": (
         "peer",
-        "The store continues without peer {peer}. The writes that only this peer has are lost.",
+        "The store continues without peer {peer}. Any write that is stored only on this peer is "
+        "lost.",
     ),
     "suspected": ("detection", "Peer {by} is the first to suspect peer {peer}."),
     "wrongly-suspected": ("detection", "Peer {by} is the first to wrongly suspect peer {peer}."),

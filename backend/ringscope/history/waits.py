@@ -73,7 +73,7 @@ class Wait(NamedTuple):
         """A sentence that says which peers the store waits for, and why."""
         why = {
             "outage": ", which may have newer copies",
-            "hand-over": " to hand keys over",
+            "hand-over": " to hand over keys",
             "quorum": f": too few peers are {'reachable' if self.is_cut else 'left'} for a quorum",
         }
         text = f"The store waits for {peer_set(self.awaited)}{why[self.reason]}"
@@ -96,7 +96,7 @@ class Wait(NamedTuple):
         if not (lines := self._forget_lines):
             return (harmless,)
         whom = name_peers(self.down)
-        risk = f"The writes that only {whom} {verb(len(self.down), 'has', 'have')} are lost."
+        risk = f"Any write that is stored only on {whom} is lost."
         return harmless, Cure.of(f"Continue without {whom}", lines, risk)
 
     @property
@@ -111,7 +111,8 @@ class Wait(NamedTuple):
         text = " and ".join(steps)
         if lines := self._forget_lines:
             lose = (
-                f"lose the writes that only {verb(len(lines), 'this peer has', 'these peers have')}"
+                "lose any write that is stored only on "
+                f"{verb(len(lines), 'this peer', 'these peers')}"
             )
             text += f", or continue without {pronoun(self.down)} ({_abridge(lines)}) and {lose}"
         return f"{text[0].upper()}{text[1:]}."

@@ -187,13 +187,14 @@ class AnswerTracker:
         elif checked:
             due = verb(
                 checked,
-                "1 read was due to show an earlier write, and it was",
-                f"{checked:,} reads were due to show an earlier write, and all were",
+                "1 read had to show an earlier write, and its answer was",
+                f"{checked:,} reads had to show an earlier write, and all their answers were",
             )
             return holds(checked, f"{workload.rule} {due} right.")
         else:
             lacking = (
-                f"No read was due to show an earlier write. {self._explain_no_read_due(is_current)}"
+                "No read was required to show an earlier write. "
+                f"{self._explain_no_read_due(is_current)}"
             )
         if not checked:
             return unchecked(lacking)
@@ -208,14 +209,14 @@ class AnswerTracker:
         ]
         if is_current and faults:
             are = verb(len(faults), "is", "are")
-            return f"No read is due while {join_words(faults, 3)} {are} active."
+            return f"Reads may miss a write while {join_words(faults, 3)} {are} active."
         if is_current and (down := run.too_many_down()):
-            return f"No read is due while {down}."
+            return f"Reads may miss a write while {down}."
         ticks = self._conditions.patience
         other = " at another peer" if len(run.presence.running) > 1 else ""
         return (
-            f"A read is due if it begins {ticks} fault-free ticks after a write was "
-            f"confirmed{other}."
+            f"A read must show a write only if the read begins at least {ticks} fault-free ticks "
+            f"after the write was confirmed{other}."
         )
 
     def _on_disturbance(self, event: AnyEvent) -> None:

@@ -36,7 +36,7 @@ class AssumptionWatcher(BreachTracker):
         assumed = join_words([self.assumed.describe(breach.name) for breach in breaches])
         moments = dict.fromkeys(f"at tick {breach.tick}, {breach.cause}" for breach in breaches)
         names = ",".join(filter(None, [self._allowed, *self.breaches]))
-        text = f"This run breaks the assumptions of {self._name}, which assumes that {assumed}. "
+        text = f"This run breaks the assumptions of {self._name}. The node assumes that {assumed}. "
         text += (
             f"But {join_words(moments)}. To check the run anyway, add ALLOW: {names} to the "
             "scenario."

@@ -95,11 +95,14 @@ class CalmProperty(Property):
         )
         if faults := [action for action in active if action not in context.unstruck]:
             are = phrasing.verb(len(faults), "is", "are")
-            return f"The property is not due while {phrasing.join_words(faults, 3)} {are} active."
+            return (
+                f"The property does not have to hold while {phrasing.join_words(faults, 3)} {are} "
+                "active."
+            )
         if len(context.presence.lives) < context.scenario.peers:
-            return "The property is not due until all peers have started."
+            return "The property does not have to hold until all peers have started."
         down = context.too_many_down()
-        return f"The property is not due while {down}." if down else ""
+        return f"The property does not have to hold while {down}." if down else ""
 
     def calm_since(self) -> int:
         """Return the tick in which the latest fault-free period began (see `find_calm_start`)."""

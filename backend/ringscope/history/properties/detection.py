@@ -108,9 +108,9 @@ class Detection(Property):
         observer = self._observers_listing(crash)[0]
         bound = self._seconds(self._deadline(crash) - crash.tick)
         state = (
-            f"peer {observer} still lists it"
+            f"peer {observer} still lists peer {crash.peer}"
             if crash.removals
-            else "no peer has removed it from its list"
+            else "no member has removed it yet"
         )
         text = f"Peer {crash.peer} crashed at tick {crash.tick}, and {state}. "
         text += (
@@ -127,7 +127,7 @@ class Detection(Property):
             return unchecked("No listed peer has crashed and stayed down.")
         first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
         text = (
-            f"Crashed peers were removed from the first list within {first}, and from all lists "
-            f"within {last}."
+            f"Each crashed peer was removed from at least one list within {first}, and from all "
+            f"lists within {last}."
         )
         return holds(len(times), f"{text} {were_checked(len(times), self.unit)}")

@@ -59,12 +59,12 @@ def _misses(
             yield (
                 fault,
                 (
-                    "The peer never reached that point. Check the fault's tick, message kind and "
-                    "receivers."
+                    "The peer never reached the step at which it should crash. Check the fault's "
+                    "tick, message kind and receivers."
                 ),
             )
         elif isinstance(fault, Skew):
-            yield fault, "No code read that clock while the fault was active."
+            yield fault, "No code read the peer's clock while the fault was active."
         else:
             yield fault, "The fault affected no message. Check its ticks, peers and probability."
     yield from (
@@ -112,7 +112,7 @@ def _idle_lines(run: Disturbances, written: Sequence[Action]) -> Iterator[tuple[
             yield (
                 action,
                 (
-                    "No fault that this line can end was active. To bring back a crashed peer, use "
+                    "This line found no active fault to end. To bring back a crashed peer, use "
                     "RESTART."
                 ),
             )

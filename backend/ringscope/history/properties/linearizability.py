@@ -59,7 +59,7 @@ class LinearizabilityResult(msgspec.Struct, frozen=True):
 
 
 _LINEARIZABLE = (
-    "A single copy could have given all these results by running the operations one at a time."
+    "All these results are the same as if the operations had run one at a time on a single copy."
 )
 
 

@@ -60,7 +60,7 @@ class Completeness(_ListProperty):
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         if count > 1:
-            lists = f"lists the other {count - 1}, and no other peer"
+            lists = f"lists the other {count - 1}, and lists no other peer"
             return holds(count, f"Each of the {count} live members {lists}.")
         if count and self.context.presence.down:
             return holds(1, "The only live member lists no other peer.")
@@ -128,7 +128,7 @@ class Agreement(_ListProperty):
         text = (
             f"There are {len(different)} different {self._noun}s among {len(members)} live "
             f"members. Peer {pair[0] + 1}'s {self._noun} has {size} members, and peer "
-            f"{pair[1] + 1}'s has {other_size}."
+            f"{pair[1] + 1}'s {self._noun} has {other_size}."
         )
         return Verdict("open", text, None, "different-lists", (int(pair[0]) + 1, int(pair[1]) + 1))
 
@@ -209,5 +209,6 @@ class Accuracy(Property):
                 incident.action.can_explain(CUT, *link, tick, incident.live) for link in links
             ):
                 return ". The two peers were cut off from each other"
-        faults = " and ".join(incident.action.text for incident in active if incident.action)
-        return f". At that time, {faults} was active" if faults else ""
+        faults = [incident.action.text for incident in active if incident.action]
+        were = "was" if len(faults) == 1 else "were"
+        return f". At that time, {' and '.join(faults)} {were} active" if faults else ""

@@ -196,10 +196,12 @@ class Progress(CalmProperty):
             return unchecked("Every answer so far was a refusal.")
         if self.context.answers_are_empty:
             return unchecked(f"Clients have received answers, but {EMPTY_ANSWERS}.")
-        text = "Clients have received answers since the last change of faults or peers"
+        text = "Clients have received answers since a fault or a peer last started or stopped"
         text = f"{text}. In total, they have received {self._answers:,}."
         for op in islice(chain(*self._unanswered.values(), pending), 1):
-            text += f" The {_name(op)} has a valid reason to wait, so its answer is not due."
+            text += (
+                f" The {_name(op)} has a valid reason to wait, so it does not need an answer yet."
+            )
         return holds(self._answers, text)
 
     def cases(self, now: int) -> int:
@@ -207,7 +209,7 @@ class Progress(CalmProperty):
 
     def _describe_end(self, op: OperationStarted) -> str:
         has_failed = self._logged.get(op.transaction) == "fail"
-        return f"{_name(op)} {'was logged as a fail' if has_failed else 'timed out'}"
+        return f"{_name(op)} {'was logged as failed' if has_failed else 'timed out'}"
 
     def _describe_when_due(self) -> str:
         due = self.calm_since() + self.patience
@@ -260,7 +262,7 @@ class Progress(CalmProperty):
             text = (
                 f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
                 "Every running peer has refused a write to an unused key since tick "
-                f"{self.calm_since()}, when faults or peers last changed."
+                f"{self.calm_since()}, when a fault or a peer last started or stopped."
             )
             self._final = _verdict_about(write, "violated", "wrong-answer", text)
 
@@ -312,8 +314,8 @@ class Progress(CalmProperty):
                 self.open_until = min(self.open_until, deadline - 1)
                 ending = self._describe_end(op)
                 text = (
-                    f"The {ending}, although the workload's model could have granted it from tick "
-                    f"{since} on."
+                    f"The {ending}, although the workload would have allowed it to succeed at "
+                    f"tick {since} or later."
                 )
                 verdict = verdict or _verdict_about(op, "open", "timeout", text).with_deadline(
                     now, deadline
@@ -338,8 +340,8 @@ class Progress(CalmProperty):
             return
         if self._waiters[op.key].could_be_granted(op.transaction, since, now):
             text = (
-                f"The {_name(op)} has waited from tick {op.tick} to {now}. But the workload's "
-                f"model could have granted it in every tick from {since} on, and no fault "
+                f"The {_name(op)} has waited from tick {op.tick} to {now}. But the workload would "
+                f"have allowed it to succeed in every tick since tick {since}, and no fault "
                 "prevented that."
             )
             self._unserved = _verdict_about(op, "violated", "waiting-client", text)
@@ -377,8 +379,9 @@ class Progress(CalmProperty):
         timeout = self.context.scenario.operation_timeout
         had = "" if op.transaction in self._logged else f", and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._describe_end(op)} at tick {now}, although it began "
-            f"{pluralize(op.tick - calm, 'tick')} after the last change of faults or peers{had}. "
+            f"The {self._describe_end(op)} at tick {now}. But it began "
+            f"{pluralize(op.tick - calm, 'tick')} after a fault or a peer last started or "
+            f"stopped{had}. "
         )
         if self._last_answer < 0:
             return _verdict_about(

@@ -28,8 +28,8 @@ from ringscope.phrasing import quoted, verb, were_checked
 
 #: The advice for a plain `eventually` condition that becomes false again without a fault.
 FORMS_ADVICE = (
-    "If the condition must stay true, name the method eventually_always. If it may switch between "
-    "true and false, name the method always_eventually."
+    "If the condition must stay true, rename the method to eventually_always(). If the condition "
+    "may switch between true and false, rename the method to always_eventually()."
 )
 
 

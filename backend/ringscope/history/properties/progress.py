@@ -155,7 +155,8 @@ class Progress(Property):
         return self._answers + self._timeouts
 
     def _judge_sound(self) -> Verdict:
-        excused = f"{self._timeouts:,} timed out for a valid reason"
+        operations = phrasing.verb(self._timeouts, "operation", "operations")
+        excused = f"{self._timeouts:,} {operations} timed out for a valid reason"
         if not self._answers:
             return unchecked(
                 "No operation has received an "

@@ -129,7 +129,7 @@ class Durability(store.Durability, CalmProperty):
         key.lacking.add(event.coordinator)
         if key.lacking >= {*self.context.presence.up} and not self._writes.has_unread_disks:
             text = (
-                f"The write to key {event.key} that was acknowledged at tick {newest.ended} is "
+                f"A write to key {event.key} was acknowledged at tick {newest.ended}, but it is "
                 "lost. Every running peer has answered a read without this write, although there "
                 f"has been no fault since tick {self.calm_since()}."
             )

@@ -129,7 +129,9 @@ class _StaysTrue(LivenessProperty):
         self._subject = subject
         if fault := self._find_blocking_fault(problem):
             self.open_until = self.context.scenario.ticks
-            text = f"{problem.text} The property is not due while {fault.action} is active."
+            text = (
+                f"{problem.text} The property does not have to hold while {fault.action} is active."
+            )
             return problem._replace(text=text)
         if self._is_relapse(now, problem):
             text = f"{problem.text} {describe_relapse(now, self.quiet_since(problem))}"

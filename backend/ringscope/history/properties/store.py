@@ -169,7 +169,9 @@ class Durability(Property):
 
     def _judge_lost(self, lost: MissingWrite) -> Verdict:
         keys = len(self._writes.lost)
-        text = f"The {_name(lost)} is lost: no peer has had it since tick {lost.gone}."
+        text = (
+            f"{_describe_write(lost)}, but it is lost. No peer has had it since tick {lost.gone}."
+        )
         more = f" In total, {keys} keys have lost a write." if keys > 1 else ""
         return Verdict("violated", f"{text}{more}", lost.key, "lost-write")
 
@@ -180,8 +182,8 @@ class Durability(Property):
         elif self._writes.next_loss == inf:
             hope += " when the faults are over"
         text = (
-            f"The {_name(missing)} has not been in any peer's store since tick {missing.gone}, "
-            f"but {hope}."
+            f"{_describe_write(missing)}. It has not been in any peer's store since tick "
+            f"{missing.gone}, but {hope}."
         )
         return Verdict("open", text, missing.key, "missing-write")
 
@@ -198,6 +200,10 @@ class Durability(Property):
         return Verdict(
             "open", text, missing.key, "missing-write", peers, brief=brief, advice=advice
         )
+
+
+def _describe_write(missing: MissingWrite) -> str:
+    return f"A write to key {missing.key} was acknowledged at tick {missing.write.ended}"
 
 
 def _name(missing: MissingWrite) -> str:
@@ -295,7 +301,7 @@ class Consistency(Property):
                 self.context.has_missed_write = True
                 break
         self._answered = {}
-        text = "A single copy of each key could have given all results."
+        text = "All results are the same as if each key had only one copy."
         return self._verdict or consistent(self._checked, text)
 
     def cases(self, now: int) -> int:

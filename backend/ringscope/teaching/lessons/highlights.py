@@ -66,8 +66,8 @@ def _find_reason(
         is_counted = (kind, target) in (("view", "members"), ("panel", "operations"))
         if kind in ("view", "panel", "observer") and target != "ring" and not is_counted:
             return (
-                "a story shows only the ring. Remove the highlight, or remove the line form = "
-                '"story"'
+                "a story shows only the ring. Remove the highlight, or remove the line `form = "
+                '"story"`'
             )
         return None
     if kind == "view" and target not in facts.views:

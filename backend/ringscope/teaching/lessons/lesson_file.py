@@ -254,7 +254,8 @@ def parse_source(text: str) -> LessonSource:
         raise _convert_validation_error(text, str(error)) from None
     except (RecursionError, ValueError):
         raise LessonError(
-            f"the lesson has too many brackets or digits in a row\n{_SYNTAX_HELP}"
+            "the lesson has brackets that are nested too deeply, or a number with too many "
+            f"digits\n{_SYNTAX_HELP}"
         ) from None
 
 
@@ -298,8 +299,8 @@ def step_location(text: str, number: int) -> StepLocation:
 
 
 _SYNTAX_HELP = (
-    'Write a text between " and ", and a longer text between """ and """. Begin each step with '
-    "[[steps]], its question with [steps.question], and each choice with "
+    'Put text in double quotes ("..."), and text with several lines in triple quotes ("""..."""). '
+    "Begin each step with [[steps]], its question with [steps.question], and each choice with "
     "[[steps.question.choices]]."
 )
 
@@ -411,14 +412,16 @@ def _parse(name: str, text: str) -> ParsedLesson:
     source = parse_source(text)
     if not source.steps:
         raise LessonError(
-            "the lesson has no steps; add a [[steps]] table with the fields wait and text"
+            "the lesson has no steps; add a [[steps]] table with the fields `wait` and `text`"
         )
     steps = [
         _parse_step(step_location(text, number), step)
         for number, step in enumerate(source.steps, start=1)
     ]
     if source.form == "story" and any(step.hunt for step in source.steps):
-        raise LessonError('a story cannot have a step with hunt; remove the line form = "story"')
+        raise LessonError(
+            'a step of a story cannot have the field `hunt`; remove the line `form = "story"`'
+        )
     scenario = _load_scenario(name, source)
     keys = {vars(action).get("key") for action in scenario.timeline}
     return ParsedLesson(
@@ -444,8 +447,8 @@ def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
     try:
         if bool(source.wait) == bool(source.hunt):
             raise LessonError(
-                "a step needs exactly one of these fields: wait (a condition) or hunt (the name "
-                "of a store)"
+                "a step needs exactly one of these fields: `wait` (a condition) or `hunt` (the "
+                "name of a store)"
             )
         wait = parse_condition(source.wait) if source.wait else None
         highlights = [_parse_highlight(text) for text in source.highlight]
@@ -454,7 +457,9 @@ def _parse_step(location: StepLocation, source: StepSource) -> ParsedStep:
             _check_hunt(source)
         elif question := source.question:
             if question.rules:
-                raise LessonError("a question can have rules only if its step has the field hunt")
+                raise LessonError(
+                    "a question can have the field `rules` only if its step has the field `hunt`"
+                )
             if len(question.choices) < 2:
                 raise LessonError("a question needs at least two choices")
             predictions = [parse_prediction(choice.when) for choice in question.choices]
@@ -475,15 +480,16 @@ def _check_hunt(source: StepSource) -> None:
         )
     if source.question is None or source.question.choices:
         raise LessonError(
-            "a step with hunt needs a question with rules instead of choices, such as rules = "
-            '["quorum", ...]'
+            "a step with the field `hunt` needs a question with the field `rules` instead of "
+            '`choices`, such as rules = ["quorum", ...]'
         )
     known = [case.rule for case in BUGGY_STORES.values()]
     if unknown := [rule for rule in source.question.rules if rule not in known]:
         raise LessonError(f"there is no rule {unknown[0]!r}; choose from {_quoted(known)}")
     if BUGGY_STORES[source.hunt].rule not in source.question.rules:
         raise LessonError(
-            f"the question's rules must include the rule that the store {source.hunt} breaks"
+            f"the question's field `rules` must include the rule that the store {source.hunt} "
+            "breaks"
         )
 
 

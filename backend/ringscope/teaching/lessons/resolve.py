@@ -276,7 +276,7 @@ def _step_ticks(steps: Sequence[ParsedStep], tracker: ConditionTracker, end: int
         found = TickWindow(reached - 1, end).first_of(tracker.times[step.wait.text])
         if found is None:
             raise _NeverTrueError(
-                f"{step.wait.text!r} is never true from tick {reached} on (the run has {end} "
+                f"{step.wait.text!r} is never true at tick {reached} or later (the run has {end} "
                 "ticks); wait for another condition, or change the scenario",
                 step.location,
             )
@@ -439,7 +439,9 @@ def _check_suggestions(
             try:
                 parse_action(line, tick, peers, workload=scenario.workload)
             except ScenarioError as error:
-                raise LessonError(f"cannot suggest {line!r}: {error}", step.location) from None
+                raise LessonError(
+                    f"the suggested action {line!r} is not valid: {error}", step.location
+                ) from None
 
 
 # --- the lessons that come with Ringscope ---------------------------------------------------------

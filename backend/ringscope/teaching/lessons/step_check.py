@@ -142,7 +142,7 @@ class _TestRun:
                 yield _Failure(
                     last,
                     f"The property {name} is not checked for this node. Keep the handlers and "
-                    "attributes of the skeleton, and do not set `properties`.",
+                    "attributes of the starter file, and do not set `properties`.",
                 )
             elif verdict.standing != "holds" and not verdict.unchanged:
                 yield _Failure(

@@ -298,7 +298,9 @@ def _describe_root_causes(roots: Iterable[Incident]) -> Iterator[str]:
 def _describe_causes(outcome: OutcomeCauses, is_wrong: bool) -> Iterator[str]:
     yield from _describe_root_causes(outcome.faults)
     if outcome.over is not None:
-        yield f"That was over by tick {outcome.over}, so the peers had enough time to recover."
+        yield (
+            f"That cause had ended by tick {outcome.over}, so the peers had enough time to recover."
+        )
     yield from outcome.decided
     if outcome.faults and is_wrong:
         yield "Without that cause, the answer would have been right."

@@ -306,9 +306,7 @@ class ClientScenes:
                 )
                 note = f"{subject} answered, and {_describe_quorum(operation)}."
         elif operation.outcome == "lost":
-            title = (
-                f"{title} But peer {operation.coordinator} goes down, so there will be no answer."
-            )
+            title = f"{title} But peer {operation.coordinator} stops, so there will be no answer."
         else:
             title = f"{title} Again there is no answer in time."
         yield Scene(

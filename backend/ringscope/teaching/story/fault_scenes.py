@@ -46,7 +46,7 @@ class FaultScenes:
             yield from self._partition_scenes(change)
             return
         # Some faults' docstrings have a sentence "It stands for ...", which names a real cause.
-        purpose = re.search(r" It stands\s+for\s([^.;]*)", fault.__doc__ or "")
+        purpose = re.search(r"\sIt\s+stands\s+for\s([^.;]*)", fault.__doc__ or "")
         note = ""
         if purpose and not vars(fault).get("links") and self._story.is_new(fault.name):
             note = f"This fault simulates {' '.join(purpose[1].split())}."
@@ -92,7 +92,10 @@ class FaultScenes:
         peers = count(number, "live peer is", "live peers are")
         note = "Their heartbeats came too late, or not at all."
         if self._run.keeps_lists:
-            note = "To a peer, a late or lost message looks the same as a crash."
+            note = (
+                "A peer cannot tell whether a message is late or lost, or whether its sender has "
+                "crashed."
+            )
         note += self._reactions.explain_suspicion()
         is_new = self._story.is_new("unfounded")
         title = f"{capitalize(peers) if is_new else f'Again {peers}'} suspected."
@@ -297,8 +300,8 @@ class FaultScenes:
             wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
             return f"Each value gets its time from a peer's clock, and {wrong}."
         return (
-            "The winning value has a higher version, because it had to exceed the version of "
-            "another write."
+            "The winning value has a higher version, because its version had to be higher than "
+            "the version of another write."
         )
 
     def _settled_since(self, tick: int) -> int | None:

@@ -95,7 +95,7 @@ def closing_scene(story: StoryContext) -> Scene:
     notes = [*describe_states(run, run.members(time), time), *describe_failures(run)]
     if run.keeps_lists and (down := run.listed_while_down()):
         are = verb(len(down), "is", "are")
-        notes.insert(0, f"{capitalize(name_peers(down))} {are} down, but still listed.")
+        notes.insert(0, f"{capitalize(name_peers(down))} {are} down, but still in a member list.")
     if wait := describe_final_wait(run):
         notes.append(wait)
     elif lost:

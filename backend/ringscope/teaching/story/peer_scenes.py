@@ -115,8 +115,8 @@ class PeerScenes:
         if not found or not self._story.is_new("relisted"):
             return
         tick, observer, member, removed = found[0]
-        title = f"Peer {observer} adds peer {member} again, although that peer is down."
-        note = f"It had removed peer {member} at tick {removed}."
+        title = f"Peer {observer} adds peer {member} again, although peer {member} is down."
+        note = f"Peer {observer} had removed peer {member} at tick {removed}."
         if later := [relisting.tick for relisting in found[1:] if relisting.member == member]:
             times = count(len(later), "more time")
             note += f" Peer {member} is added to a list {times}, most recently at tick {later[-1]}."

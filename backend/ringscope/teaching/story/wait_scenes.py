@@ -27,7 +27,7 @@ def wait_scenes(story: StoryContext) -> Iterator[Scene]:
         peers = [peer for _, peer in forgotten]
         title = f"A person tells the store to continue without {name_peers(peers)}."
         note = (
-            f"The writes that only {verb(len(peers), 'this peer has', 'these peers have')} are "
+            f"Any write that is stored only on {verb(len(peers), 'this peer', 'these peers')} is "
             "lost."
         )
         yield Scene(tick, tick + 1, title, note, MAJOR, highlights=highlight_peers(peers))
