@@ -127,7 +127,8 @@
         ? "Every peer runs this node in the course's scenarios"
         : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a row
       to open its run. If the check failed, the run also shows why.
-      {#if isCpp}The rows use Ringscope's driver and one seed. The final points come from the course's own driver.{/if}
+      {#if isCpp}The rows show runs with Ringscope's driver (main program) and one seed. The final points come from the
+        course's own driver.{/if}
     </p>
     {#if uploaded.length}
       <p class="notice">

@@ -14,9 +14,9 @@
   const GROUPS: readonly [ScenarioGroup, string, string][] = [
     ["served", "Your nodes", "Your nodes run again whenever you save them."],
     ["course", "Course", "The course's graders run these scenarios."],
-    ["ours", "Beyond the course", "Each shows something that the assignments do not cover."],
+    ["ours", "Beyond the course", "Each scenario shows something that the assignments do not cover."],
     ["fault", "Faults", "Small runs, one for each kind of fault."],
-    ["node", "Example nodes", "Each is a protocol in about a page of Python. You can write your own."],
+    ["node", "Example nodes", "Each node implements a protocol in about one page of Python. You can write your own."],
     ["uploaded", "Saved here", "Scenarios that were saved or uploaded."],
   ];
   const draft = newDraft();

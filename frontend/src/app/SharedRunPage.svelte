@@ -68,8 +68,8 @@
     {#if code && !IS_SITE}
       {@const { node, source } = code}
       <p>
-        The link contains this code, but a server never runs code from a link. Read the code before you serve it,
-        because it will run with all your permissions.
+        The link contains this code, but a server never runs code from a link. Read the code before you start a server
+        with it, because the code will run with all your permissions.
       </p>
       <button onclick={() => download(`${node}.py`, new Blob([source]))}>Download {node}.py</button>
     {/if}

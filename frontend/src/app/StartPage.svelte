@@ -55,8 +55,8 @@
     {#if servedNode}
       <h1 class="headline wrap">Watch {servedNode.source} run</h1>
       <p class="quiet">
-        Every peer runs your code, and runs it again when you save. Load a scenario, watch it live, crash peers with a
-        click, and see which checks pass.
+        Every peer runs your code. When you save the code, the scenario runs again. Load a scenario, watch it live,
+        crash peers with a click, and see which checks pass.
       </p>
       {#if servedNode.error}
         <div class="notice bad" role="alert">

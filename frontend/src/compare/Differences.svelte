@@ -26,7 +26,7 @@
     const from = lastTickOf(comparison.differ_at);
     return from === 0
       ? "Different from the start."
-      : `Identical up to tick ${from - 1}, different from tick ${from} on.`;
+      : `Identical up to tick ${from - 1}. The first difference is at tick ${from}.`;
   });
   const settingsText = $derived(pair.settings.map(({ name, values }) => `${name} (${joinWords(values)})`).join(", "));
   const { peers, keys } = $derived(pair.differences);

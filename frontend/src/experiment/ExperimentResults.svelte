@@ -99,14 +99,14 @@
         {#if question}<h3>{question.ask}</h3>{/if}
         {#each concluded as sentence (sentence)}<p class="wrap">{sentence}</p>{/each}
         <p class="quiet small">
-          These numbers are averages for this scenario. A measure is mentioned only if every run has a value for it and
-          its confidence intervals do not overlap.
+          These numbers are averages for this scenario. A measure is mentioned only if every run has a value for it, and
+          the confidence intervals of the two compared points do not overlap.
         </p>
       </div>
     {/if}
     <p class="quiet">
       Each point is the average over the seeds, with a 95 % confidence interval. Click a point to watch the run that is
-      closest to it.
+      closest to this average.
     </p>
   {/if}
   {#each ineffectiveFactors as { setting } (setting)}<p class="notice doubtful">
@@ -130,7 +130,7 @@
           />
         {/if}
         {#if missingCount}<p class="doubtful small">
-            The chart leaves out {formatNumber(missingCount)} of the runs, where the measured event never happened.
+            The chart leaves out {formatNumber(missingCount)} of the runs, because the measured event never happened in them.
           </p>{/if}
       </div>
     {/each}

@@ -74,6 +74,6 @@ export function conclusions(
     const changes = measures.flatMap((measure) => describeChange(measure, from.runs, to.runs));
     if (!changes.length) return `${compared}, these runs show no clear difference.`;
     const unnamedCount = changes.length - MAX_NAMED;
-    return `${compared}, ${joinWords(changes.slice(0, MAX_NAMED))}${unnamedCount > 0 ? `; the charts show ${unnamedCount} more` : ""}.`;
+    return `${compared}, ${joinWords(changes.slice(0, MAX_NAMED))}${unnamedCount > 0 ? `. The charts show ${unnamedCount} more ${unnamedCount === 1 ? "change" : "changes"}` : ""}.`;
   });
 }

@@ -74,7 +74,7 @@
       <summary>Similar solutions ({programGrading.book.similar.length})</summary>
       <p class="quiet small">
         The percentage shows how much of the shorter solution is also in the other solution, not counting the template.
-        It does not prove copying, so read both solutions.
+        A high percentage does not prove copying, so read both solutions.
       </p>
       <ul>
         {#each programGrading.book.similar as pair (pair)}<li class="wrap">

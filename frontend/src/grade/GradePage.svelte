@@ -76,8 +76,8 @@
         <dt>One submission</dt>
         <dd>
           Some of <code>create.log delete.log read.log update.log</code> and
-          <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. A missing log is treated in the same
-          way as in the course's grader.
+          <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. Ringscope treats a missing log in
+          the same way as the course's grader does.
         </dd>
         <dt>A program</dt>
         <dd>A folder or zip with C++ sources and their Makefile, if this server builds programs.</dd>

@@ -4,5 +4,5 @@
 
 <p class="quiet small">
   <strong>Why can Strict give more points?</strong> The strict rubric checks more, but it divides the same total into smaller
-  parts. So one mistake can cost a large official check, but only a small strict check.
+  parts. So the same mistake can cost many official points, but only a few strict points.
 </p>

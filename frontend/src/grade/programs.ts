@@ -13,8 +13,8 @@ const TABLE = /^[^/]+\.[ct]sv$/i;
 const DIRECTORY_BYTES = 4 << 20;
 
 export const NO_PROGRAMS =
-  "Ringscope does not build programs here. On your own machine (on Windows, in WSL) run: ringscope grade-program FOLDER. " +
-  "Or run make and ./Application testcases/NAME.conf, and drop the resulting dbg.log here.";
+  "Ringscope does not build programs here. Run “ringscope grade-program FOLDER” on your own machine (on Windows, use WSL). " +
+  "Or run “make” and “./Application testcases/NAME.conf”, and drop the resulting dbg.log here.";
 
 export interface Content {
   /** Whether there are C++ sources. "perhaps" means that none were seen, but there are archives that may hold some. */

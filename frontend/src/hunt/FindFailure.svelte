@@ -106,8 +106,8 @@
           onchange={() => failureSearch.start(name, text, strict || isNode)}
         />
         <span>
-          Look only for bugs. Skip failures that this store is known to allow, for example after a long network split,
-          or after all replicas of a key crash.
+          Look only for bugs. Skip failures that are known limits of this store, for example failures after a long
+          network split, or after all replicas of a key crash.
         </span>
       </label>
     {/if}
@@ -136,7 +136,7 @@
           {:else if failureSearch.running}Searching…
           {:else if search?.findings.length}{plural(search.findings.length, "failure")} found.
           {:else if !search?.tried || search.broke || search.error}The search has ended without a result.
-          {:else if search.lacking.length}Not passed: no run has checked {search.lacking.join(", ")}.
+          {:else if search.lacking.length}Not passed. No run has checked the following: {search.lacking.join(", ")}.
           {:else}No failure was found in these runs. This does not prove that the code is correct, because other runs
             may fail.{/if}
           {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}

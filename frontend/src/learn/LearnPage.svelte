@@ -70,7 +70,7 @@
     <div class="notice bad"><ErrorPanel {problem} again={load} home={false} /></div>
   {:else if lessons}
     <p class="quiet small">
-      {lessons.length} lessons, about {minutes} minutes in total. Each lesson builds on the earlier lessons.
+      {lessons.length} lessons, about {minutes} minutes in total. Each lesson uses ideas from the earlier lessons.
     </p>
   {:else}
     <p class="quiet small">Loading…</p>

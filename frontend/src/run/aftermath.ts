@@ -136,7 +136,7 @@ function describeHarm(
     ({ a, b }) => b && isUnanswered(b) && b.ended! < before && !(a && isUnanswered(a)),
   );
   return [
-    ...(visibleEffects.length ? visibleEffects : violated.map((name) => `${name} was violated`)),
+    ...(visibleEffects.length ? visibleEffects : violated.map((name) => `the guarantee “${name}” was violated`)),
     ...(unanswered.length ? [`${plural(unanswered.length, "operation")} got no answer`] : []),
   ];
 }
@@ -166,7 +166,8 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
   else if (comparison && grade?.isFinal) facts.push("no points were lost");
   else if (comparison && grade)
     facts.push(isBad ? "the checks are not decided yet" : "no points have been lost so far");
-  else if (comparison && isOver && !isBad) facts.push("this caused no missing answer and no violated guarantee");
+  else if (comparison && isOver && !isBad)
+    facts.push("no answer was lost and no guarantee was violated because of this");
 
   const deed = `You ${describeFaults(faults)} ${when}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");

@@ -117,8 +117,8 @@ const PROXY_REFUSALS: Readonly<Record<number, string>> = {
     "the server to raise the proxy's limit (client_max_body_size in nginx).",
 };
 const TOKEN_REPLACES_LOGIN =
-  "A proxy in front of the server asks for its own login, which a browser cannot send together with the token. " +
-  "Reload the page to continue without the token, and ask the person who runs the server to use either the login or the token.";
+  "A proxy in front of the server asks for its own login. A browser cannot send both this login and the token. " +
+  "Reload the page to continue without the token. Then ask the person who runs the server to use either the login or the token.";
 
 /** Status of a request without a valid token. */
 export const UNAUTHORIZED = 401;

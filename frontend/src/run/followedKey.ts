@@ -146,7 +146,7 @@ export function describeCopy({ peer, state, value }: Copy): string {
     newest: `has ${value}`,
     stale: `has the old ${value ?? "version"}`,
     missing: "has no copy",
-    gone: value === null ? "has crashed" : `crashed with ${value}`,
+    gone: value === null ? "has crashed" : `had ${value} when it crashed`,
   };
   return `Peer ${peer} ${words[state]}.`;
 }

@@ -280,7 +280,8 @@ function describeWaitingClients({ shown, operations }: HeadlineInput, now: numbe
   if (!open.length) return [];
   const [first] = open as [OperationView];
   const { key, started } = first;
-  const subject = open.length > 1 ? `${open.length} clients are waiting. The first has waited` : "A client has waited";
+  const subject =
+    open.length > 1 ? `${open.length} clients are waiting. The first client has waited` : "A client has waited";
   const blocking = findBlockingReplicas(first, shown.peers);
   const cause = blocking.length ? ` ${peersAre(blocking)} down.` : "";
   return [
@@ -383,7 +384,9 @@ function describeCrashed(peers: readonly PeerView[], stalled: string | undefined
   const noticed =
     Math.max(...aware) <= 0 ? "no peer has noticed" : Math.min(...aware) >= members ? "all have noticed" : part;
   const tick = Math.max(...crashed.map(({ since }) => since));
-  const waits = stalled ? ` ${stalled} waits until ${crashed.length > 1 ? "they are" : "it is"} removed.` : "";
+  const waits = stalled
+    ? ` ${stalled} waits until the crashed ${crashed.length > 1 ? "peers are" : "peer is"} removed.`
+    : "";
   return [
     {
       text: `${peersAre(crashed)} down; ${noticed}.${waits}`,

@@ -156,7 +156,7 @@ export function describeKey(
   const held = key.replicas.filter((peer) => key.holders.includes(peer)).length;
   if (unknown.has("keys")) return `In the log, ${plural(key.holders.length, "peer")} confirmed the newest value.`;
   if (!wanted)
-    return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, and a different value is on ${key.stale.length}` : ""}.`;
+    return `The newest value is on ${plural(key.holders.length, "peer")}${key.stale.length ? `, and a different value is on ${plural(key.stale.length, "peer")}` : ""}.`;
   if (held === wanted) return `All ${wanted} replicas have the newest version.`;
   const lacking = key.replicas.filter((peer) => !key.holders.includes(peer) && !crashed.includes(peer));
   const missing = lacking.length ? `. It is missing on ${lacking.map((peer) => `peer ${peer}`).join(", ")}` : "";

@@ -39,7 +39,7 @@
       <p class="wrap">
         {#if code.author}
           The link says that <strong><bdi>{code.author}</bdi></strong> wrote <code>{code.node}.py</code>. Nobody has
-          checked that.
+          checked whether that is true.
         {:else}
           <code>{code.node}.py</code> comes from the person who made the link. That person gave no name.
         {/if}

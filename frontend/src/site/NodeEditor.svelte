@@ -134,7 +134,7 @@
     <div class="row quiet foot">
       <a href="{ROOT}/manual/docs/reference/nodes.html" target="_blank">Manual</a>
       <a {...link({ name: "write", node: null })}>Your nodes</a>
-      <span class="one-line">Esc, then Tab leaves the editor.</span>
+      <span class="one-line">To leave: press Esc, then Tab.</span>
       <Menu label="More options for {name}.py" upwards>
         <label>
           Your name, shown in links <input

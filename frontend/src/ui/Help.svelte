@@ -34,7 +34,7 @@
       "Node",
       "Your own Python class, which all peers run instead of the store. The page shows its attributes. For example, len(log) is the size of the attribute log.",
     ],
-    ["Introducer", "Peer 1, which every other peer asks to join."],
+    ["Introducer", "Peer 1. Every other peer contacts it to join the group."],
     ["Member list", "The peers that one peer knows, with their heartbeats."],
     ["Heartbeat", "A counter that each member increases. The other members receive it by gossip."],
     ["T_fail", "A member is suspected if no newer heartbeat arrives for more than this number of ticks."],
@@ -55,13 +55,13 @@
     ],
     [
       "Stabilisation",
-      "After crashes, joins and leaves, peers move copies until each replica set has the newest copies. This is also called anti-entropy.",
+      "After peers crash, join or leave, the peers move copies until each replica set has the newest copies. This is also called anti-entropy.",
     ],
     ["Stale copy", "A copy with an older version than the newest copy on a live peer."],
     ["Check", "One test of the course's grader. It passes or fails at a certain tick, and earns points if it passes."],
     [
       "Guarantee",
-      "A property that every run is checked against after each tick, such as consistency. It earns no points.",
+      "A property, such as consistency, that Ringscope checks after each tick of every run. It earns no points.",
     ],
     [
       "Fault",

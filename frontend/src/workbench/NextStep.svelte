@@ -114,7 +114,7 @@
           {#if next.reasons.length === 1}
             <strong>Cause:</strong> {next.reasons[0]}.
           {:else if next.reasons.length}
-            <strong>The cause is uncertain.</strong> Each of these causes could explain the run:
+            <strong>The cause is uncertain.</strong> It could be any of these:
             <ul>
               {#each next.reasons as reason (reason)}<li>{reason}</li>{/each}
             </ul>

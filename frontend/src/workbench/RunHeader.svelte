@@ -96,7 +96,7 @@
     {#if !isOffline && !nodeOnPage.editing}<div class="load">
         <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
       </div>{/if}
-    {#if info}<button class="bare story" title="Show the run as a story, from this tick on" onclick={openStory}>
+    {#if info}<button class="bare story" title="Show the run as a story, starting at this tick" onclick={openStory}>
         Story
       </button>{/if}
     {#if info && !isOffline}<Share {run} />{/if}

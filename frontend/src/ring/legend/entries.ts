@@ -50,10 +50,10 @@ const LOCAL_STATUSES: Readonly<Partial<Record<Status, Words>>> = {
 const PEER_MARKS: Readonly<Record<string, Words>> = {
   client: ["coordinator", "The client has sent its request to this peer, which asks the replicas."],
   yes: ["answered", "This replica has stored or read its copy, and has sent an answer."],
-  no: ["refused", "This replica has answered that its copy does not allow the operation."],
+  no: ["refused", "This replica has refused the operation, for example because it does not have the key."],
   replied: [
     "answered, no change",
-    "This replica has sent an answer, but has not changed its copy. That happens in the first round of a write, or if it has a newer copy.",
+    "This replica has sent an answer, but has not changed its copy. That happens in the first round of a write, or if the replica has a newer copy.",
   ],
   late: ["answered late", "This replica sent its answer only after the operation had ended."],
   waiting: ["no answer", "This replica has not sent an answer."],
@@ -96,7 +96,7 @@ const ROLES: Readonly<Partial<Record<MessageRole, string>>> = {
   query: "The coordinator asks a replica for its copy.",
   write: "The coordinator sends a replica the new copy.",
   reply: "A replica answers the coordinator.",
-  repair: "Replicas compare or move their copies. They do this without a request from a client.",
+  repair: "Replicas compare or move their copies. This happens without a request from a client.",
 };
 
 const FAULTS: Readonly<Partial<Record<FaultImpact, Words>>> = {

@@ -126,7 +126,7 @@
     </ul>
   {/if}
   {#if track.until < run.end}<p class="quiet small">
-      This attribute changes too often, so it is not drawn from tick {track.until} on. The table shows its value at any tick.
+      This attribute changes too often, so the plot stops at tick {track.until}. The table shows its value at any tick.
     </p>{/if}
 </figure>
 

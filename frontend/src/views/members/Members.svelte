@@ -119,7 +119,7 @@
         {#if highlights.carrier}
           {@const { target, kind, source } = highlights.carrier}
           <br /><span data-carrier>
-            Peer {target} has just added this peer, after receiving “{kind}” from peer {source}.
+            Peer {target} has just added the highlighted peer, after receiving “{kind}” from peer {source}.
           </span>
         {/if}
       </p>{/if}

@@ -370,7 +370,7 @@ function bandAt({ lanes, axis, cells, messages }: MessageScene, x: number, y: nu
   return {
     tooltip: {
       title: `Peers ${first} to ${last}, tick ${tick}`,
-      text: `${about}${cell?.sent ?? 0} sent, ${cell?.lost ?? 0} of them lost. Filter by peer to see lanes.`,
+      text: `${about}${cell?.sent ?? 0} sent, ${cell?.lost ?? 0} of them lost. Filter by peer to see single messages.`,
     },
     question: null,
     line: null,

@@ -81,7 +81,7 @@ export function describeFate(
   if (fate === "cut") return "cut off by the network";
   if (fate === "held") return "delayed, has not arrived";
   if (arrival === null) return "in flight";
-  if (isDown(intervals, targets[row]!, arrival)) return `arrives in tick ${arrival}, while the peer is down`;
+  if (isDown(intervals, targets[row]!, arrival)) return `arrives in tick ${arrival}, while the receiver is down`;
   const late = arrival - sent > 1 ? `, ${plural(arrival - sent - 1, "tick")} late` : "";
   return `arrives in tick ${arrival}${late}`;
 }

@@ -64,7 +64,7 @@
   {#if run.has.ring && otherHolders.length}
     <p class="quiet small">
       Copies also on {otherHolders.map((peer) => `peer ${peer}`).join(", ")}{isKnown && !run.node
-        ? ", until the replica set has them"
+        ? ". These copies stay until the replicas have the key"
         : ""}.
     </p>
   {/if}

@@ -146,13 +146,13 @@
         The run paused at the failure. Press Play to continue.
       {:else if run.inPast}
         {#if !run.disabledReason && !run.playing}<span data-banner="past">
-            This is a past tick. An action starts a branch.
+            This is a past tick. An action here creates a branch.
           </span>{/if}
         {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
       {:else if run.isOver}
         <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
       {:else if run.isAtRest}
-        Your action has had its effect. Press Play to continue.
+        Your action has taken effect. Press Play to continue.
       {:else if run.keptGrade && run.isGraded}
         The graded part ended at tick {run.keptGrade.tick - 1}.
       {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
