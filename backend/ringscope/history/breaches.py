@@ -81,7 +81,12 @@ class BreachTracker:
                         f"{fault.text} ends, so newer messages can arrive before older ones",
                     )
             case ActionApplied(action=action) if not assumed.power_cuts and cuts_power(action):
-                self._breach("power_cuts", now, f"{action.text} cuts the power (KILL does not)")
+                self._breach(
+                    "power_cuts",
+                    now,
+                    f"{action.text} cuts the power of the whole machine (KILL stops only the "
+                    "process)",
+                )
             case NodeFailed(peer_goes_on=False):
                 self._raised.add(event.peer)
             case PeerFailed() if event.peer not in self._raised:

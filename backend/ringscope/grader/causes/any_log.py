@@ -114,7 +114,7 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
         missing = log.next_event
         before = f", before {missing}" if missing else ""
         if not missing and log.time_is_due:
-            before = f", and the line that reports the time at tick {TIME_LINE_INTERVAL} is missing"
+            before = f". The line that reports the time at tick {TIME_LINE_INTERVAL} is missing"
         yield LossCause(
             defects.STOPS,
             f"Your program stopped at tick {end} or later: the log ends there with "

@@ -121,7 +121,7 @@ NOT_STORED = Defect(
     "not-stored", "A message arrives, but its heartbeat is not stored", link="stored"
 )
 AS_IF_SILENT = Defect(
-    "as-if-silent", "A member is removed as if its messages were ignored", link="stored"
+    "as-if-silent", "A member is removed, and its messages seem to be ignored", link="stored"
 )
 WRONG_HEARTBEAT = Defect(
     "wrong-heartbeat", "A stored heartbeat is higher than the member's real one", link="stored"

@@ -217,10 +217,10 @@ def misread_lines(
         words, them = ("words", "these words") if " " in phrase else ("word", "that word")
         yield LossCause(
             defects.DEBUG_OUTPUT,
-            f"{pluralize(len(strays), 'line')} with the {words} '{phrase}' "
-            f"{verb(len(strays), 'is', 'are')} not a real {what}, for example "
-            f"{quote_line(strays[0])}{at_lines(strays)}. But the grader counts every line that "
-            f"contains {them}.",
+            f"{pluralize(len(strays), 'line')} {verb(len(strays), 'contains', 'contain')} the "
+            f"{words} '{phrase}' but {verb(len(strays), 'does', 'do')} not report a real {what}, "
+            f"for example {quote_line(strays[0])}{at_lines(strays)}. The grader counts every line "
+            f"that contains {them}.",
             "your own lines in dbg.log contain words that the grader searches for; use different "
             "words",
             strays,

@@ -74,7 +74,7 @@ def lost_beginning(lost: LostCheck) -> Iterator[LossCause]:
                     "a long line overflows the logger's buffer, which makes old versions of the "
                     "framework open the file again"
                 ),
-                "the beginning was cut off later",
+                "the beginning of the log file was deleted after it was written",
             ],
             [first.line],
         )
@@ -172,7 +172,10 @@ def missing_pairs(lost: LostCheck) -> Iterator[LossCause]:
         text += f" None of these peers logged the join of {peer_set(absent)}."
     reasons = [_NO_UPDATES, _NOT_ADDED, _UNLOGGED_JOIN]
     if any(set(group.removals.get(peer, ())) & (all_peers - known[peer]) for peer in incomplete):
-        text += " Some of the missing members are removed later, so they were in the member list."
+        text += (
+            " Some of these members are removed later in the run. So they were in the member "
+            "list, although their joins were not logged."
+        )
         reasons = [_UNLOGGED_JOIN]
     elif absent == {INTRODUCER} and len(incomplete) == group.peers - 1:
         text += f" Peer {INTRODUCER} is the introducer."
@@ -542,10 +545,9 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
             defects.REMARK,
-            "For each failed peer, the grader counts the removals of the other failed peers, and "
-            f"expects exactly {wanted}. The count is different if fewer than "
-            f"{pluralize(len(survivors), 'surviving peer')} remove a failed peer. In this run, "
-            f"{counts}.",
+            "The grader checks each failed peer in turn: it counts the removals of all the other "
+            f"failed peers, and expects exactly {wanted}. So each failed peer must be removed by "
+            f"{pluralize(len(survivors), 'surviving peer')}. In this run, {counts}.",
             (),
             log.records.of(RemovedRecord),
             sorted(short),

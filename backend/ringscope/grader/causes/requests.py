@@ -698,9 +698,10 @@ def honest_fails(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         yield request_cause(
             request,
             defects.KEY_MISSING,
-            f"{capitalize(peer_set(request.refused))} logged a failure for {name} as a replica, "
-            f"in addition to the coordinator's failure line{at_lines(fails)}. The grader expects "
-            f"exactly one failure line, so the last live replica must have the key.{more}",
+            f"{capitalize(peer_set(request.refused))} logged a failure for {name} as a "
+            f"replica{at_lines(fails)}. The grader expects exactly one failure line, from the "
+            "coordinator. So the last live replica must have the key and must not log a "
+            f"failure.{more}",
             reasons,
             fails,
             sorted(request.refused),
@@ -720,7 +721,13 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
             "two, because the driver has just crashed one of the three peers that "
             f"{lost.names.replicas} returned.",
             ring_defects(lost.log)
-            or [*_why_other_peers(lost), "the failed peer is replaced at once, before any timeout"],
+            or [
+                *_why_other_peers(lost),
+                (
+                    "another replica replaces the failed peer immediately, without waiting for a "
+                    "timeout"
+                ),
+            ],
             request.replies,
             sorted(request.accepted),
         )
@@ -738,9 +745,9 @@ def lacking_replicas(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
         more, reasons = _why_missing(lost, request)
         if request.successes and _lacks_quorum(lost, request):
             more += (
-                f" The coordinator still logged success{at_lines(request.successes)}. Either "
-                "negative replies are sent or counted as successes, or the coordinator's quorum "
-                "size or reply count is wrong."
+                f" Even so, the coordinator logged success{at_lines(request.successes)}. Perhaps "
+                "negative replies are sent or counted as successes. If not, the coordinator uses "
+                "the wrong quorum size or counts the replies incorrectly."
             )
         yield request_cause(
             request,

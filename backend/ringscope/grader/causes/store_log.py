@@ -143,10 +143,11 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
     if other:
         yield LossCause(
             defects.UNLUCKY,
-            f"The grader searches the operation lines for the tick {times[index]}, but these "
-            f"digits also appear in a key or value: {quote_line(other[0])}{at_lines(other)}. So "
-            "the grader joins several keys into one key, which it cannot find in any line. The "
-            "keys are random, so run the test again.",
+            "The grader finds an operation's key by searching the log for the operation's tick, "
+            f"{times[index]}. But these digits also appear in a key or value: "
+            f"{quote_line(other[0])}{at_lines(other)}. So the grader finds several keys and "
+            "treats them as one long key, which is not in any line. The keys are random, so run "
+            "the test again.",
             (),
             other,
         )

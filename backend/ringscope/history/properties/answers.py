@@ -215,8 +215,8 @@ class AnswerTracker:
         ticks = self._conditions.patience
         other = " at another peer" if len(run.presence.running) > 1 else ""
         return (
-            f"A read must show a write only if the read begins at least {ticks} fault-free ticks "
-            f"after the write was confirmed{other}."
+            f"A read is required to show a write only after a delay: at least {ticks} fault-free "
+            f"ticks must pass after the write was confirmed{other}."
         )
 
     def _on_disturbance(self, event: AnyEvent) -> None:

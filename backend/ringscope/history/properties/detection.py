@@ -124,7 +124,7 @@ class Detection(Property):
     def _judge_sound(self) -> Verdict:
         every = (*self._detected, *self._pending.values())
         if not (times := [pending.removals for pending in every if pending.removals]):
-            return unchecked("No listed peer has crashed and stayed down.")
+            return unchecked("No peer that was in a member list has crashed and stayed down.")
         first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
         text = (
             f"Each crashed peer was removed from at least one list within {first}, and from all "

@@ -73,7 +73,7 @@ def _misses(
     causes = {incident.action for incident in run.incidents.all if incident.kind == "crashed"}
     for incident in run.incidents.faults:
         if isinstance(incident.fault, SpeedFault) and incident.ended == incident.began:
-            yield incident.fault, "The fault was ended in its first tick."
+            yield incident.fault, "The fault was ended in the same tick in which it began."
         elif isinstance(incident.fault, Churn) and incident.fault not in causes:
             yield incident.fault, "There were fewer than two live members."
     scenario = run.scenario
@@ -83,7 +83,7 @@ def _misses(
             yield (
                 action,
                 (
-                    "In the course's test, that fault comes after the last tick of this run. "
+                    "This run ends before the tick at which the course's test starts this fault. "
                     "Increase TICKS."
                 ),
             )

@@ -60,7 +60,7 @@ class Completeness(_ListProperty):
         if self.context.lists_are_idle:
             return unchecked(IDLE)
         if count > 1:
-            lists = f"lists the other {count - 1}, and lists no other peer"
+            lists = f"lists exactly the other {count - 1}"
             return holds(count, f"Each of the {count} live members {lists}.")
         if count and self.context.presence.down:
             return holds(1, "The only live member lists no other peer.")

@@ -196,7 +196,7 @@ class Progress(CalmProperty):
             return unchecked("Every answer so far was a refusal.")
         if self.context.answers_are_empty:
             return unchecked(f"Clients have received answers, but {EMPTY_ANSWERS}.")
-        text = "Clients have received answers since a fault or a peer last started or stopped"
+        text = "Clients have received answers since the last start or stop of any fault or peer"
         text = f"{text}. In total, they have received {self._answers:,}."
         for op in islice(chain(*self._unanswered.values(), pending), 1):
             text += (
@@ -261,8 +261,8 @@ class Progress(CalmProperty):
         if refusals.peers and refusals.peers >= self.context.presence.running and not self._final:
             text = (
                 f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
-                "Every running peer has refused a write to an unused key since tick "
-                f"{self.calm_since()}, when a fault or a peer last started or stopped."
+                f"Since tick {self.calm_since()}, every running peer has refused a write to an "
+                "unused key. No fault and no peer has started or stopped after that tick."
             )
             self._final = _verdict_about(write, "violated", "wrong-answer", text)
 
@@ -314,8 +314,8 @@ class Progress(CalmProperty):
                 self.open_until = min(self.open_until, deadline - 1)
                 ending = self._describe_end(op)
                 text = (
-                    f"The {ending}, although the workload would have allowed it to succeed at "
-                    f"tick {since} or later."
+                    f"The {ending}. But by the workload's rules, it could have succeeded at tick "
+                    f"{since} or later."
                 )
                 verdict = verdict or _verdict_about(op, "open", "timeout", text).with_deadline(
                     now, deadline
@@ -340,8 +340,8 @@ class Progress(CalmProperty):
             return
         if self._waiters[op.key].could_be_granted(op.transaction, since, now):
             text = (
-                f"The {_name(op)} has waited from tick {op.tick} to {now}. But the workload would "
-                f"have allowed it to succeed in every tick since tick {since}, and no fault "
+                f"The {_name(op)} has waited from tick {op.tick} to {now}. But by the workload's "
+                f"rules, it could have succeeded at any time since tick {since}, and no fault "
                 "prevented that."
             )
             self._unserved = _verdict_about(op, "violated", "waiting-client", text)
@@ -379,9 +379,8 @@ class Progress(CalmProperty):
         timeout = self.context.scenario.operation_timeout
         had = "" if op.transaction in self._logged else f", and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._describe_end(op)} at tick {now}. But it began "
-            f"{pluralize(op.tick - calm, 'tick')} after a fault or a peer last started or "
-            f"stopped{had}. "
+            f"The {self._describe_end(op)} at tick {now}. But when it began, no fault and no peer "
+            f"had started or stopped for {pluralize(op.tick - calm, 'tick')}{had}. "
         )
         if self._last_answer < 0:
             return _verdict_about(

@@ -134,8 +134,8 @@ def describe_unchanged(claims: Sequence[str], where: str = "") -> str:
         for forms in (("was", "were"), ("it reads", "they read"), ("it says", "they say"))
     )
     return (
-        f"{quoted(claims)} {were} never exercised{where}: the peers' values that {they_read} "
-        f"never changed. This is fine only if {they_say} that something never happens."
+        f"{quoted(claims)} {were} never exercised{where}: {they_read} only values that never "
+        f"changed in any peer. This is fine only if {they_say} that something never happens."
     )
 
 
@@ -215,7 +215,7 @@ class Eventually(QuietProperty):
             self._violations[change.number] = verdict
         elif all(map(self._is_allowed_relapse, self._false.values())):
             self.looks_again = True  # Check again at the deadline.
-            text = f"{_sentences(self._claims)} This has become true repeatedly."
+            text = f"{_sentences(self._claims)} This has become true again and again, as required."
             return holds(len(self._claims), text)
         return verdict
 

@@ -130,8 +130,8 @@ class Durability(store.Durability, CalmProperty):
         if key.lacking >= {*self.context.presence.up} and not self._writes.has_unread_disks:
             text = (
                 f"A write to key {event.key} was acknowledged at tick {newest.ended}, but it is "
-                "lost. Every running peer has answered a read without this write, although there "
-                f"has been no fault since tick {self.calm_since()}."
+                "lost. Every running peer has given a read result that does not show this write, "
+                f"although there has been no fault since tick {self.calm_since()}."
             )
             self._lost = self._lost or Verdict(
                 "violated", text, event.key, "wrong-answer", (event.coordinator,), event.transaction

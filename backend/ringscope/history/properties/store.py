@@ -178,7 +178,7 @@ class Durability(Property):
     def _judge_in_doubt(self, missing: MissingWrite) -> Verdict:
         hope = "a message may still bring it back"
         if self._writes.may_hide:
-            hope = "a peer may have it elsewhere, such as in a log"
+            hope = "a peer may keep the write outside its store, for example in a log"
         elif self._writes.next_loss == inf:
             hope += " when the faults are over"
         text = (

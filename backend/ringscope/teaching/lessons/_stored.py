@@ -14,8 +14,8 @@ from ringscope.teaching.lessons.resolve import _NeverTrueError, resolve_lesson
 
 _NO_QUESTION = "The step's question is left out, because it no longer has exactly one right answer."
 _NO_CONDITION = (
-    "The event that the step describes no longer happens in this run, so the step is shown "
-    "without waiting for it."
+    "The event that this step describes no longer happens in this run. So the lesson shows the "
+    "step without waiting for the event."
 )
 
 

@@ -402,7 +402,7 @@ def parse_prediction(text: str) -> Prediction:
         try:
             return _after_prediction(text, parse_condition(found[1]), *read_range(found[2]))
         except UnreadableError as error:
-            raise LessonError(f"{text!r} cannot become true: its ticks {error}") from None
+            raise LessonError(f"{text!r} cannot become true: the number of ticks {error}") from None
     if found := re.fullmatch(r"(?s)(.+)\s(?:before|BEFORE)\s(.+)", text):
         return _before_prediction(text, parse_condition(found[1]), parse_condition(found[2]))
     plain = parse_condition(text)

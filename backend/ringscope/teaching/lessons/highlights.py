@@ -85,5 +85,5 @@ def _find_reason(
         view = "observer"
     if kind not in _MARKED_BY_VIEW[view]:
         shown = "an observer's view of the ring" if view == "observer" else f"the view '{view}'"
-        return f"{shown} does not mark any {kind}. Remove one of the two highlights"
+        return f"{shown} cannot highlight any {kind}. Remove one of the two highlights"
     return None

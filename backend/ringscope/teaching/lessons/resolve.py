@@ -112,9 +112,9 @@ def check_ticks(step: StepSource, scenario: Scenario) -> None:
         for tick in _LITERAL_TICK.findall(text):
             if tick not in written:
                 raise LessonError(
-                    f"the text mentions 'tick {tick}', but the scenario does not; write tick "
-                    f"{{tick}}, or the name of a step between {{ and }}, so that the number comes "
-                    "from the run"
+                    f"the text mentions 'tick {tick}', but the scenario has no AT or UNTIL with "
+                    "this tick; replace the number with a placeholder that is filled in from the "
+                    f"run: {{tick}}, or a step's name between {{ and }}"
                 )
 
 

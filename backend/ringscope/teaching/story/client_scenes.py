@@ -183,7 +183,7 @@ class ClientScenes:
             note = ""
             crashed = sorted({op.coordinator for op in unanswered if op.outcome == "lost"})
             if all(op.outcome == "lost" for op in unanswered):
-                they = verb(len(unanswered), "It", "They")
+                they = verb(len(unanswered), "This client", "These clients")
                 note = f"{they} had asked {name_peers(crashed)}, which crashed before answering."
             highlights = (("panel", "operations"), *highlight_peers(crashed))
             end = max(end, self._followed_until.get(tick, 0))

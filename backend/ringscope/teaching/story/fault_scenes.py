@@ -167,8 +167,7 @@ class FaultScenes:
         lists = "neither side lists the other" if two else "no part lists the others"
         title = f"{ticks_after(tick + 1, removed)} after the split, {lists} any more."
         rings = "rings" if self._run.has_ring else "groups"
-        note = f"Now there are {number_word(len(sides))} {rings}, each without the peers of the "
-        note += "other." if two else "others."
+        note = f"Now there are {number_word(len(sides))} separate {rings}, with no peer in common."
         yield Scene(removed - 3, removed, title, note, MAJOR, "", self._story.highlights())
         for scene in self._reactions.copied(tick, min(until, removed + AFTERMATH_TICKS)):
             holders = self._story.values(scene.tick).keys()
@@ -300,8 +299,8 @@ class FaultScenes:
             wrong = join_words(clock.format_sentence(clock.says) for clock in clocks)
             return f"Each value gets its time from a peer's clock, and {wrong}."
         return (
-            "The winning value has a higher version, because its version had to be higher than "
-            "the version of another write."
+            "The winning value has a higher version, because the store had to raise that version "
+            "above the version of another write."
         )
 
     def _settled_since(self, tick: int) -> int | None:

@@ -119,7 +119,10 @@ class PeerScenes:
         note = f"Peer {observer} had removed peer {member} at tick {removed}."
         if later := [relisting.tick for relisting in found[1:] if relisting.member == member]:
             times = count(len(later), "more time")
-            note += f" Peer {member} is added to a list {times}, most recently at tick {later[-1]}."
+            note += (
+                f" After this, peer {member} is added to a member list {times}. The last time is "
+                f"at tick {later[-1]}."
+            )
         shown, chapter = highlight_peers((observer, member)), chapter_title(change)
         yield Scene(
             removed, tick + 1, title, note, MAJOR, "", shown, part_of=chapter, is_wrong=True

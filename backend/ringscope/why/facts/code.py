@@ -248,7 +248,7 @@ class HandlerRan(Fact, frozen=True):
         did += [f"{ending} ({self.error})"] if self.error else []
         nothing = "changed nothing and sent nothing" if self.is_complete else "sent nothing"
         if self.trigger.is_restart and self.is_complete:
-            nothing = "it has the same values as before the crash, and sent nothing"
+            nothing = "its variables have the same values as before the crash, and it sent nothing"
         text = f"{self.who} {trigger}: {join_words(did) or nothing}."
         return f"{text} {self.unusual.text}" if self.unusual else text
 

@@ -190,7 +190,7 @@ class Headline(NamedTuple):
         if never := self._find(NeverWritten):
             return f"no client ever wrote {never.key}"
         if short := self._find(WithMoreTime):
-            return f"OPERATION_TIMEOUT: {short.timeout} is too short"
+            return f"the timeout (OPERATION_TIMEOUT: {short.timeout}) is too short"
         return ""
 
     # --- the effect ------------------------------------------------------------------------------

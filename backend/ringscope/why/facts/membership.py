@@ -75,8 +75,7 @@ class NoHeartbeat(Fact, frozen=True):
                 f"{observer}"
             ),
             "far": (
-                f"some peers could have forwarded a {newer} to {observer}, but these peers did "
-                f"not get one: {fates}"
+                f"no {newer} reached the peers that could have forwarded it to {observer}: {fates}"
             ),
             "all-shun": f"all {shun}",
             "most-shun": f"most {shun}",
@@ -133,8 +132,8 @@ class MemberDetected(Fact, frozen=True):
         if self.since is not None:
             silence = f"{self.tick} - {self.since} = {self.tick - self.since} ticks"
             return (
-                f"{capitalize(did)} after {silence} without a newer heartbeat, which is more than "
-                f"{limit}."
+                f"{capitalize(did)} after {silence} without a newer heartbeat. That is longer "
+                f"than {limit}."
             )
         how = _when_and_where(self.trigger, self.place)
         if self.by_goodbye:

@@ -36,7 +36,8 @@ _CONTENTS = {
     "hand-over-request": "a request to hand over a range of the ring",
     "hand-over": "a range of the ring, with its copies of {key}",
     "term": (
-        "its term (the last tick in which the group decided to continue without a missing peer)"
+        "its term (a term is the tick of the group's latest decision to continue without a "
+        "missing peer)"
     ),
     "relay": "a hand-over message that travels through a third peer",
     "leave-transfer": "copies of {key}, before it leaves",
@@ -46,7 +47,8 @@ _REACTIONS: dict[Reaction, str] = {
     "nothing": "The message changed nothing when it arrived at tick {tick}.",
     "began-writing": "{who} had a quorum of replies, and began the write round.",
     "handed-over": (
-        "{who} handed over the part of the ring for which the two peers' member lists agree."
+        "{who} handed over the part of the ring where its member list agrees with the other "
+        "peer's list."
     ),
     "lists-differ": "{who} did not reply, because the two peers' member lists do not agree yet.",
     "still-waits": "{who} still waited for a hand-over of that range.",
@@ -113,7 +115,7 @@ class MessageMoved(Fact, frozen=True):
             "arrived": f"The message reached {peer_list(self.peers)}.",
             "missing": f"{self.who} did not get the message.",
             "in-flight": "The message is still on its way.",
-            "unhandled": "No handler of the receiver got the message in that tick.",
+            "unhandled": "The receiver did not run a handler for the message in that tick.",
             "too-early": "The receiver had not started yet.",
         }[self.stage]
 

@@ -197,7 +197,10 @@ class StillInForce(Fact, frozen=True):
     @property
     def text(self) -> str:
         were = verb(len(self.lines), "was", "were")
-        return f"Among the root causes, {join_words(self.lines, NAMED)} {were} still active."
+        return (
+            f"Of the faults that caused the timeout, only {join_words(self.lines, NAMED)} {were} "
+            "still active."
+        )
 
 
 class LongOver(Fact, frozen=True):
@@ -222,7 +225,8 @@ class CauseUnknown(Fact, frozen=True):
     def text(self) -> str:
         among = pluralize(self.most, "action")
         return (
-            f"The cause is not known. Ringscope searches for it only if there are at most {among}."
+            "The cause is not known. Ringscope searches for the cause only in runs with at most "
+            f"{among}."
         )
 
 

@@ -18,7 +18,7 @@ NextRound: TypeAlias = Literal[
 
 REJECTIONS: dict[Rejection, str] = {
     "newer-copy": "kept a newer copy",
-    "newer-query": "rejected the copy, because a newer write had already sent its query",
+    "newer-query": "rejected the copy, because it had already received the query of a newer write",
     "replica-gone": "rejected the copy, because a replica that had agreed to the write was gone",
 }
 
@@ -35,7 +35,10 @@ class RoundBegan(Fact, frozen=True):
     def text(self) -> str:
         peer, name = peer_list(self.peers), "query" if self.round == "query" else "write"
         again = f"so {peer} began the {name} round again"
-        unconfirmed = f"No quorum had confirmed the newest copy, {again}, to repair that copy."
+        unconfirmed = (
+            f"No quorum had confirmed the newest copy. To repair that copy, {peer} began the "
+            f"{name} round again."
+        )
         if self.round == "repair":
             sent = f"so {peer} sent this copy to all replicas"
             unconfirmed = f"Write round: no quorum had confirmed the newest copy, {sent}."
@@ -47,7 +50,9 @@ class RoundBegan(Fact, frozen=True):
             ),
             "unconfirmed": unconfirmed,
             "declined": f"A replica rejected the repair, {again}.",
-            "newer-write": f"A replica knew of a newer write, {again}.",
+            "newer-write": (
+                f"A replica knew of a write that was newer than this operation, {again}."
+            ),
             "too-few-promises": (
                 "The replies showed that the write was allowed. But too few replicas had "
                 f"reserved the key for this write, {again}."
@@ -165,8 +170,8 @@ def _no_reply_clause(reason: NoReplyReason, was: str) -> str:
         ),
         "incomplete": "the replica might still have been missing a copy of the key",
         "outage": (
-            f"{was} waiting for {peer_set(reason.named)}, which may have served clients in the "
-            "meantime"
+            f"{was} waiting for {peer_set(reason.named)}, which may have served clients and so "
+            "may have newer copies"
         ),
         "group": f"{was} waiting for contact with the group that holds the keys",
     }.get(reason.why, "")
@@ -202,7 +207,8 @@ class RepliesUseless(Fact, frozen=True):
         if self.why == "disagreement":
             return (
                 f"{self.who} replied, but the replicas disagreed about which peers store the key. "
-                "So this did not count towards the quorum."
+                f"So {verb(len(self.peers), 'this reply', 'these replies')} did not count towards "
+                "the quorum."
             )
         writer = f" (from operation {self.writer})" if self.writer else ""
         return f"{self.who} {REJECTIONS[self.why]}{writer}."
@@ -316,8 +322,8 @@ class NoTimeLeft(Fact, frozen=True):
     @property
     def text(self) -> str:
         late = (
-            f"A round had to begin again after {self.took} ticks, too late to finish within "
-            "OPERATION_TIMEOUT"
+            f"After {self.took} ticks, a round had to begin again. There was not enough time left "
+            "to finish it within OPERATION_TIMEOUT"
         )
         if self.is_first_write:
             late = f"The query round took {self.took} ticks, which left no time for the write round"
@@ -415,7 +421,8 @@ class WriteStored(Fact, frozen=True):
         text += f"{peer_list(self.peers)}."
         if self.quorums:
             text += (
-                f" Quorums of {join_words(self.quorums)} do not always have a replica in common."
+                f" Two quorums of sizes {join_words(self.quorums)} do not always have a replica "
+                "in common."
             )
         return text
 
@@ -494,7 +501,7 @@ class HoldersUnlisted(Fact, frozen=True):
         return (
             f"{self.who} had continued without {peer_set(self.holders)}, but only "
             f"{peer_set(self.holders)} had {name_copy(self.value)}{where}. The store does not "
-            "wait for peers that it considers dead. Otherwise, the last surviving peer could "
+            "wait for peers that it considers dead. If it waited, the last surviving peer could "
             "never serve clients again."
         )
 

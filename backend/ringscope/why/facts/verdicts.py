@@ -133,7 +133,7 @@ class CheckOutgrown(Fact, frozen=True):
             logged = pluralize(len(self.peers), "replica")
             return f"{logged} logged the {self.operation}, while the test expects {self.usual}"
         if self.how:
-            return f"the peers correctly logged {self.how} that differ from what the test expects"
+            return f"the logged {self.how} are correct, but the test expects different ones"
         return OTHER_LINES
 
     @property

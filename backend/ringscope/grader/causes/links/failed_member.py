@@ -81,9 +81,9 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
     finding = f"Peer {peer} never removes {about}."
     if entry := (view := run.view(run.end, peer)).entry(member):
         finding = (
-            f"At tick {run.end} peer {peer} still has {about} in its member list. The entry is "
-            f"number {view.ids.index(member) + 1} of {len(view.ids)} in the list, and has had "
-            f"{entry} since tick {changes[-1].tick}."
+            f"At tick {run.end} peer {peer} still has {about} in its member list, at position "
+            f"{view.ids.index(member) + 1} of {len(view.ids)}. The entry has had {entry} since "
+            f"tick {changes[-1].tick}."
         )
     if others := [other for other, removed in group.removals.items() if member in removed]:
         reasons = [
@@ -183,7 +183,7 @@ def _diagnose_repetition(
     if run.logger(first) != run.logger(second) or not run.view(run.end, peer).entry(member):
         finding = f"{twice} The first removal is logged at {run.logger(first)}."
         if run.view(second.tick - 1, peer).entry(member):
-            finding += " The entry is not erased until later."
+            finding += f" At tick {second.tick - 1} the entry is still in the member list."
         return cause(defects.LOGGED_TWICE, finding)
     return cause(
         defects.NOT_ERASED,

@@ -176,9 +176,8 @@ def _trace_bogus_entry(run: LiveRun, peer: int, member: int) -> LossCause:
     if 2 * len(lacking) > len(alike):
         example = message if message in lacking else lacking[0]
         finding = (
-            f"{added} At tick {example.tick} peer {example.source} knows "
-            f"{peer_set(_left_out(run, example))}, but the {described(example)} that it sends "
-            "does not contain any of these ids."
+            f"{added} At tick {example.tick} peer {example.source} sends {described(example)}. "
+            f"This message leaves out {peer_set(_left_out(run, example))}, which the sender knows."
         )
         if len(example.payload) > _MAX_BYTES_WITHOUT_LIST:
             return cause(defects.LEFT_OUT, finding, _MISREAD[::-1], place=run.writer(example))

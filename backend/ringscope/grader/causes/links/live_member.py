@@ -210,7 +210,7 @@ class _HeartbeatTrace(GivenUp):
         )
         if (can_read and has_counter(sent) and not own_entry) or not (heartbeats or can_read):
             return None
-        finding = f"the messages of peer {member} contain no increasing number except the time"
+        finding = f"the time is the only number that increases in the messages of peer {member}"
         if heartbeats:
             finding = f"peer {member}'s own heartbeat stays at {max(heartbeats)}"
         finding = (
@@ -420,7 +420,7 @@ class _HeartbeatTrace(GivenUp):
         """
         if len(self.changes) > 1 and len(self.gap) <= _SHORT_TIMEOUT_TICKS:
             return None
-        finding = f"Its own entry has had {self.entry} since tick {self.gap.start}."
+        finding = f"The peer's entry for itself has had {self.entry} since tick {self.gap.start}."
         return self.cause(defects.OWN_ENTRY, finding, place=self.place, tick=self.tick)
 
     def find_defect_from_log(self) -> LossCause | None:
@@ -446,9 +446,9 @@ class _HeartbeatTrace(GivenUp):
         if not (sent := sent_to_others(run, gap, member)):
             return None
         finding = (
-            f"This happens {len(gap)} ticks after peer {self.peer} added peer {member}, and the "
-            f"other removals have about the same delay. But peer {member} sends "
-            f"{pluralize(len(sent), 'message')} during that time."
+            f"This removal happens {len(gap)} ticks after peer {self.peer} added peer {member}, "
+            f"although peer {member} sends {pluralize(len(sent), 'message')} during those ticks. "
+            "The other removals happen after about the same number of ticks."
         )
         reasons = [
             "a newer heartbeat is not stored with a new timestamp",

@@ -101,9 +101,9 @@ def _diagnose_ignored_updates(run: LiveRun, updates: Sequence[Sent], member: int
         message = next(message for message in reversed(updates) if message not in carrying)
         lacking = {known for known in (member, *message.view.ids) if not has_number(message, known)}
         finding = (
-            f"At tick {message.tick} peer {message.source} knows {peer_set(lacking)}, but the "
-            f"{described(message)} that it sends to peer {peer} does not contain any of these "
-            f"ids. Peer {peer} never learns about peer {member}."
+            f"At tick {message.tick} peer {message.source} sends {described(message)} to peer "
+            f"{peer}. This message leaves out {peer_set(lacking)}, which the sender knows. Peer "
+            f"{peer} never learns about peer {member}."
         )
         return cause(defects.LEFT_OUT, finding, place=run.writer(message), tick=message.tick)
     got = f"Peer {peer} gets {message.name} from peer {message.source} at tick {tick}"

@@ -86,7 +86,10 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
     if given := next((message for message in got if trace.key.encode() in message.payload), None):
         has_value, sender = value.encode() in given.payload, trace.live.sender(given)
         having = "with" if has_value else "without"
-        finding += f" In that tick it got {given.name} {having} the correct value ({sender})."
+        finding += (
+            f" In that tick the replica got {given.name} {having} the correct value (sent in "
+            f"{sender})."
+        )
         task = "serve" if given.kind == "READ" else "keep" if has_value else task
     return LossCause(
         defect, finding, peers=[peer], place=trace.live.function(task).place, tick=tick
@@ -157,8 +160,8 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
             if (turn := run.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
                 defect = defects.COPIES_LOGGED
                 instead += (
-                    f". It logs this line while handling {copy.name} that does not belong to any "
-                    f"client operation ({run.sender(copy)})"
+                    f". It logs this line while it handles {copy.name} (sent in "
+                    f"{run.sender(copy)}). That message does not belong to any client operation"
                 )
             elif line.transaction != lines[0].transaction:
                 continue  # The line may belong to an earlier operation.
