@@ -78,7 +78,7 @@ def test_rewriting_the_document_twice_changes_nothing() -> None:
 
 def test_quick_run_is_labelled_as_unreliable() -> None:
     text = rewritten(TEXT, NOTHING)
-    assert "a quick run, little to rely on." in text
+    assert "a quick run, so the results are unreliable." in text
     own = [name for row in HEADLINES.values() for name in (row.warm, row.command) if name]
     assert text.count("not measured") == len(own)
 

@@ -71,7 +71,7 @@ def test_missing_dependency_of_a_benchmark_is_named(
     bench: Bench, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setitem(sys.modules, "websocket", None)
-    with pytest.raises(CannotMeasureError, match="client of the tests is not installed"):
+    with pytest.raises(CannotMeasureError, match=r"Socket\.IO client is not installed"):
         browser.Viewer("http://127.0.0.1:1")
     monkeypatch.setitem(sys.modules, "playwright.sync_api", None)
     with pytest.raises(CannotMeasureError, match="Playwright is not installed"), browser.browsing():
@@ -100,4 +100,4 @@ def test_plots_are_saved_as_html_without_a_browser(
     monkeypatch.setattr("ringscope.benchmarks.document.browsing", no_browser)
     files = draw(RESULTS, tmp_path / "plots")
     assert [file.name for file in files] == [f"{name}.html" for name in PLOTS]
-    assert "A tick of a settled group" in files[0].read_text(encoding="utf-8")
+    assert "Time per tick in a stable group" in files[0].read_text(encoding="utf-8")

@@ -98,7 +98,7 @@ def test_a_group_too_large_for_the_machine_is_not_tried(
     bench.scale = replace(TINY, groups=(), huge=30_000)
     membership.membership(bench)
     assert bench.missing[0].name == "membership.30000.default"
-    assert "GB of memory; 0.0 are free" in bench.missing[0].why
+    assert "GB of memory, but only 0.0 GB are free" in bench.missing[0].why
 
 
 def test_failed_measurement_is_listed_as_missing(

@@ -21,7 +21,7 @@ def test_reference_runs_create_conf_in_its_working_folder(program: Program, tmp_
     [
         ("exit 3", "the reference ended with exit code 3 at 10 peers"),
         ("kill -ABRT $$", "the reference was killed by SIGABRT at 10 peers"),
-        (":", "the reference left no dbg.log at 10 peers"),
+        (":", "the reference did not write dbg.log when run with 10 peers"),
     ],
 )
 def test_failing_reference_raises_a_clear_error(
@@ -48,12 +48,12 @@ def test_hanging_reference_is_stopped_with_its_child_processes(
 @pytest.mark.parametrize(
     ("name", "complaint"),
     [
-        ("missing", "does not exist; name the Application you have built"),
-        (".", "is a folder; name the program in it"),
-        ("notes.txt", "cannot be executed; name the Application itself"),
+        ("missing", "does not exist; pass the path of the Application that you built"),
+        (".", "is a folder; pass the program in it"),
+        ("notes.txt", "cannot be executed; pass the path of the compiled Application"),
         ("text", "the reference cannot be started"),
-        ("true", "left no dbg.log"),
-        ("empty", "has not logged a single create; is it the course's Application"),
+        ("true", "did not write dbg.log"),
+        ("empty", "has not logged a single create; check that it is the course's Application"),
     ],
 )
 def test_other_program_is_refused_as_the_reference(
@@ -127,7 +127,9 @@ def test_rebuilding_without_sources_raises_a_clear_error(
     absent: str, home: Path, tmp_path: Path
 ) -> None:
     (home / absent).unlink()
-    with pytest.raises(ReferenceFailedError, match="NUMBER_OF_INSERTS and their Makefile are not"):
+    with pytest.raises(
+        ReferenceFailedError, match="Makefile and its source files with NUMBER_OF_INSERTS"
+    ):
         rebuild(home / "Application", (100,), tmp_path / "built")
 
 

@@ -51,7 +51,7 @@ def test_missing_figures_are_reported_with_a_reason(results: BenchmarkResults) -
     assert missing == {
         "viewers, lecture, abuse, rewind, page, waits": LEFT_OUT,
         "ratios": NO_REFERENCE,
-        "membership.growth": "needs at least two sizes of 100 peers and more",
+        "membership.growth": "needs at least two group sizes of 100 peers or more",
     }
 
 

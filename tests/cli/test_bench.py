@@ -88,11 +88,11 @@ def test_plots_option_chooses_the_output_folder(
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
-        (["--reference", "nowhere"], "nowhere does not exist; name the Application"),
-        (["--reference", "."], "is a folder; name the program in it, Application"),
+        (["--reference", "nowhere"], "nowhere does not exist; pass the path of the Application"),
+        (["--reference", "."], "is a folder; pass the program in it, Application"),
         (["--reference-9000", "nowhere"], "nowhere does not exist"),
         (["--only", "nothing"], "there is no benchmark nothing; there are scenario, store"),
-        (["--against", "nowhere"], "nowhere is no command; name the other installation's"),
+        (["--against", "nowhere"], "cannot run nowhere; pass the path of the other installation's"),
         (["--document", __file__.replace("test_bench", "conftest")], "has no <!-- figures -->"),
         (["--repeat", "0"], "0 is not in the range"),
         (["--turns", "many"], "must be a whole number, found 'many'"),
@@ -173,7 +173,7 @@ def test_missed_target_is_reported_but_exits_with_0(
     monkeypatch.setattr(suite, "run_suite", lambda *_: results)
     result = invoke()
     assert result.exit_code == 0
-    assert "Times as fast as the reference" in result.stdout
+    assert "How many times as fast as the reference" in result.stdout
     assert "0.35 s" in result.stdout
     assert "[help]" in result.stdout
     assert "kernels not compiled" in result.stdout

@@ -131,7 +131,7 @@ def test_lesson_command_prints_the_right_answers(invoke: Invoke) -> None:
     path = Path(__file__).parents[2] / "testcases" / "lessons" / "quorum-lost.toml"
     result = invoke("lesson", str(path))
     assert result.exit_code == 0
-    assert "right: It times out: one answer of the two that are needed." in result.output
+    assert "right: It times out: two answers are needed, but only one arrives." in result.output
 
 
 HUNT = """
@@ -159,7 +159,7 @@ def test_invalid_lesson_exits_with_2_and_an_error_message(invoke: Invoke, tmp_pa
     path.write_text('title = "t"\nsummary = "s"\nminutes = 1\nscenario = "raed"\nsteps = []\n')
     result = invoke("lesson", str(path))
     assert result.exit_code == 2
-    assert "mine.toml: there are no steps" in result.output
+    assert "mine.toml: the lesson has no steps" in result.output
 
 
 # --- Summing up -----------------------------------------------------------------------------------

@@ -92,7 +92,7 @@ def test_moodle_imports_a_grade_for_each_member_of_a_group(invoke):
         7: (90, "-"),
         8: (90, "Monday, 3 March 2025, 10:00 AM"),
     }
-    assert "no student has an id of Canvas" in invoke(*ONCE, "--format", "canvas").output
+    assert "no student has a Canvas id" in invoke(*ONCE, "--format", "canvas").output
 
 
 @pytest.mark.slow

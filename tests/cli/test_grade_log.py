@@ -84,7 +84,7 @@ def test_lost_points_exit_with_1_and_are_explained(invoke: Invoke, folder: Path)
     result = invoke("good")
     assert result.exit_code == 1
     assert "83/90" in result.stdout
-    assert "Note: delete: no log, which counts as an empty one" in result.stdout
+    assert "Note: delete: there is no log, so it is graded like an empty log" in result.stdout
     assert "delete.2 (official) Delete a key that does not exist" in result.stdout
     assert "Rule: " in result.stdout
 
@@ -99,7 +99,7 @@ def test_ungradable_submission_exits_with_2_but_the_report_is_written(
     result = invoke("class", "--format", format, "--out", "out")
     assert result.exit_code == 2
     assert "Error: class/ann: read: read.log is not a file" in result.stderr
-    assert "Error: class/zoe: there are no logs of the course's scenarios in it" in result.stderr
+    assert "Error: class/zoe: it contains no logs of the course's scenarios" in result.stderr
     assert Path("out").exists()
 
 
@@ -107,11 +107,11 @@ def test_ungradable_submission_exits_with_2_but_the_report_is_written(
     ("arguments", "complaint"),
     [
         (["nowhere"], "Error: nowhere: there is no such file or folder"),
-        (["empty"], "Error: empty: there are no logs of the course's scenarios in it"),
-        (["dbg.log"], "Error: dbg.log: the log does not name its scenario; name it"),
+        (["empty"], "Error: empty: it contains no logs of the course's scenarios"),
+        (["dbg.log"], "Error: dbg.log: the log's scenario is not known; specify it"),
         (["dbg.log", "--conf", "nothing"], "Error: nothing"),
-        (["class", "--format", "gradescope"], "name a folder for them with --out"),
-        (["broken.zip"], "Error: broken.zip: it is not a zip that can be read"),
+        (["class", "--format", "gradescope"], "choose a folder for these files with --out"),
+        (["broken.zip"], "Error: broken.zip: it cannot be read as a zip file"),
         (["good", "--out", "no/where"], f"Error: {Path('no/where')}: No such file or directory"),
     ],
 )
@@ -217,7 +217,7 @@ def test_csv_has_a_column_per_check(invoke: Invoke, group: Path) -> None:
     assert [row["path"] for row in rows][1:] == [f"class/{n}" for n in ("ann", "bob", "eve", "zoe")]
     assert [row["total"] for row in rows] == ["3", "90", "83", "87", ""]
     assert rows[2]["missing"] == "delete"
-    assert rows[4]["error"].startswith("there are no logs")
+    assert rows[4]["error"].startswith("it contains no logs")
     assert [name for name in rows[0] if "." in name] == list(RULES)[8:]
 
 

@@ -46,7 +46,7 @@ def test_a_good_program_passes(invoke: Invoke) -> None:
     assert result.exit_code == 0, result.output
     assert result.output.startswith("ann (MP2): pass, 90 of 90 points in 1 run\n")
     assert (" 1/1 " in result.output, "% to " in result.output) == (True, False)
-    assert "Kept apart. network: " in result.output
+    assert "How the programs were isolated: network: " in result.output
 
 
 @pytest.mark.slow
@@ -69,7 +69,7 @@ def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     result = invoke("class", "--runs", "1", "--jobs", "2")
     assert result.exit_code == 1
     assert "bob (MP2): fail, 50 of 90 points in 1 run" in result.output
-    assert "last words in the worst run of read: [bold]gone" in result.output
+    assert "last output in the worst run of read: [bold]gone" in result.output
     assert "cid (MP2): not graded: make failed with exit code 2" in result.output
     assert "    error in MP2Node.cpp" in result.output
     assert "read.1 (0/1), read.2 (0/1)" in result.output
@@ -137,10 +137,10 @@ def test_kind_option_selects_the_assignment(invoke: Invoke) -> None:
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
-        (["empty"], "empty: neither it nor a folder in it has a Makefile"),
+        (["empty"], "empty: cannot find a Makefile or a Python node here or in any subfolder"),
         (["missing"], "Path 'missing' does not exist"),
         (["text"], "text: is neither a folder nor a zip"),
-        (["empty", "--skeleton", "empty"], "--skeleton must name"),
+        (["empty", "--skeleton", "empty"], "original folder to --skeleton"),
         (["empty", "--runs", "0"], "--runs"),
         (["empty", "--time", "0"], "--time"),
         ([], "Missing argument 'DIR...'"),
@@ -231,7 +231,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
 
     with open("class-grades/grades.csv", "a") as table:
         table.write("a remark of the staff")
-    assert "grades.csv: exists already" in invoke("class", "--runs", "1").output
+    assert "grades.csv: already exists" in invoke("class", "--runs", "1").output
 
 
 @pytest.mark.slow
@@ -258,7 +258,7 @@ def test_a_solution_in_the_skeleton_is_not_graded_for_a_student(invoke: Invoke) 
     )
     assert (grade["points"], grade["reason"]) == (
         0,
-        "MP2Node.cpp was not handed in; found: MP1Node.cpp",
+        "MP2Node.cpp was not submitted; found: MP1Node.cpp",
     )
 
 
@@ -278,7 +278,7 @@ def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 FAIL 2", "add nodes = true"),
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nKEYS: 5", "add nodes = true"),
     ("tests.toml", TESTS.replace("points", "point"), "unknown field `point`"),
-    ("tests.toml", TESTS.replace("again", "read"), "of another name"),
+    ("tests.toml", TESTS.replace("again", "read"), "needs a unique name"),
     ("tests.toml", TESTS.replace("again", "gone"), "gone.conf: "),
 ])  # fmt: skip
 def test_custom_tests_that_would_not_run_as_written_are_refused(

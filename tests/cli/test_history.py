@@ -64,7 +64,7 @@ def test_oversized_export_is_refused_before_overwriting_the_file(tmp_path: Path)
     assert out.read_text() == "precious"
     late = ringscope("export", str(conf), "--format", "trace", "--from", "9999")
     assert late.exit_code == 2
-    assert "choose --from and --to" in late.stderr
+    assert "change --from or --to" in late.stderr
 
 
 def test_why_prints_the_steps(conf: str) -> None:
@@ -83,11 +83,11 @@ def test_why_explains_all_failed_operations_as_json(conf: str) -> None:
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
-        ((), "ask something"),
-        (("--suspect", "3"), "say by whom"),
+        ((), "choose what to explain"),
+        (("--suspect", "3"), "also need the observing peer"),
         (("--suspect", "3", "--by", "9"), "there is no peer 9"),
         (("--operation", "7"), "there is no operation 7"),
-        (("--message", "x"), "is not the id of a message"),
+        (("--message", "x"), "is not a message id"),
     ],
 )
 def test_why_refuses_an_incomplete_or_invalid_question(

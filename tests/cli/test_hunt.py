@@ -50,7 +50,7 @@ def test_ctrl_c_during_shrinking_saves_the_finding(
     )
     result = invoke(*ALL_HOLDERS, "--promise", "durability", "--json")
     assert result.exit_code == 130
-    assert "The shrinking was stopped" in json.loads(result.stdout)["conf"]
+    assert "stopped shrinking this scenario early" in json.loads(result.stdout)["conf"]
     assert invoke("run", json.loads(result.stdout)["file"], "--properties").exit_code == FAILED
 
 
@@ -60,7 +60,7 @@ def test_hunt_without_a_finding_reports_how_much_was_searched(invoke: Invoke) ->
     assert result.exit_code == PASSED
     assert result.stdout.startswith("16 schedules in ")
     assert "abstract states" in result.stdout
-    assert result.stdout.endswith("That is no proof: others may.\n")
+    assert result.stdout.endswith("This is not a proof: other schedules may violate one.\n")
     assert not Path("findings").exists()
 
 
@@ -79,12 +79,12 @@ def test_every_option_tries_a_crash_of_each_peer_at_each_tick(invoke: Invoke, sm
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        (["--faults", "storm"], "no class of faults 'storm'"),
+        (["--faults", "storm"], "no fault class 'storm'"),
         (["--every", "STORM"], "unknown verb 'STORM'"),
         (["--every", "FAIL", "--faults", "loss"], "either --faults or --every"),
         (["--every", "FAIL", "--ticks", "9-1"], "did you mean 1-9?"),
         (["--every", "FAIL", "--ticks", "500-600"], "ends at tick 199"),
-        (["--ticks", "1-9"], "add --every FAIL"),
+        (["--ticks", "1-9"], "add for example --every FAIL"),
         (["--promise", "luck"], "no property 'luck'; there are replicas"),
         (["--rules", "5"], "RULES must be a whole number from 6"),
         (["nowhere.conf"], "does not exist"),

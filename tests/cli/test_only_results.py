@@ -118,4 +118,4 @@ def test_full_disk_prints_one_line_and_exits_with_2(folder, words):
         done = ringscope(words, stdout=full)
     assert done.returncode == 2
     [sentence] = done.stderr.splitlines()
-    assert "make room" in sentence
+    assert "free some disk space" in sentence

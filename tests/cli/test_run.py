@@ -70,7 +70,7 @@ def test_a_run_stopped_by_ctrl_c_leaves_whole_lines_and_says_so(
     monkeypatch.setattr("ringscope.cli.run.TickCounter.on_event", on_event)
     result = invoke("run", str(small))
     assert result.exit_code == 130
-    assert result.stderr == "Error: stopped by Ctrl-C; what is written so far is incomplete\n"
+    assert result.stderr == "Error: stopped by Ctrl-C; the output written so far is incomplete\n"
     folder = tmp_path / "runs" / "small"
     lines = (folder / "events.jsonl").read_bytes().splitlines(keepends=True)
     assert max(json.loads(line)["tick"] for line in lines) == 105

@@ -91,7 +91,7 @@ def test_run_announces_a_large_group_once(large: str, tmp_path: Path) -> None:
     assert result.exit_code == 0
     memory, crash_after_the_end = result.stderr.splitlines()
     assert memory.startswith("2,001 peers: about 0.0 GB of memory for the member lists")
-    assert crash_after_the_end.startswith("AT 100 FAIL RANDOM never struck.")
+    assert crash_after_the_end.startswith("AT 100 FAIL RANDOM never took effect.")
 
 
 @pytest.mark.parametrize("command", [["run"], ["grade"], ["verify"]])

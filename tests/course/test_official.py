@@ -98,7 +98,7 @@ def test_at_the_end_of_the_run_no_check_is_pending(scenarios: dict[str, Scenario
 
 
 def test_the_note_explains_how_the_rules_apply(scenarios: dict[str, Scenario]) -> None:
-    assert "membership scenario only" in grading_note(scenarios["singlefailure"])
+    assert "grades only the membership part" in grading_note(scenarios["singlefailure"])
     assert grading_note(scenarios["read"]) == ""
     assert "do not cover" in grading_note(parse_scenario("MAX_NNB: 10", "own"))
     large = parse_scenario("MAX_NNB: 20\nCRUD_TEST: READ", "own")

@@ -271,7 +271,8 @@ def test_reason_of_a_failed_check_names_the_peers_and_the_evidence(
     *_, accuracy = grade_membership("single", numbered)
     assert accuracy.check.passed is False
     assert (
-        f"Expected no removal but that of {failed(lines)[0]}, saw 1 other" in accuracy.check.reason
+        f"Expected only {failed(lines)[0]} to be removed, saw 1 other removal"
+        in accuracy.check.reason
     )
     [evidence] = accuracy.check.evidence
     assert evidence.line == len(lines) + 1

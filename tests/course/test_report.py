@@ -35,7 +35,7 @@ def test_the_interval_contains_the_rate_of_the_sample(total: int, data: st.DataO
 
 @pytest.mark.parametrize(("passed", "total"), [(-1, 5), (6, 5)])
 def test_impossible_counts_raise_an_error(passed: int, total: int) -> None:
-    with pytest.raises(ValueError, match="cannot have passed"):
+    with pytest.raises(ValueError, match="number of passed runs must be from 0 to"):
         wilson_interval(passed, total)
 
 

@@ -67,4 +67,4 @@ def test_properties_option_bases_the_exit_code_on_properties_alone_and_prints_a_
     _, reason, verdict = graded.stdout.splitlines()
     assert summary.startswith(verdict)
     assert summary.endswith(reason.partition(": ")[2])
-    assert remark.endswith("of the properties alone: passed.")
+    assert remark.endswith("only on the properties, and their verdict is passed.")

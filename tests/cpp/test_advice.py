@@ -49,8 +49,10 @@ def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
     folder = mp1(tmp_path, MENDED, ("entry.id == heard.id", "entry.id = heard.id"))
     _, warning, advice, *_ = standing_of(node_code(folder)).lines()
     line = line_of(folder, "entry.id = heard.id", "MP1Node.cpp")
-    assert warning.startswith(f"The compiler warns (MP1Node.cpp:{line}): This line assigns")
-    assert advice.startswith("Mend next: A new member is stored in place of another")
+    assert warning.startswith(
+        f"The compiler gives warnings (MP1Node.cpp:{line}): This line assigns"
+    )
+    assert advice.startswith("Fix next: A new member overwrites another member")
 
 
 def test_compiler_warning_is_not_shown_with_full_marks(tmp_path):

@@ -36,16 +36,16 @@ IN_MP1 = {
         "is true, with `list[i].id` = 10, so the `break`", "break;",
         *before_the_timeout("if (list[i].id > 0) break;")),
     "break before some entries": (
-        "Its loop ends early", "break;",
+        "The loop around this condition ends early", "break;",
         *before_the_timeout(f"if ({AGE} > 10) break;")),
     "continue at a shorter timeout": (
-        "It is not even tested when", "> TREMOVE",
+        "This condition is not even tested when", "> TREMOVE",
         *before_the_timeout(f"if ({AGE} > TFAIL) continue;")),
     "early return": (
         "so the `return` at", "if (heartbeat > 90)",
         (LOOP, f"  if (heartbeat > 90) return tell(list[rand() % 9].id, GOSSIP);\n{LOOP}")),
     "search that finds nothing": (
-        "Its variable is set in", "find_if",
+        "The variable in this condition is set in", "find_if",
         (f"{LOOP}    if ({AGE} > TREMOVE) {{\n",
          "  auto old = find_if(list.begin(), list.end(), [](MemberListEntry) { return 0; });\n"
          "  if (old != list.end()) {\n    size_t i = old - list.begin();\n")),

@@ -43,7 +43,7 @@ def test_sources_and_headers_may_have_folders_of_their_own(tmp_path: Path) -> No
 def test_several_solutions_or_none_are_refused(tmp_path: Path) -> None:
     (tmp_path / "logs").mkdir()
     (tmp_path / "logs/dbg.log").write_text("131")
-    with pytest.raises(ScenarioError, match=r"has no MP1Node.cpp; name the folder"):
+    with pytest.raises(ScenarioError, match=r"has no MP1Node.cpp; pass the folder"):
         node_code(shutil.make_archive(str(tmp_path / "logs"), "zip", tmp_path / "logs"))
     edited(tmp_path / "ann"), edited(tmp_path / "bob")
     with pytest.raises(ScenarioError, match="has several solutions, such as ann and bob; name"):
@@ -70,7 +70,7 @@ def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path
     ("old", "new", "line", "error"),
     [
         ("ring.clear();", "ring.clear()", "ring.clear()", "expected ';'"),
-        (READ, "", None, "MP2Node::clientRead is declared, but defined nowhere"),
+        (READ, "", None, "MP2Node::clientRead is declared, but never defined"),
         ("ring.clear();", "vector<Address> all; sort(all.begin(), all.end());", "sort(all", ""),
     ],
 )  # fmt: skip
@@ -96,7 +96,11 @@ def test_macos_linker_error_names_the_undefined_method() -> None:
 @pytest.mark.parametrize(
     ("new", "line", "flaw"),
     [
-        ("void logDeleteFail(Address *, int, int, string);", "logDeleteFail", "other arguments"),
+        (
+            "void logDeleteFail(Address *, int, int, string);",
+            "logDeleteFail",
+            "different arguments",
+        ),
         ("", "class Log", "lacks logDeleteFail"),
     ],
 )
@@ -122,11 +126,11 @@ def test_rewritten_framework_is_refused_with_a_pointer_to_grade_program(tmp_path
 
 def test_a_missing_compiler_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("CXX", "no-such-compiler")
-    with pytest.raises(ScenarioError, match="CXX names no-such-compiler, which cannot be run"):
+    with pytest.raises(ScenarioError, match="CXX is set to no-such-compiler, which cannot be run"):
         find_compiler()
     monkeypatch.delenv("CXX")
     monkeypatch.setenv("PATH", os.devnull)
-    with pytest.raises(ScenarioError, match="needs a compiler, and there is none"):
+    with pytest.raises(ScenarioError, match="needs a compiler, but no compiler was found"):
         find_compiler()
 
 

@@ -41,7 +41,7 @@ def test_an_error_of_the_compiler_is_one_line(invoke: Invoke, tmp_path: Path) ->
     assert re.fullmatch(rf"(Error: )?MP1Node.cpp:{line}: .*`free.gosip.;`.\n", result.stderr)
     heading, advice = result.stdout.splitlines()[:2]
     assert heading.startswith("mine/ does not build")
-    assert re.fullmatch(rf"Mend next: .*MP1Node.cpp:{line}\)", advice)
+    assert re.fullmatch(rf"Fix next: .*MP1Node.cpp:{line}\)", advice)
     assert invoke("grade", "mine/", "--json").stdout == ""
 
 
@@ -63,13 +63,13 @@ def test_library_warns_of_uninitialised_memory_after_the_run(faulty: Path, monke
         None if name == "valgrind" else which(name)
     ))  # fmt: skip
     scenario = rs.load("MAX_NNB: 5\nTICKS: 60\nAT 55 READ garbage VIA 2", node=faulty)
-    with pytest.warns(UserWarning, match="may give other results"):
+    with pytest.warns(UserWarning, match="may give different results"):
         repr(rs.run(scenario))
     monkeypatch.setitem(sys.modules, "IPython", notebook := Mock())
     repr(rs.run(scenario))  # a warning would be an error here
     events = notebook.get_ipython().events
     event, after_cell = events.register.call_args.args
-    with pytest.warns(UserWarning, match="may give other results"):
+    with pytest.warns(UserWarning, match="may give different results"):
         after_cell(None)
     events.unregister.assert_called_once_with(event, after_cell)
 
@@ -98,7 +98,10 @@ def test_a_repository_gets_the_points_of_both_assignments(invoke: Invoke, tmp_pa
     report = json.loads(invoke(*only_store).stdout)
     assert (report["mp1"]["max"], report["mp2"]["total"]) == (0, 90)
     result = invoke("why", str(tmp_path / "repo"), "--operation", "1")
-    assert (result.exit_code, f"for MP1, name {tmp_path}/repo/mp1" in result.stderr) == (0, True)
+    assert (result.exit_code, f"To use MP1 instead, pass {tmp_path}/repo/mp1" in result.stderr) == (
+        0,
+        True,
+    )
 
 
 @pytest.mark.parametrize(
@@ -183,7 +186,7 @@ def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path:
         result = invoke("grade", str(named), "--membership", "gossip")
         assert result.exit_code == 0
         assert "Passed (90 of 90 points). Not confirmed" in result.stdout
-        assert "Mend next" not in result.stdout
+        assert "Fix next" not in result.stdout
     run = rs.run("MAX_NNB: 4\nTICKS: 60\nMEMBERSHIP: GOSSIP\nAT 55 CREATE tea green", node=store)
     assert [*run.operations["outcome"]] == ["success"]
     report = json.loads(invoke("grade", str(store.parent), "--json", "--jobs", "1").stdout)
@@ -194,7 +197,7 @@ def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path:
 def test_store_without_an_mp1_is_refused_with_advice(invoke: Invoke, tmp_path, command) -> None:
     result = invoke(command, str(_without_mp1(tmp_path / "mine")))
     assert result.exit_code == 2
-    assert re.search("no MP1Node.cpp; copy .* add --membership gossip", result.stderr)
+    assert re.search(r"no MP1Node.cpp\. Copy .* pass --membership gossip", result.stderr)
 
 
 @pytest.mark.parametrize("node", ["MP1Node", "MP2Node"])

@@ -87,7 +87,7 @@ def test_store_that_crashes_after_the_last_tick_gets_no_points(invoke: Invoke, s
     line = line_of(edited(store, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "create")
     assert code == 1
-    assert lines[0] == f"Mend next: The program crashes (MP1Node.cpp:{line})"
+    assert lines[0] == f"Fix next: The program crashes (MP1Node.cpp:{line})"
     assert lines[-1].startswith("Failed (0 of 3 points).")
     assert lines[-1].endswith("create crashes in every run.")
 
@@ -109,7 +109,7 @@ def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1:
     line = line_of(edited(mp1, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "singlefailure")
     assert (code, lines[0].startswith(f"The program crashes (MP1Node.cpp:{line})")) == (0, True)
-    assert "that of MP2 gives no points" in lines[0]
+    assert "the MP2 script gives no points" in lines[0]
 
 
 def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
@@ -119,7 +119,7 @@ def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
     line = line_of(edited(mp1, *FILLS_NETWORK), "(char *)&empty", "MP1Node.cpp")
     code, lines = grade(invoke, "multifailure")
     assert code == 1
-    assert lines[0] == f"Mend next: Messages to failed peers fill the network (MP1Node.cpp:{line})"
+    assert lines[0] == f"Fix next: Messages to failed peers fill the network (MP1Node.cpp:{line})"
     assert "% of them are GOSSIP messages" in lines[1]
     assert lines[-1].startswith("Failed (20 of 30 points).")
 
@@ -139,12 +139,17 @@ def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
     single = course_scenarios(node_code(mp1))[:1]
     lucky = next(str(seed) for seed in range(30) if grade_seed(single, seed).mp1.total == 30)
     code, lines = grade(invoke, "singlefailure", "--seed", lucky)
-    found = re.search(r"singlefailure fails in [1-7] of 8 runs \(such as seed (\d+)\)", lines[-1])
+    found = re.search(
+        r"singlefailure fails in [1-7] of 8 runs \(for example with seed (\d+)\)", lines[-1]
+    )
     assert (code, bool(found)) == (1, True), lines
     assert f"(MP1Node.cpp:{line_of(mp1, 'id % 2', 'MP1Node.cpp')})" in lines[0]
     [command] = re.findall("See the run: ringscope (.*)", "\n".join(lines))
     assert grade_seed(single, int(command.split()[-1])).mp1.total < 30
-    assert f"(such as seed {found[1]})" in grade(invoke, "singlefailure", "--seed", found[1])[1][-1]
+    assert (
+        f"(for example with seed {found[1]})"
+        in grade(invoke, "singlefailure", "--seed", found[1])[1][-1]
+    )
 
 
 def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path) -> None:
@@ -203,7 +208,7 @@ def test_application_that_does_not_build_fails(invoke: Invoke, mp1: Path) -> Non
     edited(mp1, "Application.cpp", "srand", "no C++\n  srand")
     code, lines = grade(invoke, "singlefailure")
     place = f"Application.cpp:{line_of(mp1, 'no C++', 'Application.cpp')}"
-    assert (code, lines[0]) == (1, f"Mend next: `make` fails ({place})")
+    assert (code, lines[0]) == (1, f"Fix next: `make` fails ({place})")
     assert lines[-1].startswith("Failed (0 of 30 points).")
 
 
@@ -232,7 +237,7 @@ def test_solution_that_is_too_slow_for_a_live_run_can_pass(invoke: Invoke, mp1: 
     spin = 'if (getenv("RINGSCOPE_FROM")) for (volatile int i = 0; i < 9000000; i++);'
     edited(mp1, "MP1Node.cpp", "  auto &list", f"  {spin}\n  auto &list")
     code, lines = grade(invoke, "singlefailure")
-    assert lines[0].startswith("Mend next: The code takes too long")
+    assert lines[0].startswith("Fix next: The code takes too long")
     assert (code, lines[-1].startswith("Passed (30 of 30 points). All 8 runs")) == (0, True)
 
 

@@ -12,7 +12,7 @@ from ringscope.hunting.demands import judge_finding
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.recorded import load_run
 
-BROKEN, ALLOWED = "This breaks a demand of the assignment", "The assignment allows this"
+BROKEN, ALLOWED = "This breaks a requirement of the assignment", "The assignment allows this"
 
 
 def verdict_on(scenario) -> tuple[str, str]:
@@ -76,7 +76,7 @@ def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
 def test_crash_violates_the_assignment_unless_it_needs_a_fault_outside_the_course(faulty) -> None:
     assert BROKEN in verdict_on(scenario_of(faulty, "AT 55 READ null", 60))[1]
     _, verdict = verdict_on(scenario_of(faulty, "AT 50 DUPLICATE 0.5\nAT 55 READ null", 60))
-    assert "its tests do without DUPLICATE. If a message carries a pointer" in verdict
+    assert "its tests do not use DUPLICATE. If a message contains a pointer" in verdict
 
 
 def test_wrong_key_value_and_unrestored_copies_violate_the_assignment(tmp_path) -> None:
@@ -85,7 +85,10 @@ def test_wrong_key_value_and_unrestored_copies_violate_the_assignment(tmp_path) 
     )
     edited(folder, old="  stabilizationProtocol();\n", new="")
     mixed = scenario_of(folder, "AT 55 CREATE a 1\nAT 55 CREATE b 2\nAT 60 READ b", 65, peers=3)
-    assert f"{BROKEN}: a read has to give a value of its own key." in verdict_on(mixed)[1]
+    assert (
+        f"{BROKEN}: a read has to return a value that belongs to the requested key."
+        in verdict_on(mixed)[1]
+    )
     name, verdict = verdict_on(
         scenario_of(folder, "AT 55 CREATE a 1\nAT 60 FAIL REPLICAS 1 a", 220)
     )

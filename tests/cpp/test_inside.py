@@ -136,17 +136,17 @@ def test_server_shows_variables_a_review_and_the_debug_command(tmp_path: Path, i
         command = shlex.split(client.post(f"{at}/debug").json["command"])
     assert command[-2:] == ["--node", f"{tmp_path}/mine/"]
     result = invoke(*command[1:], "--tick", "100", "--peer", "99", "--debugger", "none")
-    assert (result.exit_code, "peer 99 does not run at tick 100" in result.output) == (2, True)
+    assert (result.exit_code, "peer 99 is not running at tick 100" in result.output) == (2, True)
 
 
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
-        (["read"], "no C++ to debug"),
+        (["read"], "no C++ code to debug"),
         ([str(SOLUTION)], "does not crash in this run"),
-        ([str(SOLUTION), "--tick", "3"], "give --tick with --peer"),
-        ([str(SOLUTION), "--tick", "250", "--peer", "1"], "has the ticks 0 to 249"),
-        ([str(SOLUTION), "--message", "20s0"], "no such message"),
+        ([str(SOLUTION), "--tick", "3"], "use --tick together with --peer"),
+        ([str(SOLUTION), "--tick", "250", "--peer", "1"], "choose a tick from 0 to 249"),
+        ([str(SOLUTION), "--message", "20s0"], "no message with this id"),
     ],
 )
 def test_debug_refuses_a_stopping_point_that_does_not_exist(

@@ -37,7 +37,7 @@ PINGS = (
 #: By lost check, link and defect: words of the finding, words of its line, and the changes.
 IN_MP1 = {
     "single.join joined silent-introducer": (
-        "sends nothing in return", "::recvCallBack",
+        "but does not answer", "::recvCallBack",
         (", tell(message->sender, JOINREP)", ""), (GOSSIP, "")),
     "single.join joined answer-astray": (
         "JOINREP only to peer 1", "JOINREQ)",
@@ -45,10 +45,10 @@ IN_MP1 = {
     "single.join joined not-in-group": (
         "gets JOINREP from peer 1", "::recvCallBack", ("inGroup = true", "inGroup = false")),
     "single.accuracy raised not-raised": (
-        "no number but the time rises", "::nodeLoopOps", ("heartbeat++;", "")),
+        "no increasing number except the time", "::nodeLoopOps", ("heartbeat++;", "")),
     "single.accuracy raised own-entry": ("its own entry", "::nodeLoopOps", *OWN_ENTRY),
     "single.completeness raised raised-by-others": (
-        "has itself only got to", "::nodeLoopOps",
+        "own heartbeat has only reached", "::nodeLoopOps",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
          f"  for (auto &entry : list) entry.heartbeat++, entry.timestamp = {NOW};")),
     "single.join sent no-heartbeats": (
@@ -57,10 +57,10 @@ IN_MP1 = {
         "that number is not in the GOSSIP", "send(to, message)",
         ("  heartbeat++;", "  memberNode->heartbeat += 100;")),
     "single.join sent left-out": (
-        "no such id is in the GOSSIP", "send(to, message)",
+        "that it sends does not contain any of these ids", "send(to, message)",
         ("if (par->getcurrtime() - entry.timestamp < TFAIL)", "if (0)")),
     "single.accuracy sent few-targets": (
-        "In that time peer", "tell(list",
+        "During that time, peer", "tell(list",
         ("i < 3 && ", f"i < ({NOW} < 20 ? 3 : {NOW} % 4 == 0) && "), ("TFAIL = 5", "TFAIL = 3")),
     "single.accuracy sent refused": (
         "5,000 bytes", "big",
@@ -78,13 +78,13 @@ IN_MP1 = {
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
         ("heard.heartbeat > entry", "heard.heartbeat < entry")),
     "single.accuracy stored old-timestamp": (
-        "in place of", "heard.heartbeat >",
+        ", replacing", "heard.heartbeat >",
         ("entry = heard;", "entry.heartbeat = heard.heartbeat;")),
     "single.completeness stored kept-fresh": (
-        "goes from heartbeat", "heard.heartbeat >=",
+        "changes from heartbeat", "heard.heartbeat >=",
         ("heard.heartbeat > entry", "heard.heartbeat >= entry")),
     "single.accuracy stored wrong-heartbeat": (
-        "has itself only got to", "::recvCallBack",
+        "own heartbeat has only reached", "::recvCallBack",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
         ("entry = heard;", "entry = heard, entry.heartbeat += 300;")),
     "single.join stored member-not-stored": (
@@ -92,49 +92,50 @@ IN_MP1 = {
         ("  memberNode->memberList.push_back",
          "  if (heard.id == 7) return;\n  memberNode->memberList.push_back")),
     "single.join stored overwritten": (
-        "and then has", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
+        "Afterwards it has", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
     "single.accuracy stored stranger": (
-        "the id 0, which no peer has", "logNodeAdd",
+        "the id 0. No peer has this id", "logNodeAdd",
         ("i < message->count", "i < message->count + (message->sender == 4)")),
     "single.accuracy stored listed-twice": (
         "adds a second entry", "logNodeAdd",
         ("memberNode->inGroup = true;",
          "memberNode->inGroup = true, memberNode->memberList.push_back({1});")),
     "single.accuracy timed-out too-soon": (
-        "in this very tick", "< TREMOVE", ("> TREMOVE", "< TREMOVE")),
+        "in the same tick", "< TREMOVE", ("> TREMOVE", "< TREMOVE")),
     "single.completeness timed-out not-timed-out": (
-        "does not run, because", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
+        "does not run on peer", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
     "multi.completeness timed-out not-everywhere": (
         "number 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
         ("memberNode->memberList.push_back(heard);",
          "memberNode->memberList.insert(memberNode->memberList.begin(), heard);")),
-    "multi.accuracy removed comes-back": ("adds it again", "logNodeAdd", MENDED[::-1]),
-    "multi.accuracy removed not-erased": ("still lists that peer", "logNodeRemove", (ERASE, "")),
+    "multi.accuracy removed comes-back": ("and adds peer", "logNodeAdd", MENDED[::-1]),
+    "multi.accuracy removed not-erased": (
+        "is still in the member list of peer", "logNodeRemove", (ERASE, "")),
     "multi.accuracy removed wrong-erased": (
-        "and keeps the failed peer", "logNodeRemove", (ERASE, "list.erase(list.begin());")),
+        "but keeps the failed peer", "logNodeRemove", (ERASE, "list.erase(list.begin());")),
     "single.accuracy removed removed-on-message": (
-        "while it handles", "50",
+        "The removal happens while peer", "50",
         ("  MessageHdr *message = (MessageHdr *)data;",
          "  MessageHdr *message = (MessageHdr *)data;\n"
          f"  Address address(message->sender); if ({NOW} == 50) {REMOVE}")),
-    "single.join logged join-unlogged": ("never logs that", "::recvCallBack", (ADD, "")),
+    "single.join logged join-unlogged": ("never logs this join", "::recvCallBack", (ADD, "")),
     "single.join logged wrong-joined": (
         "'Node 3.0.0.0:0 joined", "logNodeAdd",
         ("Address address(heard.id);", "Address address(heard.id + 1);")),
     "single.completeness logged removal-unlogged": (
-        "logs no removal", "::nodeLoopOps", (REMOVE, "")),
+        "does not log the removal", "::nodeLoopOps", (REMOVE, "")),
     "single.completeness logged wrong-removed": (
         "It erases peer 10", "logNodeRemove",
         ("Address address(list[i].id);", "Address address(i + 1);")),
     "multi.accuracy logged logged-twice": (
-        "erased only later", "logNodeRemove",
+        "not erased until later", "logNodeRemove",
         (ERASE, f"if ({NOW} - list[i].timestamp > TREMOVE + 1) {ERASE}")),
 }  # fmt: skip
 REPLY = '  send(from, id, REPLY, ok ? "1" : "0", value);'
 COPY = "send(node.nodeAddress, REPAIR, CREATE, pair.first, pair.second)"
 IN_MP2 = {
     "create.1 sent empty-ring": (
-        "0 in its ring", "::updateRing", ("ring.push_back(Address(entry.id));", ";")),
+        "its ring has only 0 members", "::updateRing", ("ring.push_back(Address(entry.id));", ";")),
     "read.1 sent read-not-sent": (
         "clientRead sends nothing", "::clientRead", ('{ ask(READ, key, ""); }', "{}")),
     "create.1 sent wrong-targets": (
@@ -142,22 +143,25 @@ IN_MP2 = {
     "read.1 sent wrong-request": (
         "but as DELETE", "::clientRead", ("ask(READ, key", "ask(DELETE, key")),
     "delete.1 sent different-rings": (
-        "Their rings are", "::updateRing", ("  sort(ring.begin(), ring.end());", "")),
+        "When the key was created, peer", "::updateRing",
+        ("  sort(ring.begin(), ring.end());", "")),
     "read.3.2 sent stale-ring": (
-        "but its ring does", "ring.size() == 10",
+        "but it is still in the ring", "ring.size() == 10",
         ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
     "read.1 stored read-not-handled": (
-        "neither logs nor sends", "::checkMessages",
+        "does not log or send", "::checkMessages",
         ("    else serve(", "    else if (type != READ) serve(")),
     "read.1 stored not-kept": (
         "No hash table ever", "::checkMessages", ("  else if (ok) table[key] = value;", "")),
     "read.1 stored wrong-copy": (
-        "whose value is", "::checkMessages", ("table[key] = value;", "table[key] = key;")),
+        "for that key, but the correct value is", "::checkMessages",
+        ("table[key] = value;", "table[key] = key;")),
     "create.1 answered no-replies": ("sends no reply", "::checkMessages", (REPLY, "")),
     "create.1 answered replies-astray": (
         "sends REPLY to", "id, REPLY", ("send(from, id, REPLY", "send(member->addr, id, REPLY")),
     "create.1 answered late-replies": (
-        "leaves it in its queue", "::checkMessages", ("while (!member->mp2q", "if (!member->mp2q")),
+        "leaves the request in its queue", "::checkMessages",
+        ("while (!member->mp2q", "if (!member->mp2q")),
     "delete.2 answered wrong-reply": (
         "success=1", "id, REPLY", ('ok ? "1" : "0"', '"1"'),
         ('first + "::" + second',
@@ -169,11 +173,11 @@ IN_MP2 = {
     "read.3.1 counted no-fail": (
         "logs no result up to tick 275", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 999")),
     "read.3.1 counted late-results": (
-        "only at tick 280", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 55")),
+        "until tick 280", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 55")),
     "create.1 counted shared-number": (
-        "is also that of", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
+        "is also used for", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
-        "logDeleteFail is due", "::checkMessages",
+        "It should call logDeleteFail", "::checkMessages",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
         "does not have the key", "logDeleteSuccess",
@@ -182,30 +186,31 @@ IN_MP2 = {
         "although it has the value", "logDeleteFail",
         ("  report(false, ok,", "  report(false, type != DELETE,")),
     "create.1 logged wrong-key": (
-        "and not the key", "logCreateSuccess",
+        "but the correct key is", "logCreateSuccess",
         ("open.type, open.key, value", 'open.type, "", value')),
     "read.2 logged wrong-value": (
-        "and not the value", "logReadSuccess",
+        "but the correct value is", "logReadSuccess",
         ("open.type, open.key, value", 'open.type, open.key, ""')),
     "create.1 logged repeated-results": (
         "and again at tick", "logCreateSuccess", ("  pending.erase(id);", "")),
     "create.1 logged copies-logged": (
-        "no client has asked for", "logCreateSuccess",
+        "does not belong to any client operation", "logCreateSuccess",
         ("if (id == REPAIR) return;",
          "if (id == REPAIR) return report(false, ok, id, type, key, value);"),
         ("::updateRing() {", "::updateRing() {\n  if (par->getcurrtime() == 110) ring.clear();")),
     "read.3.2 repaired not-replaced": (
-        "nothing but for clients", "::stabilizationProtocol", ("  stabilizationProtocol();", "")),
+        "only for client operations", "::stabilizationProtocol",
+        ("  stabilizationProtocol();", "")),
     "read.3.2 repaired copies-astray": (
         "has been sent only to", "REPAIR, CREATE",
         (COPY, COPY.replace("node.nodeAddress", "member->addr"))),
     "read.3.2 repaired copy-not-kept": (
-        "has not stored it", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
+        "did not store the key", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
     "read.3.2 repaired copy-spoilt": (
         "without that value", "::stabilizationProtocol",
         ("pair.first, pair.second", 'pair.first, "x"')),
     "read.3.2 repaired copy-erased": (
-        "has erased it", "::stabilizationProtocol",
+        "but erased it", "::stabilizationProtocol",
         ("  for (auto it = pending.begin()",
          "  if (par->getcurrtime() == 260) ht->hashTable.clear();\n"
          "  for (auto it = pending.begin()")),
@@ -264,7 +269,7 @@ def test_advice_blames_the_arrival_step_if_messages_stay_in_the_queue(tmp_path):
 def test_advice_detects_the_return_of_a_peer_that_was_only_marked_as_removed(tmp_path):
     marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
     folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
-    assert_link(folder, "MP1Node.cpp", case, "goes from heartbeat -1", "heard.heartbeat >")
+    assert_link(folder, "MP1Node.cpp", case, "changes from heartbeat -1", "heard.heartbeat >")
 
 
 @pytest.mark.slow
@@ -283,7 +288,11 @@ def test_advice_blames_a_join_request_without_a_sender_and_not_the_reply(tmp_pat
         mp1(tmp_path, MENDED), "MP1Node.h", "{JOINREQ, memberNode->addr.id()}", "{JOINREQ}"
     )
     assert_link(
-        folder, "MP1Node.h", "single.join joined nameless-request", "the id 2 is not in", "ENsend"
+        folder,
+        "MP1Node.h",
+        "single.join joined nameless-request",
+        "do not contain the id 2",
+        "ENsend",
     )
 
 
@@ -298,7 +307,9 @@ def test_overwritten_list_entry_is_not_reported_as_removed(tmp_path):
     folder = edited(tmp_path / "mp1", "MP1Node.cpp", "entry.id == heard.id", "entry.id = heard.id")
     for file in folder.glob("MP2Node.*"):
         file.unlink()
-    assert_link(folder, "MP1Node.cpp", "single.join stored overwritten", "then has", "::nodeLoop")
+    assert_link(
+        folder, "MP1Node.cpp", "single.join stored overwritten", "Afterwards it has", "::nodeLoop"
+    )
 
 
 @pytest.mark.slow
@@ -309,7 +320,11 @@ def test_a_key_that_is_missing_is_followed_back_to_its_create(tmp_path):
     runs = RunName(node_code(folder), membership="gossip").course_tests()
     delete = next(run.scenario for run in runs if run.scenario.name == "delete")
     (cause,) = causes_of_check(RunInputs.of(delete), "delete.1")
-    assert (cause.id, cause.tick, "the create of" in cause.finding) == ("wrong-targets", 100, True)
+    assert (cause.id, cause.tick, "The create operation for" in cause.finding) == (
+        "wrong-targets",
+        100,
+        True,
+    )
 
 
 def test_each_defect_found_by_a_step_names_its_step():

@@ -69,7 +69,9 @@ def test_build_uses_a_spare_folder_if_the_cache_is_full(tmp_path: Path, monkeypa
     assert spare_root() in build("mine", node_code(SOLUTION).sources).program.parents
 
 
-@pytest.mark.parametrize(("fault", "why"), [(FULL, "no room"), ("kill -9 $$", "from outside")])
+@pytest.mark.parametrize(
+    ("fault", "why"), [(FULL, "disk was full"), ("kill -9 $$", "from outside")]
+)
 def test_machine_failure_while_compiling_is_not_reported_as_a_build_error(
     tmp_path, monkeypatch, fault, why
 ) -> None:
@@ -110,5 +112,5 @@ def test_a_kill_from_outside_is_no_crash_of_the_code() -> None:
     cluster = RunInputs.of(scenario_of(SOLUTION)).cluster()
     cluster.step()
     os.kill(cluster.hosting._process._processes[0].pid, signal.SIGKILL)
-    with pytest.raises(ScenarioError, match="not by their code: it was killed from outside"):
+    with pytest.raises(ScenarioError, match="code is not the cause: it was killed from outside"):
         cluster.step()

@@ -64,7 +64,7 @@ def outcomes(folder: Path, timeline: str) -> list[str]:
 def test_store_with_a_minimal_framework_runs_only_with_its_own_mp1(tmp_path: Path, changes) -> None:
     folder = rewritten(tmp_path / "mine", changes)
     assert outcomes(folder, CLIENTS) == ["success", "success"]
-    with pytest.raises(ScenarioError, match="mine cannot play on a built-in membership"):
+    with pytest.raises(ScenarioError, match="mine cannot run with a built-in membership"):
         outcomes(folder, ON_GOSSIP)
 
 
@@ -76,7 +76,7 @@ def test_commands_refuse_a_built_in_membership_for_a_minimal_framework(
     result = invoke(command, "mine/", "--membership", "gossip")
     assert result.exit_code == 2
     assert re.fullmatch(
-        r"Error: mine cannot play on .* its own MP1", result.stderr.splitlines()[-1]
+        r"Error: mine cannot run with .* its own MP1", result.stderr.splitlines()[-1]
     )
 
 

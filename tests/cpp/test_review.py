@@ -39,7 +39,7 @@ def test_solution_with_a_missing_include_runs_with_a_warning(
     assert error[:3] == ("MP2Node.cpp", line_of(folder, "mt19937"), "error")
     result = invoke("run", str(folder), "--out", str(tmp_path))
     assert result.exit_code == 0
-    assert f"`make` fails, so it would earn 0. {error}" in result.stderr
+    assert f"`make` fails, so it would earn 0 points. {error}" in result.stderr
     assert " and -std=c++11." in result.stderr
 
 
@@ -58,8 +58,10 @@ def test_grade_fails_if_make_fails_even_with_full_points(invoke: Invoke, tmp_pat
     folder = edited(tmp_path / "mine", old=READ, new=RANDOM)
     result = invoke("grade", "create", "--node", str(folder))
     assert result.exit_code == 1
-    assert result.stdout.startswith("Mend next: `make` fails")
-    assert result.stdout.endswith("Failed (3 of 3 points). `make` fails, so the course gives 0.\n")
+    assert result.stdout.startswith("Fix next: `make` fails")
+    assert result.stdout.endswith(
+        "Failed (3 of 3 points). `make` fails, so the course gives 0 points.\n"
+    )
     report = json.loads(invoke("grade", "create", "--node", str(folder), "--json").stdout)
     assert (report["verdict"], report["properties"][0]["id"]) == ("failed", "mine.make")
     assert invoke("grade", "create", "--node", str(SOLUTION)).exit_code == 0

@@ -76,7 +76,7 @@ def test_reported_replicas_match_the_ring_of_the_solution() -> None:
 def test_operations_are_rejected_before_the_course_starts_the_store() -> None:
     scenario = scenario_of(SOLUTION, "AT 52 CREATE a 1\nAT 53 CREATE b 2", 60, peers=10)
     rejected, ended = events_of(scenario, ActionRejected, OperationEnded)
-    assert rejected.reason == "The course starts the store at tick 53."
+    assert rejected.reason == "The course's framework does not start the store until tick 53."
     assert (ended.key, ended.outcome) == ("b", "success")
 
 
@@ -262,7 +262,7 @@ def test_the_end_of_the_process_crashes_all_peers(faulty: Path) -> None:
     assert [(failure.tick, failure.peer) for failure in failures] == [
         (55, peer) for peer in range(1, 6)
     ]
-    assert "the process of all peers has ended" in failures[0].text
+    assert "the process that runs all peers has ended" in failures[0].text
 
 
 def test_output_is_reported_by_peer_and_tick(faulty: Path) -> None:
@@ -326,7 +326,9 @@ def test_a_read_of_uninitialised_memory_is_a_finding(faulty, has_tool, monkeypat
 def test_nondeterministic_solution_runs_with_a_warning(faulty: Path) -> None:
     """As one that depends on addresses does in a container."""
     check_determinism(scenario := scenario_of(faulty, "AT 55 READ process", 60))
-    assert examine_memory(scenario).startswith("faulty does not play the same run twice here")
+    assert examine_memory(scenario).startswith(
+        "faulty behaves differently when the same run is repeated on this machine"
+    )
 
 
 # --- tidiness ---------------------------------------------------------------------------------

@@ -74,5 +74,5 @@ def test_an_introducer_that_does_not_answer_is_shown_with_the_request(tmp_path):
     end = checked(WhyProperty("completeness").answer(run.inputs.rerun()), run).facts[1]
     assert (end.peers, end.trigger.message[:7], end.sent_nothing) == ((1,), "JOINREQ", True)
     told = checked(WhyOperation(1).answer(run.inputs.rerun()), run)
-    assert "took no turn" not in told.answer
+    assert "did not run any code" not in told.answer
     assert "refuse" not in told.answer

@@ -241,7 +241,7 @@ def test_a_book_gives_gradescope_the_score_of_the_autograder(invoke):
         for path in Path("book").rglob("results.json")
     }
     assert scores == {"sa": 90, "sb": 90, "sa2": None}
-    assert (result.exit_code, "sa2: there are sources without a" in result.stderr) == (2, True)
+    assert (result.exit_code, "sa2: there are source files but no" in result.stderr) == (2, True)
 
 
 @pytest.mark.slow
@@ -281,9 +281,9 @@ def test_a_broken_skeleton_is_refused_before_anybody_is_graded(invoke):
 
 
 @pytest.mark.parametrize(("headings", "row", "code", "said"), [
-    ("Grade,Maximum grade,Grade can be changed", "5.00,20.00,No", 0, "are locked there"),
+    ("Grade,Maximum grade,Grade can be changed", "5.00,20.00,No", 0, "are locked in Moodle"),
     ("Grade,Maximum grade,Marking workflow state,Grade can be changed", ",20.00,Released,No", 0,
-     "are locked there"),
+     "are locked in Moodle"),
     ("Grade,Scale,Grade can be changed", ',"Fail\nPass",Yes', 2, "the scale 'Fail, Pass'"),
     ("Grade,Scale,Grade can be changed", ',"1\n100",Yes', 2, "the scale '1, 100'"),
 ])  # fmt: skip

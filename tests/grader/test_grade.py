@@ -74,7 +74,7 @@ def test_a_missing_log_loses_its_points_and_is_named(perfect: dict[str, Lines]) 
     grade = grade_log_set(log_set("mp2", logs))
     assert (grade.section.total, grade.section.max) == (50, 90)
     assert grade.missing == ("read",)
-    assert grade.notes == ("read: no log, which counts as an empty one",)
+    assert grade.notes == ("read: there is no log, so it is graded like an empty log",)
     assert not grade.full_marks
 
 
@@ -196,7 +196,7 @@ def test_key_that_causes_endless_regex_backtracking_exceeds_the_time_limit() -> 
     success = " 1.0.0.0:0 [9] server: create success key=" + "a" * 60 + "\n"
     logs: dict[str, bytes | Exception] = {"create": (create + success).encode()}
     grade = grade_log_set(log_set("mp2", logs), seconds=0.3)
-    assert grade.problem == "grading its logs took longer than 0.3 seconds"
+    assert grade.problem == "grading the logs took longer than 0.3 seconds"
 
 
 @pytest.mark.slow

@@ -115,7 +115,7 @@ def test_discarded_lines_are_counted_and_the_first_few_are_shown() -> None:
     assert len(text.lines) == 3
     assert text.total == 1204
     assert text.notes == (
-        "has 1200 lines that no rule reads, such as 1.0.0.0:0 [0] gossip 0; "
+        "has 1200 lines that the grading rules ignore, such as 1.0.0.0:0 [0] gossip 0; "
         "1.0.0.0:0 [1] gossip 1; 1.0.0.0:0 [2] gossip 2",
     )
 
@@ -126,8 +126,11 @@ def test_discarded_lines_are_counted_and_the_first_few_are_shown() -> None:
         (b"", "is empty"),
         (b"131\r\n\r\n joined\r\n", "has a carriage return at the end of 3 lines"),
         (b"131\n\n key=\x9d success", "is not UTF-8 in line 3; grep does not print such lines"),
-        ("131\n joined".encode("utf-16"), "is UTF-16, in which the course's graders find nothing"),
-        (b"joined\0", "the official rules see 0 of the 1 lines that count"),
+        (
+            "131\n joined".encode("utf-16"),
+            "is encoded as UTF-16, which the course's graders cannot read",
+        ),
+        (b"joined\0", "the official rules see only 0 of the 1 relevant lines"),
     ],
 )
 def test_notes_name_peculiarities_of_the_file(data: bytes, note: str) -> None:
@@ -146,7 +149,7 @@ def test_a_very_long_line_is_cut(monkeypatch: pytest.MonkeyPatch) -> None:
     assert [(line.number, line.tick, len(line.text)) for line in text.lines] == [
         (1, 0, 32), (2, 4, 22), (3, 4, 32),
     ]  # fmt: skip
-    assert "has 2 lines of more than 32 bytes, cut off there" in text.notes
+    assert "has 2 lines of more than 32 bytes; the rest of each such line is ignored" in text.notes
 
 
 def test_a_nul_after_a_very_long_line_is_found_at_its_offset(
@@ -189,7 +192,7 @@ def test_a_log_with_too_many_different_lines_cannot_be_graded(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     monkeypatch.setattr(log_file, "MAX_LINES", 1000)
-    with pytest.raises(IntakeError, match="where a run of the course has about 1,000"):
+    with pytest.raises(IntakeError, match="and a normal run has about 1,000"):
         read_repeated(
             b" 1.0.0.0:0 [3] server: create success at time 3, transID=1, key=k\n" * 10, 200
         )

@@ -104,8 +104,8 @@ def test_log_named_after_its_scenario_is_preferred(tmp_path: Path) -> None:
     fill(tmp_path, "create.log", "create/dbg.log", "dbg.0.log", content=STORE_LOG)
     [log_set] = find_log_sets(tmp_path)
     assert set(log_set.notes) == {
-        "create.log is graded and create/dbg.log is not",
-        "create.log is graded and dbg.0.log is not",
+        "create.log is graded instead of create/dbg.log",
+        "create.log is graded instead of dbg.0.log",
     }
 
 
@@ -130,7 +130,7 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
     fill(tmp_path / "eve", *logs(MP2))
     assert found(tmp_path) == [
         ("ann.zip", "mp2", ["create"]),
-        ("bob.zip", None, ["it is not a zip that can be read: File is not a zip file"]),
+        ("bob.zip", None, ["it cannot be read as a zip file: File is not a zip file"]),
         ("eve", "mp2", list(MP2)),
     ]
 
@@ -138,9 +138,9 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("names", "problem"),
     [
-        ([], "there are no logs of the course's scenarios in it"),
-        (["dbg.log"], "the log does not name its scenario; name it"),
-        (["notes.log"], "there are no logs of the course's scenarios in it"),
+        ([], "it contains no logs of the course's scenarios"),
+        (["dbg.log"], "the log's scenario is not known; specify it"),
+        (["notes.log"], "it contains no logs of the course's scenarios"),
     ],
 )
 def test_a_folder_without_logs_is_a_set_with_a_problem(
@@ -161,7 +161,7 @@ def test_a_link_out_of_the_folder_is_not_opened(tmp_path: Path) -> None:
     looping, log_set = find_log_sets(tmp_path / "set")
     with pytest.raises(OSError, match="symbolic links"):
         looping.logs["singlefailure"].open()
-    with pytest.raises(IntakeError, match="leads out of the folder"):
+    with pytest.raises(IntakeError, match="link to a file outside the folder"):
         log_set.logs["create"].open()
     with pytest.raises(IntakeError, match=r"update\.log is not a file"):
         log_set.logs["update"].open()
@@ -177,7 +177,10 @@ def test_the_user_can_name_the_scenario_of_a_log(tmp_path: Path) -> None:
     assert found(tmp_path, "multifailure") == [("", "mp1", ["multifailure"])]
     [log_set] = find_log_sets(tmp_path / "dbg.log")
     assert log_set.problem
-    assert "as in --conf read (it has no line of the course's program)" in log_set.problem
+    assert (
+        "for example with --conf read (it has no line in the format of the course's program)"
+        in log_set.problem
+    )
 
 
 @pytest.mark.parametrize(
@@ -287,12 +290,12 @@ def link(name: str) -> zipfile.ZipInfo:
 @pytest.mark.parametrize(
     ("member", "message"),
     [
-        ("../create.log", "leads out of it"),
-        ("a/../../create.log", "leads out of it"),
-        ("/etc/create.log", "leads out of it"),
-        ("\\\\host\\create.log", "leads out of it"),
-        ("C:/create.log", "leads out of it"),
-        ("c:create.log", "leads out of it"),
+        ("../create.log", "has a path outside the archive"),
+        ("a/../../create.log", "has a path outside the archive"),
+        ("/etc/create.log", "has a path outside the archive"),
+        ("\\\\host\\create.log", "has a path outside the archive"),
+        ("C:/create.log", "has a path outside the archive"),
+        ("c:create.log", "has a path outside the archive"),
         (link("create.log"), "is a link"),
     ],
 )
@@ -306,16 +309,16 @@ def test_paths_and_links_that_lead_out_of_a_zip_are_errors(
 @pytest.mark.filterwarnings("ignore:Duplicate name")
 @pytest.mark.parametrize("other", ["create.log", "./create.log", "create.log/"])
 def test_a_zip_with_the_same_name_twice_is_an_error(other: str, in_zip: InZip) -> None:
-    with pytest.raises(IntakeError, match=r"2 members called 'create\.log'"):
+    with pytest.raises(IntakeError, match=r"2 entries called 'create\.log'"):
         in_zip(zip_of([("create.log", b"1"), (other, b"")]))
 
 
 @pytest.mark.parametrize(
     ("limits", "message"),
     [
-        (ZipLimits(members=1), "it has 2 members, more than 1"),
-        (ZipLimits(unpacked=1000), "it unpacks to 100,001 bytes, more than 1,000"),
-        (ZipLimits(harmless=10, ratio=20), "as a zip bomb does"),
+        (ZipLimits(members=1), "it has 2 files and folders, but the limit is 1"),
+        (ZipLimits(unpacked=1000), "it unpacks to 100,001 bytes, but the limit is 1,000"),
+        (ZipLimits(harmless=10, ratio=20), "so it may be a zip bomb"),
     ],
 )
 def test_zip_bombs_are_errors(limits: ZipLimits, message: str, in_zip: InZip) -> None:
@@ -336,7 +339,7 @@ def test_unsupported_compression_is_an_error(in_zip: InZip) -> None:
     out = BytesIO()
     with zipfile.ZipFile(out, "w", zipfile.ZIP_LZMA) as archive:
         archive.writestr("create.log", b"x" * 100)
-    with pytest.raises(IntakeError, match="packed in a way that is not supported"):
+    with pytest.raises(IntakeError, match="uses a compression method that is not supported"):
         in_zip(out.getvalue())
 
 
@@ -346,7 +349,7 @@ def test_unsupported_compression_is_an_error(in_zip: InZip) -> None:
     ids=["nothing", "beginning", "words", "cut off"],  # a zip holds the time of its making
 )
 def test_a_file_that_is_not_a_zip_is_an_error(data: bytes, in_zip: InZip) -> None:
-    with pytest.raises(IntakeError, match="not a zip that can be read"):
+    with pytest.raises(IntakeError, match="cannot be read as a zip file"):
         in_zip(data)
 
 

@@ -59,7 +59,7 @@ def test_removal_without_a_join_implies_that_the_member_was_listed_from_the_star
     )
     joined = [event for event in run.events if isinstance(event, MembersJoined)]
     assert [(e.tick, *e.observers, *e.members) for e in joined] == [(6, 1, 2), (7, 3, 2)]
-    assert any("lists them" in note for note in run.notes)
+    assert any("shows these members in the member lists" in note for note in run.notes)
     ages = Replay(run).snapshot(90).ages
     assert ages
     assert [ages[2 * 3 + 1], ages[0 * 3 + 2]] == [0, NOT_LISTED]
@@ -85,7 +85,7 @@ def test_lines_are_sorted_by_tick() -> None:
         " 1.0.0.0:0 [4] Starting up group...",
     )
     assert started(run) == {1: 4, 2: 9}
-    assert any("goes back in time 1 time;" in note for note in run.notes)
+    assert any("jumps back to an earlier tick 1 time;" in note for note in run.notes)
     ticks = [event.tick for event in run.events]
     assert ticks == sorted(ticks)
     assert sum(isinstance(event, TickEnded) for event in run.events) == run.ticks == 10
@@ -192,7 +192,7 @@ def test_too_many_records_are_an_error() -> None:
 
 def test_log_that_exceeds_the_replay_work_limit_is_an_error() -> None:
     lines = [f" 1.0.0.0:0 [{t}] Node {1 + t % 2}.3.0.0:0 joined at time {t}" for t in range(900)]
-    with pytest.raises(IntakeError, match="joins, removals and copies than a replay shows"):
+    with pytest.raises(IntakeError, match="too many joins, removals and copies for a replay"):
         reconstruct_run(log_of(*lines), limits=LIMITS._replace(work=100_000))
 
 

@@ -127,4 +127,4 @@ def test_grading_timeout_is_reported_and_not_retried(tmp_path, monkeypatch):
         assert client.get("/api/nodes/mine/standing").status_code == 422
         server.standings.tell(said.append)
         assert len(tries) == 1
-        assert "mine.py could not be graded. The check of the node has not ended" in said[0]
+        assert "mine.py could not be graded. The check of the node did not finish" in said[0]

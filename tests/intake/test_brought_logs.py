@@ -80,14 +80,15 @@ def test_notes_give_the_points_of_both_the_restored_and_the_unchanged_log(tmp_pa
     [grade] = graded(tmp_path, {"read.log": COPIES["colours"](READ)})
     assert grade.notes == (
         "read: the log was read without its colour codes",
-        "read: the log within the file has 40 of 40 points; the course's script would give 0 "
+        "read: the log that Ringscope recovered from the file earns 40 of 40 points; "
+        "the course's script would give 0 "
         "for the unchanged file",
     )
 
 
 def test_pasted_log_that_cannot_be_restored_gets_a_note(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": READ.replace(" ", "+")})
-    assert "if it is a copy, bring the dbg.log" in grade.notes[0]
+    assert "if it is a copy, use the original dbg.log" in grade.notes[0]
 
 
 @pytest.mark.parametrize("sign", ",;")
@@ -121,7 +122,7 @@ def test_garbage_logged_by_the_program_is_not_repaired() -> None:
 def test_pasted_log_too_large_to_restore_is_refused(more: str, tmp_path: Path) -> None:
     limit = log_runs.MAX_RESTORED if more == "x" else log_runs.MAX_RESTORED_LINES
     [problem] = points(graded(tmp_path, {"read.log": COPIES["cat -n"](READ) + more * limit}))
-    assert "bring the file that the program wrote" in problem
+    assert "use the file that the program wrote" in problem
 
 
 @pytest.mark.slow
@@ -134,7 +135,7 @@ def test_concatenated_logs_are_each_graded_as_their_scenario(between: str, tmp_p
 def test_last_of_two_concatenated_runs_of_a_scenario_counts(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": READ.replace("success", "fail") + READ})
     assert grade.full_marks
-    assert "run 2 of read.log is graded and run 1 of read.log is not" in grade.notes
+    assert "run 2 of read.log is graded instead of run 1 of read.log" in grade.notes
 
 
 @pytest.mark.parametrize(
@@ -167,7 +168,7 @@ def test_single_log_is_graded_as_the_requested_scenario_with_a_note_on_a_mismatc
     tmp_path: Path,
 ) -> None:
     [grade] = graded(tmp_path, {"dbg.log": READ}, "update")
-    assert grade.notes[0].startswith("graded as update, as asked; it looks like read")
+    assert grade.notes[0].startswith("graded as update, as you asked, but the log looks like read")
 
 
 def test_leftover_logs_of_a_submission_are_listed_but_not_graded(tmp_path: Path) -> None:

@@ -34,7 +34,7 @@ def test_non_utf_8_lines_are_read_as_windows_1252_unless_an_encoding_is_given() 
         (b"\n<!DOCTYPE html>", "a web page"),
         (zipped({"[Content_Types].xml": ""}), "an office document"),
         (b"MAX_NNB: 10\n" + "SEED: 1".encode("utf-16-le"), "line 2 has NUL bytes"),
-        (CONF.encode("utf-16")[:-1], "only a part of it is UTF-16"),
+        (CONF.encode("utf-16")[:-1], "only a part of the file is encoded as UTF-16"),
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )

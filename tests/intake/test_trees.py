@@ -91,7 +91,7 @@ def test_unreadable_inner_archive_does_not_affect_the_other_archives(opened: Ope
     tree = opened(zipped(inner), unpacked=100_000)
     assert contents(tree) == {"ann/a.log": b"a"}
     assert "it is a rar archive" in tree.problems["bob"]
-    assert "leads out of it" in tree.problems["cyd"]
+    assert "has a path outside the archive" in tree.problems["cyd"]
     assert "more than 100,000" in tree.problems["eve"]
 
 
@@ -100,7 +100,7 @@ def test_archive_limits_apply_to_all_nesting_levels_together(opened: Opened) -> 
     both = zipped({"1.zip": inner, "2.zip": inner})
     assert list(opened(both, unpacked=10_000).problems) == ["2"]
     assert list(opened(both, members=3).problems) == ["2"]
-    assert "levels of archives" in opened(both, depth=1).problems["1"]
+    assert "archives nested more than" in opened(both, depth=1).problems["1"]
 
 
 def test_link_in_a_tar_is_followed_only_within_the_archive(opened: Opened, tmp_path: Path) -> None:
@@ -138,7 +138,9 @@ def test_last_blackboard_attempt_counts(opened: Opened) -> None:
     name = "MP_2_{}_attempt_2025-03-0{}-10-00-00_a.log".format
     tree = opened(zipped({name("a_n", 2): "new", name("a_n", 1): "old", name("bob", 1): ""}))
     assert contents(tree) == {"a_n/a.log": b"new", "bob/a.log": b""}
-    assert tree.notes_on("a_n") == ["of 2 attempts the last counts, 2025-03-02-10-00-00"]
+    assert tree.notes_on("a_n") == [
+        "there are 2 attempts, and the last one counts (2025-03-02-10-00-00)"
+    ]
 
 
 @pytest.mark.parametrize("slash", ["/", ""])

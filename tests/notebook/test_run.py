@@ -53,7 +53,7 @@ def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path)
 def test_repr_of_a_run_is_a_summary_line_and_survives_pickling(run: rs.Run) -> None:
     assert repr(run) == (
         f"Run {run.id} of scenario, seed 7, undecided: 6 peers, 60 ticks, 2 operations, 1 of them "
-        "without success, does not check consistency"
+        "unsuccessful, does not check consistency"
     )
     assert repr(pickle.loads(pickle.dumps(run))) == repr(run)
 
@@ -134,7 +134,7 @@ def test_why_explains_operations_removals_and_messages(run: rs.Run) -> None:
     assert run.why(run.messages.id[0]).steps
     with pytest.raises(QueryError):
         run.why(99)
-    with pytest.raises(TypeError, match="ask one thing"):
+    with pytest.raises(TypeError, match="ask exactly one question"):
         run.why(removed=3)
 
 
@@ -143,7 +143,9 @@ def test_a_branch_equals_its_parent_run_until_the_added_action(run: rs.Run) -> N
     assert (found.differ_at, found.actions_b) == (41, ["AT 40 FAIL 5"])
     assert "+ AT 40 FAIL 5" in repr(found)
     assert "are the same" in repr(run.compare(run))
-    assert "not alike in: FANOUT" in repr(run.compare(rs.run(run.scenario, fanout=1)))
+    assert "settings differ between the runs: FANOUT" in repr(
+        run.compare(rs.run(run.scenario, fanout=1))
+    )
 
 
 def test_a_run_can_be_saved_as_html_conf_jsonl_and_logs(run: rs.Run, tmp_path: Path) -> None:

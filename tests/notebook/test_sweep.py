@@ -143,7 +143,7 @@ def test_conflicting_seed_arguments_and_duplicate_columns_are_refused() -> None:
         def result(self) -> dict[str, int]:
             return {"crashes": 9}
 
-    with pytest.raises(rs.ScenarioError, match="either seed or seeds"):
+    with pytest.raises(rs.ScenarioError, match="either the argument seed= or the argument seeds="):
         rs.sweep(SMALL, crashes, seed=1, seeds=[2])
     with pytest.raises(ValueError, match="two columns are called crashes"):
         rs.sweep(SMALL, crashes, other, seed=1)
@@ -287,7 +287,7 @@ def test_a_measure_value_shared_by_all_runs_gets_a_single_warning(caplog) -> Non
         ticks = property(lambda self: type(self).log)
 
     rs.sweep(SMALL, Shared, seeds=range(3))
-    assert caplog.text.count("Shared.log changes, and all runs share it") == 1
+    assert caplog.text.count("changes Shared.log, but all runs share this value") == 1
 
 
 def test_a_measure_with_async_or_generator_on_event_is_refused() -> None:
@@ -297,7 +297,7 @@ def test_a_measure_with_async_or_generator_on_event_is_refused() -> None:
     async def with_async(self, event): ...
 
     for method in with_yield, with_async:
-        with pytest.raises(TypeError, match=r"Lazy\.on_event must return at once"):
+        with pytest.raises(TypeError, match=r"Lazy\.on_event must return immediately"):
             rs.sweep(SMALL, type("Lazy", (rs.Measure,), {"on_event": method}), seeds=[1])
 
 
@@ -331,10 +331,10 @@ def test_measures_and_seeds_may_be_written_as_in_the_shell() -> None:
     ("measure", "given", "said"),
     [
         ("detecton", {}, "did you mean detection"),
-        ([crashes], {}, "a measure is a class derived from rs.Measure"),
+        ([crashes], {}, "a measure must be a subclass of rs.Measure"),
         (crashes, {"seeds": [1.5]}, "a seed must be a whole number from 0"),
         (crashes, {"seeds": "9-1"}, "did you mean 1-9"),
-        (crashes, {"seeds": 20}, "seeds must be some numbers"),
+        (crashes, {"seeds": 20}, "seeds= must be a collection of numbers"),
     ],
 )
 def test_invalid_measures_and_seeds_are_refused(

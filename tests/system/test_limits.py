@@ -88,7 +88,7 @@ def test_a_server_without_hard_limits_is_for_this_machine_only(others, monkeypat
     monkeypatch.setattr(app, "lacks_hard_limits", lambda: True)
     with pytest.raises(SystemExit, match="2"):
         app.serve(token="secret", **others)
-    assert "for this machine only" in capsys.readouterr().err
+    assert "must not be open to other machines" in capsys.readouterr().err
 
 
 def test_the_memory_of_the_machine_is_known():

@@ -82,35 +82,37 @@ def share_transactions(lines: Lines) -> Lines:
 MEMBERSHIP = {
     "recvCallBack does not handle the JOINREQ": drop("joined|removed"),
     "logNodeAdd and logNodeRemove are not called": drop("joined|removed"),
-    "its bytes are in reverse order": replace(r"Node (\d+)\.0\.0\.0", r"Node 0.0.0.\1"),
+    "the bytes of the address are in reverse order": replace(
+        r"Node (\d+)\.0\.0\.0", r"Node 0.0.0.\1"
+    ),
     "logNodeRemove are swapped": replace(r"(\S+)( \S+ Node )(\S+)( removed)", r"\3\2\1\4"),
     "gets the same address twice": replace(r"(\S+)( \S+ Node )\S+( removed)", r"\1\2\1\3"),
     "logNodeAdd when it handles a JOINREQ": drop(r"^ 1\..*joined"),
     "instead of writing the line yourself": replace(r"\.0\.0\.0(:0 removed)", r"\1"),
-    "entries were never renewed": expire(21),
+    "entries are never updated": expire(21),
     "the timeout is too short": expire(5),
     "no heartbeats reach the peer": expire(5),
     "does not set inGroup": expire(21, range(1, 2)),
-    "no member lists are gossiped later": join_only_earlier_peers,
+    "member lists are not gossiped after the join": join_only_earlier_peers,
     "the entry is not erased": remove_in_every_tick,
 }
 STORE = {
     "MP1Node.cpp is not a working": ("create", drop("joined|server:|coordinator:")),
-    "checkMessages does not handle and log it": ("create", drop("server:|coordinator:")),
+    "checkMessages does not handle and log the request": ("create", drop("server:|coordinator:")),
     "must pass true for isCoordinator": ("delete", replace("coordinator:", "server:")),
     "must pass false for isCoordinator": ("delete", replace("server:", "coordinator:")),
-    "each one must call logDeleteSuccess": ("delete", drop("server:")),
+    "every replica must also call logDeleteSuccess": ("delete", drop("server:")),
     "log only the reads that fail": ("read", drop("server: read success")),
     "logUpdateSuccess is called instead": ("read", replace("r: read success", "r: update success")),
-    "a reply has no key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
+    "a reply does not contain the key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
     "sent as raw bytes": ("delete", replace(r"delete success(.*key=)\w+", r"delete fail\1?")),
-    "it seems to ask only itself": ("read", ask_only_oneself),
-    "the same element of findNodes": ("create", replace(r"^ \d+(.*server)", r" 3\1")),
+    "seems to send the request only to itself": ("read", ask_only_oneself),
+    "the same peer in the list that findNodes": ("create", replace(r"^ \d+(.*server)", r" 3\1")),
     "must go to all peers that findNodes returns": ("create", ask_two),
     "must also answer and log as a server": ("create", skip_oneself),
     "does not keep the key": ("delete", replace("delete success", "delete fail")),
-    "a transaction number of its own": ("create", share_transactions),
-    "gives up before their replies can arrive": (
+    "its own transaction number": ("create", share_transactions),
+    "stops waiting too early": (
         "create",
         replace(r"\[\d+\] coordinator: create success", "[101] coordinator: create fail"),
     ),
@@ -164,7 +166,7 @@ def test_waiting_for_all_three_replicas_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = without(perfect["read"], "[177]")
-    assert "only if all replicas do" in causes(explain("read", lines)["read.2"])
+    assert "only if all replicas succeed" in causes(explain("read", lines)["read.2"])
 
 
 def test_replica_with_a_queue_backlog_is_diagnosed(
@@ -193,7 +195,7 @@ def test_value_garbled_by_replicas_is_diagnosed(
     perfect: dict[str, Lines], explain: Explain
 ) -> None:
     lines = changed(perfect["read"], "value=value", "value=", "read success")
-    assert "stored or looked up wrongly" in causes(explain("read", lines)["read.1"])
+    assert "stored or looked up incorrectly" in causes(explain("read", lines)["read.1"])
 
 
 def test_removal_of_the_wrong_entry_is_diagnosed(
@@ -211,7 +213,7 @@ def test_timeout_that_logs_success_is_diagnosed(
 ) -> None:
     late = replace(r"\[\d+\] coordinator: delete fail", "[170] coordinator: delete success")
     text = causes(explain("delete", late(perfect["delete"]))["delete.2"])
-    assert "the timeout logs success" in text
+    assert "logs success when the operation times out" in text
 
 
 def test_coordinator_querying_only_itself_is_diagnosed_even_if_it_has_the_first_key(
@@ -220,7 +222,7 @@ def test_coordinator_querying_only_itself_is_diagnosed_even_if_it_has_the_first_
     lines = changed(ask_only_oneself(perfect["read"]), "read fail", "read success", "[151]")
     [first], key = peers_logging(lines, 150, "READ"), key_of("read", lines)
     lines = replace(rf"^ \d+(.*server: create.*key={key})", rf" {first}\1")(lines)
-    assert "ask only itself" in causes(explain("read", lines)["read.3.2"])
+    assert "send the request only to itself" in causes(explain("read", lines)["read.3.2"])
 
 
 def test_a_missing_key_is_not_blamed_for_a_wrong_fail(
@@ -265,17 +267,17 @@ def test_replies_with_the_key_in_place_of_the_value_are_diagnosed(
 ) -> None:
     edit = replace(r"(coordinator: read) \w+(.*key=)(\w+).*", r"\1 success\2, value=\3")
     lost = explain("read", edit(perfect["read"]))
-    assert "a reply has no key" in causes(lost["read.2"])
+    assert "a reply does not contain the key" in causes(lost["read.2"])
     for step in "read.2", "read.3.1":
-        assert "send the key in place of the value" in causes(lost[step])
+        assert "send the key instead of the value" in causes(lost[step])
 
 
 @pytest.mark.parametrize(
     ("step", "right", "wrong", "words"),
     [
-        ("update.2", "success", "fail", "it must log success"),
-        ("update.3.1", "fail", "success", "it must log a fail"),
-        ("delete.2", "fail", "success", "it must log a fail"),
+        ("update.2", "success", "fail", "It must log success"),
+        ("update.3.1", "fail", "success", "It must log a failure"),
+        ("delete.2", "fail", "success", "It must log a failure"),
     ],
 )
 def test_wrong_outcome_without_a_key_is_not_diagnosed_as_a_missing_result(

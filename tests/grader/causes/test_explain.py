@@ -26,7 +26,7 @@ def test_empty_log_is_the_cause_of_every_lost_check(explain: Explain) -> None:
 def test_file_that_is_not_a_log_is_diagnosed(explain: Explain) -> None:
     check = explain("singlefailure", ["hello", "world"])["single.join"]
     assert (
-        "No line of the log is a record of the course's logger; it begins with 'hello'"
+        "No line of the log has the format of the course's logger. The log begins with 'hello'"
         in causes(check)
     )
 
@@ -47,7 +47,9 @@ def test_stopping_after_the_last_removal_loses_only_the_strict_end_check(
 ) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "@@time"))
     assert list(checks) == ["strict.single.end"]
-    assert "and the time line of tick 500 is missing" in causes(checks["strict.single.end"])
+    assert "and the line that reports the time at tick 500 is missing" in causes(
+        checks["strict.single.end"]
+    )
 
 
 def test_missing_time_line_is_not_diagnosed_as_a_stop_if_peer_1_has_failed(
@@ -85,6 +87,6 @@ def test_lines_with_binary_bytes_are_diagnosed(perfect: dict[str, Lines], explai
 def test_lost_check_without_a_cause_gets_a_hint() -> None:
     lost = LostCheck.of(CourseLog("read", []), CHECK)
     assert hint_for(lost) == (
-        "Look at the lines about the key of this step from its operation to the next one: three "
-        "replicas and the coordinator should log one line each."
+        "Look at the log lines about this step's key, between this operation and the next "
+        "operation. Three replicas and the coordinator should each log one line."
     )

@@ -20,19 +20,24 @@ def test_log_without_its_first_lines_is_diagnosed(
 ) -> None:
     lines = [line for line in perfect["singlefailure"] if re.search(r"\[(3|[1-9]\d+)\]", line)]
     text = causes(explain("singlefailure", lines)["strict.single.join"])
-    assert "The log begins at tick 3 (line 1), without the APP lines of the start" in text
+    assert (
+        "The log begins at tick 3 (line 1). The APP lines from the start of the run are missing"
+        in text
+    )
 
 
 def test_wrong_number_of_peers_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     lines = [line for line in perfect["singlefailure"] if "10.0.0.0:0" not in line]
     text = causes(explain("singlefailure", lines)["single.join"])
-    assert text.startswith("The log is of 9 peers; the course's grader expects 10")
+    assert text.startswith(
+        "The log comes from a run with 9 peers, but the course's grader expects 10"
+    )
 
 
 def test_log_without_joins_is_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "joined"))
     for name in "single.join", "strict.single.join":
-        assert causes(checks[name]).startswith("No peer ever logged that another joined")
+        assert causes(checks[name]).startswith("No peer ever logged that another peer joined")
 
 
 def test_peer_that_never_adds_members_is_diagnosed(
@@ -44,15 +49,18 @@ def test_peer_that_never_adds_members_is_diagnosed(
     assert check.explanation.peers == (4,)
     text = causes(check)
     assert text.startswith(
-        "Peer 4 never logged that another peer joined, although other peers added it. The removals"
+        "Peer 4 never logged that another peer joined, although other peers added it. "
+        "The logged removals"
     )
     deaf = explain("singlefailure", without(lines, "removed", " 4.0.0.0:0 ["))["single.join"]
-    assert "uncertain: the JOINREP and the gossip are not sent" in causes(deaf)
+    assert "uncertain. It could be any of these: the JOINREP and the gossip are not sent" in causes(
+        deaf
+    )
     lines = without(lines, "Node 4.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["single.join"])
     assert (
         "Peer 4 never logged that another peer joined, and no other peer added it. The cause is "
-        "uncertain: the JOINREQ" in text
+        "uncertain. It could be any of these: the JOINREQ" in text
     )
 
 
@@ -75,7 +83,8 @@ def test_missing_joins_are_listed_by_pair_of_peers(
     lines = without(lines, " 5.0.0.0:0 [", "Node 7.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["single.join"])
     assert text.startswith(
-        "Some joins were never logged: peer 4 of peer 7 and peer 5 of peer 7. All of these lack "
+        "Some joins were never logged: peer 4 did not log the join of peer 7 and peer 5 did not "
+        "log the join of peer 7. None of these peers logged the join of "
         "peer 7."
     )
 
@@ -85,7 +94,7 @@ def test_join_of_an_unknown_address_is_diagnosed(
 ) -> None:
     lines = [*perfect["singlefailure"], member_line(3, 50, 0, "joined")]
     text = causes(explain("singlefailure", lines)["single.join"])
-    assert "Peer 3 added an address that no peer has" in text
+    assert "Peer 3 added an address that does not belong to any peer" in text
     assert f"(line {len(lines)})" in text
 
 
@@ -97,7 +106,10 @@ def test_debug_output_counted_as_a_removal_is_diagnosed(
     checks = explain("singlefailure", lines)
     assert "strict.single.accuracy" not in checks
     text = causes(checks["single.accuracy"])
-    assert "1 line with the word 'removed' is no removal, such as 'stale entry removed'" in text
+    assert (
+        "1 line contains the word 'removed' but does not report a real removal, "
+        "for example 'stale entry removed'" in text
+    )
     assert checks["single.accuracy"].tick == 300
 
 
@@ -130,11 +142,11 @@ def test_survivor_that_never_removes_the_failed_peer_is_diagnosed(
     checks = explain("singlefailure", lines)
     text = causes(checks["single.completeness"])
     assert f"Peer {unaware} never removed peer {victim}, which failed at tick 100" in text
-    assert "8 others did" in text
-    assert "It logged no removal in the whole run" in text
+    assert f"8 other peers removed peer {victim}" in text
+    assert f"Peer {unaware} logged no removal in the whole run" in text
     lines = without(lines, f" {unaware}.0.0.0:0 [", f"Node {victim}.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["strict.single.completeness"])
-    assert f"Peer {unaware} had never logged that it joined" in text
+    assert f"Peer {unaware} had never logged that peer {victim} joined" in text
 
 
 def test_removal_before_the_failure_is_diagnosed(
@@ -151,9 +163,12 @@ def test_removal_before_the_failure_is_diagnosed(
 @pytest.mark.parametrize(
     ("pairs", "words"),
     [
-        ([(0, 1)], "uncertain: new heartbeats arrive too rarely"),
-        ([(0, k) for k in range(1, 9)], "did all of them"),
-        ([(k, 0) for k in range(1, 9)], "All are removals of peer"),
+        (
+            [(0, 1)],
+            "uncertain. It could be any of these: new heartbeats do not arrive often enough",
+        ),
+        ([(0, k) for k in range(1, 9)], "made all these removals"),
+        ([(k, 0) for k in range(1, 9)], "The removed member is always peer"),
         ([(i, k) for i in range(9) for k in range(9) if i != k], "Most peers remove each other"),
     ],
 )
@@ -169,7 +184,7 @@ def test_false_removals_are_diagnosed_with_their_pattern(
         assert words in text
         first = min(pairs, key=lambda pair: pairs.index(pair))
         assert f"eer {peers[first[0]]} removed peer {peers[first[1]]} at tick 150" in text
-        assert "although it never failed" in text
+        assert f"although peer {peers[first[1]]} never failed" in text
         assert checks[name].tick == 150
 
 
@@ -196,7 +211,10 @@ def test_late_removal_is_diagnosed_with_its_delay(
         member_line(peer, 600, victim, "removed"),
     ]
     text = causes(explain("singlefailure", lines)["strict.single.latency"])
-    assert f"Peer {peer} removed peer {victim} only 500 ticks after its failure" in text
+    assert (
+        f"Peer {peer} did not remove peer {victim} until 500 ticks after peer {victim} failed"
+        in text
+    )
 
 
 def test_a_missing_removal_costs_points_for_all_failed_peers(
@@ -206,8 +224,10 @@ def test_a_missing_removal_costs_points_for_all_failed_peers(
     victim = failed(lines)[0]
     gone = next(line for line in lines if f"Node {victim}.0.0.0:0 removed" in line)
     text = causes(explain("multifailure", without(lines, gone))["multi.accuracy"])
-    assert "the grader counts the removals of the other ones and wants exactly 20" in text
-    assert f"peer {victim} by 4" in text
+    assert (
+        "the grader counts the removals of the other failed peers, and expects exactly 20" in text
+    )
+    assert f"peer {victim} was removed by 4 peers" in text
 
 
 def test_failed_peer_that_keeps_logging_is_diagnosed(

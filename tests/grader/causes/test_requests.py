@@ -37,7 +37,7 @@ def test_success_before_two_replicas_answered_is_diagnosed(
     checks = explain(name, lone)
     assert f"(peer {replica} had)" in causes(checks[f"strict.{name}.coordinator"])
     check = checks[f"{name}.1"]  # which lacks the replicas' lines, whenever the coordinator logs
-    assert "are alive, but never logged an answer" in causes(check)
+    assert re.search("never logged an answer to .*these peers are alive", causes(check))
     assert check.explanation is not None
     assert (check.tick, check.explanation.keys) == (150, (key_of(name, lines),))
     assert check.explanation.expected.startswith(f"3 or 4 {name} success lines")
@@ -51,9 +51,9 @@ def test_coordinator_that_logs_no_result_is_diagnosed(
     lines = without(perfect[name], "coordinator", f"{name} ")
     checks = explain(name, lines)
     assert "logged no result in time" in causes(checks[f"{name}.2"])
-    assert "it does not log success as soon as a quorum" in causes(checks[f"{name}.2"])
+    assert "the coordinator does not log success as soon as a quorum" in causes(checks[f"{name}.2"])
     text = causes(checks[f"{name}.3.1"])
-    assert "Two of three replicas had just failed" in text
+    assert "Two of the three replicas had just failed" in text
     assert "needs a timeout" in text
     assert causes(checks[f"strict.{name}.must-fail"]) == text
 
@@ -65,7 +65,7 @@ def test_success_in_the_step_that_must_fail_is_diagnosed(
     lines = changed(perfect[name], f"{name} fail", f"{name} success", "[235]")
     checks = explain(name, lines)
     for check in f"{name}.3.1", f"strict.{name}.must-fail":
-        assert "when two of the three replicas had just failed" in causes(checks[check])
+        assert "But two of the three replicas had just failed" in causes(checks[check])
         assert checks[check].tick == 225
 
 
@@ -76,8 +76,11 @@ def test_fail_logged_too_late_for_the_grader_is_diagnosed(
     checks = explain(name, changed(perfect[name], "[235]", "[275]", "coordinator"))
     assert list(checks) == [f"{name}.3.1"]
     text = causes(checks[f"{name}.3.1"])
-    assert "came at tick 275" in text
-    assert "counts only ticks 225 to 274. The cause is uncertain: the timeout is too long" in text
+    assert "was logged at tick 275" in text
+    assert (
+        "counts only ticks 225 to 274. The cause is uncertain. It could be any of these: "
+        "the timeout is too long" in text
+    )
 
 
 def test_slow_answer_loses_only_the_check_of_the_next_step(
@@ -97,8 +100,8 @@ def test_extra_fail_of_a_replica_in_the_step_that_must_fail_is_diagnosed(
     fail = f" {other}.0.0.0:0 {pattern}, key={key_of('read', lines)}"
     checks = explain("read", [*lines[:where], fail, *lines[where:]])
     assert list(checks) == ["read.3.1"]
-    assert f"Peer {other} logged a fail for step 3.1" in causes(checks["read.3.1"])
-    assert "exactly one fail line" in causes(checks["read.3.1"])
+    assert f"Peer {other} logged a failure for step 3.1" in causes(checks["read.3.1"])
+    assert "exactly one failure line" in causes(checks["read.3.1"])
 
 
 def test_repair_too_fast_for_the_grader_is_diagnosed(
@@ -109,7 +112,7 @@ def test_repair_too_fast_for_the_grader_is_diagnosed(
     third = re.sub(r"^ \d+", f" {outsiders('read', lines)[0]}", lines[where])
     checks = explain("read", [*lines[:where], third, *lines[where:]])
     assert list(checks) == ["read.2"]
-    assert "Three replicas answered step 2" in causes(checks["read.2"])
+    assert re.search(r"Three replicas \(.*?\) answered step 2", causes(checks["read.2"]))
 
 
 def test_value_with_appended_store_metadata_is_diagnosed(
@@ -119,8 +122,8 @@ def test_value_with_appended_store_metadata_is_diagnosed(
     checks = explain("read", lines)
     assert list(checks) == ["strict.read.value"]
     text = causes(checks["strict.read.value"])
-    assert "remove what your store adds to a value" in text
-    assert "The same goes for 3 more operations" in text
+    assert "your store adds extra data to the value (timestamp, role); remove this data" in text
+    assert "The same problem affects 3 more operations" in text
 
 
 def test_missing_and_stale_values_are_diagnosed(
@@ -129,12 +132,12 @@ def test_missing_and_stale_values_are_diagnosed(
     lines = [re.sub(r"value=.*", "value=", x) if "[152]" in x else x for x in perfect["read"]]
     text = causes(explain("read", lines)["strict.read.value"])
     assert "logged the value ''" in text
-    assert "a read in the reply" in text
+    assert "for a read it is in the reply" in text
     old = perfect["update"]
     first = next(line for line in old if f"KEY: {key_of('update', old)} " in line).split()[7]
     lines = changed(old, "value=newValue", f"value={first}", f"[{150 + RESULT_TICKS['update']}]")
     text = causes(explain("update", lines)["strict.update.value"])
-    assert f"logged the value '{first}' where 'newValue' is right" in text
+    assert f"logged the value '{first}', but the correct value is 'newValue'" in text
     assert "from before the update" in text
 
 
@@ -149,7 +152,7 @@ def test_replicas_without_the_key_are_diagnosed(
     lines = changed(lines, f"{name} success", f"{name} fail", f"[{end}]", "coordinator")
     checks = explain(name, lines)
     text = causes(checks[f"{name}.3.2"])
-    assert "were asked but do not hold the key of step 3.2" in text
+    assert "got the request as replicas, but do not have the key for step 3.2" in text
     assert causes(checks[f"strict.{name}.repair"]) == text
 
 
@@ -193,7 +196,7 @@ def test_server_lines_with_the_coordinators_address_are_diagnosed(
     assert list(checks) == ["strict.create.replicas", "strict.create.coordinator"]
     for check in checks.values():
         assert "have the address of the coordinator" in causes(check)
-        assert "The same goes for 99 more operations" in causes(check)
+        assert "The same problem affects 99 more operations" in causes(check)
         assert check.explanation is not None
         assert check.explanation.more > 200
 
@@ -204,13 +207,13 @@ def test_wrong_or_missing_answers_for_the_invalid_key_are_diagnosed(
     accepting = changed(perfect["read"], "read fail", "read success", "invalidKey", "coordinator")
     checks = explain("read", accepting)
     assert "counted as positive ones" in causes(checks["strict.read.invalid"])
-    assert "a key that does not exist" in causes(checks["strict.read.invalid"])
+    assert "that key does not exist" in causes(checks["strict.read.invalid"])
     careless = changed(perfect["delete"], "delete fail", "delete success", "invalidKey", "server")
     text = causes(explain("delete", careless)["strict.delete.invalid.replicas"])
     assert "although that key was never created" in text
     silent = without(perfect["delete"], "server: delete fail")
     text = causes(explain("delete", silent)["delete.2"])
-    assert "No replica logged a fail for the delete of invalidKey" in text
+    assert "No replica logged a failure for the delete of invalidKey" in text
 
 
 def test_replica_that_does_not_answer_is_diagnosed(
@@ -222,8 +225,8 @@ def test_replica_that_does_not_answer_is_diagnosed(
     checks = explain("delete", without(lines, first))
     for name in "delete.1", "strict.delete.replicas":
         assert (
-            f"Peer {peer} stored the key of the delete of {key} at tick 150 and is alive"
-            in causes(checks[name])
+            f"Peer {peer} never logged an answer to the delete of {key} at tick 150, although "
+            "this peer is alive and had stored the key" in causes(checks[name])
         )
 
 
@@ -250,7 +253,7 @@ def test_fail_despite_a_successful_quorum_is_diagnosed(
     lines = without(lines, "[151]", f" {peers_logging(lines, 151, 'server')[0]}.0.0.0:0")
     checks = explain("read", lines)
     for name in "read.1", "strict.read.coordinator":
-        assert "logged a fail for step 1" in causes(checks[name])
+        assert "logged a failure for step 1" in causes(checks[name])
         assert "or are sent or counted as negative" in causes(checks[name])
 
 
@@ -261,7 +264,7 @@ def test_wrong_peer_logging_as_coordinator_is_diagnosed(
     other = next(peer for peer in outsiders("read", perfect["read"]) if peer != right)
     lines = changed(perfect["read"], f" {right}.0.0.0:0", f" {other}.0.0.0:0", "[152]")
     text = causes(explain("read", lines)["strict.read.coordinator"])
-    assert f"to peer {right}, but peer {other} logged as its coordinator" in text
+    assert f"to peer {right}, but peer {other} logged the result as the coordinator" in text
 
 
 def test_answer_from_a_failed_replica_is_diagnosed(
@@ -283,7 +286,7 @@ def test_replica_that_loses_a_stored_copy_is_diagnosed(
     keeper = peers_logging(lines, 226, "server")[0]
     lines = changed(lines, "read success", "read fail", "[276]", f" {keeper}.0.0.0:0")
     text = causes(explain("read", lines)["strict.read.repair"])
-    assert f"Peer {keeper} had stored it, so it was lost again" in text
+    assert f"Peer {keeper} had stored the key earlier, so the key was lost later" in text
 
 
 def test_read_from_a_peer_that_is_not_a_replica_is_diagnosed(
@@ -296,7 +299,7 @@ def test_read_from_a_peer_that_is_not_a_replica_is_diagnosed(
     assert f"Peer {other} answered step 1" in text
     moved = changed(moved, "read success", "read fail", "[151]", f" {other}.0.0.0:0")
     text = causes(explain("read", moved)["strict.read.replicas"])
-    assert "clientRead chooses its replicas in another way than clientCreate" in text
+    assert "clientRead and clientCreate choose the replicas differently" in text
 
 
 def test_create_answered_by_four_replicas_is_diagnosed(
@@ -308,5 +311,7 @@ def test_create_answered_by_four_replicas_is_diagnosed(
     stored = {x.split()[0] for x in lines if f"key={key}," in x and "server" in x}
     other = next(peer for i in range(1, 11) if (peer := f"{i}.0.0.0:0") not in stored)
     text = causes(explain("create", [*lines, f" {other} {create.split(' ', 2)[2]}"])["create.1"])
-    assert f"4 different replicas answered the create of {key} at tick 100" in text
-    assert "a key has 3" in text
+    assert re.search(
+        rf"4 different replicas \(.*?\) answered the create of {key} at tick 100", text
+    )
+    assert "a key has only 3" in text

@@ -29,7 +29,7 @@ def test_store_program_that_stops_before_all_operations_is_diagnosed(
         assert f"before the {name} at tick 225" in text
     text = causes(checks[f"{name}.2"])
     assert "Only 2 of the six" in text
-    assert "the grader needs all six" in text
+    assert "The grader needs all six" in text
 
 
 def test_log_of_the_wrong_scenario_is_diagnosed(
@@ -44,7 +44,10 @@ def test_results_without_a_client_operation_are_diagnosed(
 ) -> None:
     copy = " 3.0.0.0:0 [400] server: create success at time 400, transID=-1, key=abc, value=v"
     for check in explain("create", [*perfect["create"], copy]).values():
-        assert "1 line about creates belongs to no create of a client" in causes(check)
+        assert (
+            "1 line about create operations does not belong to any operation "
+            "that a client requested" in causes(check)
+        )
         assert check.tick == 400
 
 
@@ -58,8 +61,8 @@ def test_redundant_copies_are_diagnosed(perfect: dict[str, Lines], explain: Expl
     text = causes(
         explain("read", [*lines[:where], copy, *lines[where:]])["strict.read.stabilisation"]
     )
-    assert "1 of the 1 copies that were logged after the failures" in text
-    assert f"first by peer {holder} at tick 200" in text
+    assert "After the failures, 1 copies were logged. 1 of these copies" in text
+    assert f"Peer {holder} logged the first unnecessary copy at tick 200" in text
 
 
 def test_stabilisation_that_copies_a_stale_value_is_diagnosed(
@@ -72,8 +75,9 @@ def test_stabilisation_that_copies_a_stale_value_is_diagnosed(
     copy = copy_line(peer, key, old)
     checks = explain("update", [*lines[:where], copy, *lines[where:]])
     text = causes(checks["strict.update.stored"])
-    assert f"Peer {peer} stored or read '{old}' for key {key}, first at tick 200" in text
-    assert "stabilisation copies an old value" in text
+    assert f"Peer {peer} stored or read '{old}' for key {key} after the key" in text
+    assert "This first happened at tick 200" in text
+    assert "stabilisation copies its old value" in text
 
 
 def test_key_that_was_never_stored_is_diagnosed(
@@ -92,8 +96,8 @@ def test_key_that_the_grader_mistakes_for_a_tick_is_diagnosed(
     checks = explain("read", [x.replace(key_of("read", lines), "a150b") for x in lines])
     assert "strict.read.value" not in checks
     text = causes(checks["read.1"])
-    assert "searches the digits 150 of a tick in whole operation lines" in text
-    assert "Run the test again" in text
+    assert "searches the operation lines for the tick 150, but these digits" in text
+    assert "run the test again" in text
 
 
 def test_ticks_that_the_grader_sorts_as_text_are_diagnosed(
@@ -117,7 +121,7 @@ def test_debug_output_counted_as_a_create_is_diagnosed(
     checks = explain("create", [*perfect["create"], remark])
     assert list(checks) == ["create.1"]
     text = causes(checks["create.1"])
-    assert "1 line with the words 'create success' is no record" in text
+    assert "1 line contains the words 'create success' but does not report a real record" in text
 
 
 def test_too_many_operations_are_diagnosed(perfect: dict[str, Lines], explain: Explain) -> None:
@@ -125,7 +129,7 @@ def test_too_many_operations_are_diagnosed(perfect: dict[str, Lines], explain: E
     more = next(line for line in lines if "[150] READ" in line).replace("150", "140")
     where = next(i for i, line in enumerate(lines) if "[150]" in line)
     text = causes(explain("read", [*lines[:where], more, *lines[where:]])["read.1"])
-    assert "counts 7 lines as read operations and expects six" in text
+    assert "counts 7 lines as read operations, but expects six" in text
 
 
 def test_creates_logged_with_the_coordinators_address_are_diagnosed(
@@ -136,4 +140,4 @@ def test_creates_logged_with_the_coordinators_address_are_diagnosed(
     pattern = re.compile(rf"^ \S+(.*server: create success.*key={key},)")
     lines = [pattern.sub(rf" {coordinator}\1", x) for x in perfect["read"]]
     text = causes(explain("read", lines)["strict.read.replicas"])
-    assert text.startswith(f"The log does not show which peers stored {key}: all server lines")
+    assert text.startswith(f"The log does not show which peers stored {key}. All 'server' lines")

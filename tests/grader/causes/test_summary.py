@@ -37,7 +37,7 @@ def test_refusals_counted_as_successes_are_not_diagnosed_as_a_missing_value() ->
         10,
         ("read.3.2",),
     )
-    assert "refusals are sent or counted as successes" in fix.cause.finding
+    assert "negative replies are sent or counted as successes" in fix.cause.finding
     assert "value" not in fix.cause.text
     assert fix.cause.line is not None
     assert (fix.scenario, fix.cause.line.line) == ("read", 177)
@@ -58,7 +58,7 @@ def test_logged_stabilisation_copies_are_not_diagnosed_as_an_open_transaction(
 def test_cause_of_extra_copies_is_uncertain_if_no_ring_has_changed(explain: Explain) -> None:
     lines = without((LOGS / "copies/create.log").read_text().splitlines(), "removed")
     [fix] = official(explain("create", lines))
-    assert "The cause is uncertain: stabilisation" in fix.cause.text
+    assert "The cause is uncertain. It could be any of these: stabilisation" in fix.cause.text
     assert "or the coordinator sends or logs a finished request again" in fix.cause.text
 
 
@@ -93,8 +93,8 @@ def test_a_cause_is_listed_once_with_the_points_of_all_its_checks() -> None:
         ToMend(rare, "read", ("read.2",), 9, 9),
     ]
     assert [fix.cost for fix in what_to_mend(checks)] == [
-        "15 points in read.2 and update.4; 9 of them have another cause too",
-        "9 points in read.2; all of them have another cause too",
+        "15 points in read.2 and update.4; 9 of these points are also lost for another reason",
+        "9 points in read.2; all of these points are also lost for another reason",
     ]
 
 
@@ -171,7 +171,7 @@ def test_reworded_operation_lines_are_diagnosed_as_a_changed_driver(
     lines = changed(perfect["read"], "READ OPERATION", "test3 READ OPERATION", "[225]")
     [fix] = official(explain("read", lines))
     assert fix.cause.reasons == (
-        "the driver was changed; run it with the original Application.cpp",
+        "the driver was changed; run the test with the original Application.cpp",
     )
 
 
@@ -188,7 +188,9 @@ def test_joins_after_the_operations_do_not_count_as_working_membership(
 ) -> None:
     lines = without(without(perfect["create"], "joined"), "create success")
     [fix] = official(explain("create", [*lines, member_line(1, 500, 2, "joined")]))
-    assert "Application.cpp was changed, and does not run it" in fix.cause.reasons
+    assert (
+        "Application.cpp was changed, and does not run the membership protocol" in fix.cause.reasons
+    )
 
 
 def test_repeated_results_without_a_value_are_diagnosed_only_as_a_wrong_value(
@@ -242,5 +244,5 @@ def test_student_page_begins_with_the_list_of_fixes() -> None:
     write_html([graded("refusals-counted")], out := StringIO())
     start, _, checks = out.getvalue().partition("<body>")[2].partition("Check by check")
     assert "read.1" in checks
-    for words in "What to mend", "10 points in read.3.2", "The cause is uncertain", "<b>177</b>":
+    for words in "What to fix", "10 points in read.3.2", "The cause is uncertain", "<b>177</b>":
         assert words in start

@@ -176,7 +176,7 @@ def test_error_for_a_missing_source_file_lists_the_files_found(tmp_path):
     _, bob = found_in(tmp_path, "ann/ bob/report.pdf bob/MP1Node(1).cpp").submissions
     with pytest.raises(IntakeError, match=r"Makefile; found: MP1Node\(1\).cpp and report.pdf$"):
         files_to_build(bob.files, bob.kind, {})
-    with pytest.raises(IntakeError, match=r"MP1Node.cpp was not handed in; found: MP1Node\(1\)"):
+    with pytest.raises(IntakeError, match=r"MP1Node.cpp was not submitted; found: MP1Node\(1\)"):
         files_to_build(bob.files, "mp1", {"mp1": {}})
 
 
@@ -192,7 +192,7 @@ def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp
         return [submission.problem.partition(";")[0] for submission in found.submissions]
 
     assert problems() == problems(skeleton=skeleton, language="any") == ["", ""]
-    assert problems(skeleton=skeleton) == ["", "the course takes a program in C++, not a node"]
+    assert problems(skeleton=skeleton) == ["", "the course accepts only C++ programs"]
     assert problems(language="python") == ["the course takes a node in Python", ""]
 
 
@@ -244,7 +244,7 @@ def test_roster_reveals_missing_and_unknown_students(
 
 
 @pytest.mark.parametrize(("text", "complaint"), [
-    ("", "names no student"), ("a,b,c\n1,2,3", "no heading"), ("%PDF-1", "it is a PDF"),
+    ("", "lists no students"), ("a,b,c\n1,2,3", "no column heading"), ("%PDF-1", "it is a PDF"),
 ])  # fmt: skip
 def test_file_that_is_not_a_roster_is_refused(tmp_path, text, complaint):
     with pytest.raises(IntakeError, match=f"roster.csv: .*{complaint}"):

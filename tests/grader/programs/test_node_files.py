@@ -68,7 +68,9 @@ def test_the_derived_class_is_graded_and_not_its_base_or_its_test(tmp_path):
     files = {"ann/base.py": NODE, "ann/mine.py": derived, "ann/test_it.py": derived, "bob.py": NODE}
     ann, _ = found(tmp_path, files)
     assert [*ann.files] == ["mine.py", "base.py"]
-    assert ann.notes == ("mine.py is graded, with what it inherits from base.py.",)
+    assert ann.notes == (
+        "mine.py is graded, together with the code that it inherits from base.py.",
+    )
 
 
 def test_node_that_is_imported_but_not_subclassed_is_graded_too(tmp_path):

@@ -41,9 +41,9 @@ def test_tests_file_tolerates_common_typing_variations(read, typed):
     (PLAIN.replace("points = 10", ""), "test 1: it has no points"),
     (PLAIN.replace("[[test]]", "[test]"), r"test must be tables that begin with \[\[test"),
     (PLAIN + "what is this", "line 6, 'what is this', cannot be read"),
-    (PLAIN + 'properties = ["accuracy"]', "a rubric grades"),
+    (PLAIN + 'properties = ["accuracy"]', "is graded by a rubric"),
     (FOR_NODES + 'properties = ["consistancy"]', "did you mean consistency"),
-    (FOR_NODES + "succeed = [21]", "tick 21, at which no operation begins"),
+    (FOR_NODES + "succeed = [21]", "tick 21, but no operation begins"),
     (FOR_NODES.replace("short", "idle"), "a node that does nothing would pass"),
 ])  # fmt: skip
 def test_mistake_in_a_tests_file_is_reported_and_not_ignored(read, text, complaint):
@@ -81,7 +81,7 @@ NODES = {
         f"{TEA}\nimport atexit, sys\nfrom pathlib import Path\nif sys.argv[2:]: "
         """atexit.register(Path("dbg.log").write_text, '{"properties":[],"succeeded":[]}')""",
         0,
-        "Consistency was not judged",
+        "Consistency was not checked",
     ),
 }
 

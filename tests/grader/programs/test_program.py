@@ -81,7 +81,7 @@ def test_a_make_clean_that_never_ends_is_stopped(sandboxes: Sandboxes, folder: P
 def test_a_build_without_a_program_fails(sandboxes: Sandboxes, folder: Path) -> None:
     (folder / "work" / "Application").write_text("from another platform")
     result = built(sandboxes, folder, "all:\n\ttrue\n")
-    assert result.reason == "make left no file called Application"
+    assert result.reason == "make did not create a file called Application"
 
 
 @pytest.mark.slow
@@ -241,7 +241,7 @@ def test_log_with_too_many_lines_gets_no_points(
     monkeypatch.setattr(log_file, "MAX_LINES", 10)
     result = run_as(tmp_path, FINE, golden("read"))
     assert (result.section.total, result.ended) == (0, "exit code 0")
-    assert "it is not graded" in result.section.checks[0].reason
+    assert "the log is too long to grade" in result.section.checks[0].reason
 
 
 # --- what it prints -------------------------------------------------------------------------------

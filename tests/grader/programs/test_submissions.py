@@ -134,7 +134,7 @@ def test_with_a_skeleton_the_students_files_are_enough(tmp_path: Path) -> None:
 
 def test_a_skeleton_needs_a_makefile(tmp_path: Path) -> None:
     put(tmp_path / "ann" / "MP1Node.cpp")
-    with pytest.raises(IntakeError, match="--skeleton must name"):
+    with pytest.raises(IntakeError, match="original folder to --skeleton"):
         find_submissions([tmp_path / "ann"], tmp_path)
 
 
@@ -195,7 +195,7 @@ def test_a_submission_that_is_too_large_is_an_error(
     monkeypatch.setattr(workspace, "MAX_FILES", 2)
     put(*(tmp_path / "ann" / name for name in ("Makefile", "a", "b")))
     (tmp_path / "copy").mkdir()
-    with pytest.raises(IntakeError, match="too much for a submission"):
+    with pytest.raises(IntakeError, match="the submission is too large"):
         copy_submission(tmp_path / "ann", None, tmp_path / "copy")
 
 
@@ -235,7 +235,11 @@ def test_unreadable_zip_is_reported_only_for_its_student(tmp_path: Path, member:
         find_submissions([archive, tmp_path / "bob"], None),
     ):
         ann, bob = found
-        assert (ann.name, "leads out of it" in ann.problem, bob.problem) == ("ann", True, "")
+        assert (ann.name, "has a path outside the archive" in ann.problem, bob.problem) == (
+            "ann",
+            True,
+            "",
+        )
 
 
 def test_headers_included_by_the_students_files_are_added_to_the_skeleton(tmp_path: Path) -> None:
