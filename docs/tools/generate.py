@@ -164,20 +164,20 @@ def sockets() -> str:
         fields = msgspec.structs.fields(command.arguments)
         payload = ", ".join(field.encode_name + "?" * (not field.required) for field in fields)
         rows.append((f"`{name} {{{payload}}}`", in_a_row(getdoc(command.function) or "")))
-    return table("event and payload", "what it does", rows=rows)
+    return table("event and payload (`?` means optional)", "what it does", rows=rows)
 
 
 _LIMITS = """
 ## Files and exports
 
-These limits hold on the command line, too.
+These limits apply both on a server and on the command line.
 
 | what | at most |
 |---|---|
-| a scenario | {conf:,} bytes, within the [ranges of its settings](scenarios.md) |
+| a scenario | {conf:,} bytes. Each [setting](scenarios.md) also has its own range. |
 | a lesson | {lesson:,} bytes |
-| a log | {log_mib} MiB, and {lines:,} relevant lines |
-| an HTML export | {graded} peers, and {cells:,} cells (peers² × ticks) |
+| a log | {log_mib} MiB, and {lines:,} lines, not counting debug output |
+| an HTML export | {graded} peers, and peers² × ticks must not exceed {cells:,} |
 | a ShiViz export | {shiviz} peers |
 | a Perfetto export | {perfetto:,} messages |
 
@@ -186,53 +186,55 @@ These limits hold on the command line, too.
 | what | at most |
 |---|---|
 | size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys |
-| timeline | {timeline:,} lines, which name {named:,} peers in all |
-| gossip | {gossip:,} entries per tick (peers² × `FANOUT`) |
-| injected actions | {actions:,} |
-| one step | {step:,} ticks |
-| grading a run of MP1 | while it plays up to {graded} peers, else at its end; with \
-lines of the log up to {grade_peers:,} |
+| timeline | {timeline:,} lines, which may refer to peers {named:,} times in total |
+| gossip | {gossip:,} member list entries per tick (peers² × `FANOUT`) |
+| actions that you add during the run | {actions:,} |
+| one `step` command | {step:,} ticks |
+| grading MP1 during the run | {graded} peers. A larger run is graded when it ends. |
+| showing the log lines behind an MP1 grade | {grade_peers:,} peers |
 
 ## What a server keeps
 
-| what | at most | beyond that |
+| what | at most | what happens at the limit |
 |---|---|---|
-| runs that advance | {running} | unwatched runs are paused |
-| runs of more than {local} peers in memory | {large} | unwatched runs leave memory |
-| stored runs | {stored_runs:,} | the client with the most loses its oldest unwatched run |
-| stored scenarios | {stored_scenarios} | more are refused |
-| stored lectures | {lectures:,} | the oldest make room |
-| lessons with a short address | {lessons:,} | more are refused |
-| stored uploads of logs | {log_gradings}, with {log_room:,} bytes in all | the oldest make room |
-| connections | {connections:,} | the client with the most loses one |
+| runs in progress | {running} | Runs that nobody is watching are paused. |
+| runs of more than {local} peers in memory | {large} | Runs that nobody is watching are unloaded. |
+| stored runs | {stored_runs:,} | \
+The client with the most runs loses its oldest unwatched run. |
+| stored scenarios | {stored_scenarios} | The server refuses to store more. |
+| stored lectures | {lectures:,} | The oldest are deleted. |
+| lessons with a short address | {lessons:,} | The server refuses to store more. |
+| stored uploads of logs | {log_gradings}, with {log_room:,} bytes in total | \
+The oldest are deleted. |
+| connections | {connections:,} | The client with the most connections loses a connection. |
 
 ## Requests and answers
 
 | what | at most |
 |---|---|
-| requests of a client | {rate} per second, and {burst} in a burst; more are delayed |
-| weight of a request | one request for each kB of its body, up to 100 |
+| requests from one client | {rate} per second, and {burst} at once. Further requests are delayed. |
+| cost of a large request | 100 requests. Each kB of the body counts as one request. |
 | body of a request | {upload:,} bytes |
-| headers of a request | 64 KiB in one, such as all cookies of the host, and 128 KiB in all |
+| headers of a request | 64 KiB per header (all cookies share one header), and 128 KiB in total |
 | idle connection | 60 s |
 | one socket | {waiting} unanswered commands, and {watched} watched runs |
-| one answer | {events:,} events, {messages:,} messages, or {log_lines} lines of a log |
+| one response | {events:,} events, {messages:,} messages, or {log_lines} lines of a log |
 | one lecture | {phones:,} phones, and {polls} questions |
 
 ## Long work on a server
 
-| work | concurrently | each at most |
+| job | jobs at the same time | limits of each job |
 |---|---|---|
 | gradings of scenarios | {jobs} | {grade_files} scenarios, {grade_cells:,} runs, \
 {grade_peers:,} peers, {grade_seconds:,.0f} s of processor time |
 | failure searches | {hunts} | {hunt_peers} peers, {hunt_seconds:.0f} s |
 | experiments | {experiments} | {experiment_runs:,} runs, \
 {experiment_seconds:.0f} s of processor time |
-| uploads of logs | {log_jobs}; others wait up to {log_wait:.0f} s | {log_upload:,} bytes, \
-{log_files:,} files, {log_sets:,} log sets, {log_unpacked:,} bytes unpacked, \
-{log_seconds:.0f} s of processor time, {log_patience:.0f} s per log set |
-| uploads of programs | {program_jobs} | {program_upload:,} bytes, {programs:,} programs; \
-{guest_programs} programs from a guest |
+| uploads of logs | {log_jobs} (others wait up to {log_wait:.0f} s) | {log_upload:,} bytes, \
+{log_files:,} files, {log_sets:,} submissions, {log_unpacked:,} bytes unpacked, \
+{log_seconds:.0f} s of processor time, {log_patience:.0f} s per submission |
+| uploads of programs | {program_jobs} | {program_upload:,} bytes, {programs:,} programs \
+({guest_programs} programs for a guest) |
 | comparisons of two runs | 1 | |
 | exports of large runs | {transcripts} | |
 | questions about the messages of large runs | {inquiries} | |
@@ -241,8 +243,8 @@ lines of the log up to {grade_peers:,} |
 
 | what | at most |
 |---|---|
-| a log whose lines are stored | {log_bytes:,} bytes |
-| what is stored of one upload | {log_kept:,} bytes, compressed |
+| a log whose lines the server stores | {log_bytes:,} bytes |
+| the stored logs of one upload | {log_kept:,} bytes, compressed |
 | the replay of a log | {replay.peers:,} peers, {replay.ticks:,} ticks, \
 {replay.records:,} lines about peers and operations |
 """
@@ -316,7 +318,7 @@ def properties() -> str:
         )
         for prop in PROPERTIES
     )
-    return table("property", "rule", "kind", rows=rows)
+    return table("property", "rule", "when it must hold", rows=rows)
 
 
 def list_measures() -> str:
@@ -358,7 +360,7 @@ def _checks(checks: Iterable[tuple[str, str, int, str]]) -> str:
         (f"`{part}`", "; ".join(f"{which}: {points}" for points, which in tests.items()), text)
         for (part, _), (text, tests) in rows.items()
     )
-    return table("check", "points by test", "rule", rows=cells)
+    return table("check", "points in each test", "rule", rows=cells)
 
 
 def workloads() -> str:
