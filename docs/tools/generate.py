@@ -318,7 +318,7 @@ def properties() -> str:
         )
         for prop in PROPERTIES
     )
-    return table("property", "rule", "when it must hold", rows=rows)
+    return table("property", "rule", "kind", rows=rows)
 
 
 def list_measures() -> str:
