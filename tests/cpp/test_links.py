@@ -57,7 +57,7 @@ IN_MP1 = {
         "that number is not in the GOSSIP", "send(to, message)",
         ("  heartbeat++;", "  memberNode->heartbeat += 100;")),
     "single.join sent left-out": (
-        "that it sends does not contain any of these ids", "send(to, message)",
+        "This message leaves out peer", "send(to, message)",
         ("if (par->getcurrtime() - entry.timestamp < TFAIL)", "if (0)")),
     "single.accuracy sent few-targets": (
         "During that time, peer", "tell(list",

@@ -61,7 +61,7 @@ def test_redundant_copies_are_diagnosed(perfect: dict[str, Lines], explain: Expl
     text = causes(
         explain("read", [*lines[:where], copy, *lines[where:]])["strict.read.stabilisation"]
     )
-    assert "After the failures, 1 copies were logged. 1 of these copies" in text
+    assert "Copies logged after the failures: 1. Of these, 1 was not needed" in text
     assert f"Peer {holder} logged the first unnecessary copy at tick 200" in text
 
 

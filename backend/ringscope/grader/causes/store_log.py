@@ -168,11 +168,11 @@ def redundant_copies(lost: LostCheck) -> Iterator[LossCause]:
         first = redundant[0]
         yield LossCause(
             defects.NEEDLESS_COPIES,
-            f"After the failures, {len(copies)} copies were logged. {len(redundant)} of these "
-            "copies were not needed, because the receiver already had the key or enough other "
-            f"peers had it. Peer {first.peer} logged the first unnecessary copy at tick "
-            f"{first.tick}{at_lines([first])}. Only one peer that has the key should send copies, "
-            "and it should send only the missing copies.",
+            f"Copies logged after the failures: {len(copies)}. Of these, {len(redundant)} "
+            f"{verb(len(redundant), 'was', 'were')} not needed, because the receiver already had "
+            f"the key or enough other peers had it. Peer {first.peer} logged the first "
+            f"unnecessary copy at tick {first.tick}{at_lines([first])}. Only one peer that has "
+            "the key should send copies, and it should send only the missing copies.",
             (),
             redundant,
         )

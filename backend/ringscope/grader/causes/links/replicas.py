@@ -84,11 +84,10 @@ def _find_wrong_copy(trace: OperationTrace, request: Sent) -> LossCause | None:
         if (message.target, message.arrival) == (peer, tick)
     )
     if given := next((message for message in got if trace.key.encode() in message.payload), None):
-        has_value, sender = value.encode() in given.payload, trace.live.sender(given)
+        has_value, sent_in = value.encode() in given.payload, _sent_in(trace.live.sender(given))
         having = "with" if has_value else "without"
         finding += (
-            f" In that tick the replica got {given.name} {having} the correct value (sent in "
-            f"{sender})."
+            f" In that tick the replica got {given.name} {having} the correct value{sent_in}."
         )
         task = "serve" if given.kind == "READ" else "keep" if has_value else task
     return LossCause(
@@ -159,9 +158,10 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
             )
             if (turn := run.turn_of(line)) and (copy := turn.handled) and not copy.transaction:
                 defect = defects.COPIES_LOGGED
+                sent_in = _sent_in(run.sender(copy))
                 instead += (
-                    f". It logs this line while it handles {copy.name} (sent in "
-                    f"{run.sender(copy)}). That message does not belong to any client operation"
+                    f". It logs this line while it handles {copy.name}{sent_in}. "
+                    "That message does not belong to any client operation"
                 )
             elif line.transaction != lines[0].transaction:
                 continue  # The line may belong to an earlier operation.
@@ -258,6 +258,10 @@ def _cause_at(
 ) -> LossCause:
     peers, tick = [request.target], request.tick + 1
     return LossCause(defect, finding, reasons or (), peers=peers, place=place, tick=tick)
+
+
+def _sent_in(location: str) -> str:
+    return f" (sent in {location})" if location else ""
 
 
 # Their names in release 0.11.
