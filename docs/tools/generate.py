@@ -351,7 +351,6 @@ def _checks(checks: Iterable[tuple[str, str, int, str]]) -> str:
     """Return a table of checks; those that differ only in test and points share a row."""
     rows: dict[tuple[str, str], tuple[str, dict[int, str]]] = {}
     for test, part, points, text in checks:
-        text = re.sub("the grader expects ", "", text, flags=re.IGNORECASE)
         text = text.format(test="operation", Test="Operation")
         text = text[0].upper() + text[1:]
         _, tests = rows.setdefault((part, text.replace("update", "read")), (text, {}))

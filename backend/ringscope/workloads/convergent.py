@@ -127,9 +127,9 @@ class Converges(Checker):
                 f"lost {_names(old - new)}" if type(old) is type(new) is set else f"fell to {new}"
             )
             raise WorkloadError(
-                f"The workload {self._workload.name} is Convergent, so the result of "
-                f"“{read.request}” may only grow, but it {lost}; derive the class from Workload "
-                "instead, and give it a method judge"
+                f"The workload {self._workload.name} is derived from Convergent, so the result of "
+                f"“{read.request}” may only grow. But the result {lost}; derive the class from "
+                "Workload instead, and add a method judge()"
             )
 
     def _write(self, model: Any, operation: Operation) -> None:
@@ -211,8 +211,8 @@ class Converges(Checker):
         if not due:
             return Mistake(f"No combination of the additions ({amounts}) gives this value.")
         return Mistake(
-            f"The additions that must be visible by now give {least}, and no combination of the "
-            f"other additions ({amounts}) explains the difference.",
+            f"The additions that must be visible by now add up to {least}. No combination of the "
+            f"other additions ({amounts}) explains the difference between this sum and the answer.",
             self._due_writes[-_MAX_LISTED:],
         )
 

@@ -414,7 +414,7 @@ def declared_workload(
             if re.fullmatch(r"pn[-_ ]?counter", cls, re.IGNORECASE):
                 advice = (
                     "the built-in g-counter can only grow, so write your own workload class with "
-                    "a method judge"
+                    "a method judge()"
                 )
             raise ScenarioError(f"{node}: there is no workload {shown(cls)}; {advice}")
         cls = WORKLOADS[cls]

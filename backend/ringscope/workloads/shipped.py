@@ -72,7 +72,7 @@ class LinKv(Workload):
 
 
 class GCounter(Convergent):
-    """A read counts no more than was added, and after a calm time all that was confirmed."""
+    """A read never counts more than was added, and eventually counts every confirmed addition."""
 
     value = 0
 
@@ -90,7 +90,7 @@ class GCounter(Convergent):
 
 
 class GSet(Convergent):
-    """A read shows only what was added, and after a calm time all that was confirmed."""
+    """A read shows only elements that were added, and eventually shows every confirmed one."""
 
     def start(self) -> None:
         """Begin with no element."""
@@ -106,7 +106,7 @@ class GSet(Convergent):
 
 
 class Broadcast(Convergent):
-    """A peer has only messages that were sent, and after a calm time all that were confirmed."""
+    """A peer has only messages that were sent, and eventually has every confirmed message."""
 
     def start(self) -> None:
         """Begin with no message."""
