@@ -27,8 +27,8 @@ _LOST_STATE_CLAUSE = "checking stopped when too many peers had lost their state"
 _TOO_HARD_ADVICE = "Use fewer operations per schedule, so that more schedules can be checked."
 _PAUSE_WARNING = (
     "Warning: in {count} of the schedules, an invariant was false only because of a paused peer. "
-    "This does not count as a violation. To check paused peers too, give the method a second "
-    "parameter named paused."
+    "This does not count as a violation. To check paused peers too, add a second parameter named "
+    "`paused` to the invariant's method."
 )
 
 
@@ -192,8 +192,8 @@ def _advise(scenario: Scenario, name: str, counts: _Counts, schedules: int) -> I
     profile = profile_of(scenario)
     if counts.relapsed:
         yield (
-            f"Warning: in {counts.relapsed:,} of the schedules, a condition became false again "
-            f"without a fault. {FORMS_ADVICE}"
+            f"Warning: in {counts.relapsed:,} of the schedules, a liveness condition became true "
+            f"and then false again, without a fault. {FORMS_ADVICE}"
         )
     if counts.violated:
         return

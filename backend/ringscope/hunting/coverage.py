@@ -330,9 +330,9 @@ def coverage_of(
     lines = [*_lines(coverage, len(recent)), *_describe_assumptions(scenario)]
     if sizes := sorted(reached.failing_sizes):
         lines += [
-            f"With {join_words(sizes)} peers, a property was violated even without faults, so the "
-            "random search (swarm) skipped such groups. If your code should work with that many "
-            f"peers, search with MAX_NNB: {sizes[0]}."
+            f"With {join_words(sizes)} peers, a property was violated even without faults. So the "
+            "random search (swarm) skipped groups with that many peers. If your code should work "
+            f"with that many peers, search with MAX_NNB: {sizes[0]}."
         ]
     checks = summarize_checks(scenario, reached.checks, len(numbers), coverage.unchanged)
     lacking = find_lacking(checks, [*profile.listed_properties(), *promise])

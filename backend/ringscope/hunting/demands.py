@@ -28,16 +28,16 @@ _BROKEN = "This breaks a requirement of the assignment"
 _DEMANDS = {
     "code": "a crash ends the course's whole program",
     "replicas": "after a crash, stabilizationProtocol has to restore three replicas of each key",
-    "consistency": "an operation has to give the result that a quorum of replicas has",
+    "consistency": "an operation's result has to match the data on a quorum of replicas",
     "progress": "an operation has to succeed while a quorum of its replicas is alive",
     "completeness": "each peer has to list all others, and to remove those that have crashed",
     "agreement": "each peer has to list all others, and to remove those that have crashed",
     "accuracy": "while no message is lost, no live peer may be removed",
 }
 _ALLOWED = (
-    "The assignment allows this, and its tests do not notice it. In the assignment's design, "
-    "values have no version numbers, so {}. To prevent this, store a version with each value, "
-    "keep the newer value, and remember which keys were deleted."
+    "The assignment allows this behaviour, and its tests do not notice it. In the assignment's "
+    "design, values have no version numbers, so {}. To prevent this, store a version number with "
+    "each value, keep the value with the higher version, and remember which keys were deleted."
 )
 
 

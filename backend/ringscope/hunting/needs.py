@@ -63,7 +63,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
         "duplication": (False, "a message that arrives twice"),
         "reordering": (
             False,
-            "a message that arrives before an earlier message between the same two peers",
+            "two messages from one peer to another that arrive in the wrong order",
         ),
         "delay": (
             int(late) - 1,
@@ -89,7 +89,7 @@ def needs_of(scenario: Scenario, seed: int, tick: int) -> list[Need]:
     if "partial_steps" in names and down == 1:
         names.discard("crashes")  # A crash within a step already implies one crash.
     names = (names - {*declared.declared}) | {*breached.breaches}
-    known["reliable"] = declared.reliable, "a reliable peer that crashes or leaves"
+    known["reliable"] = declared.reliable, "a peer that is declared reliable but crashes or leaves"
     return [
         Need(name, *known[name], name in breached.breaches)
         for name in ASSUMPTION_NAMES
@@ -109,7 +109,7 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     text = f"This violation needs {join_words([need.noun for need in needs])}"
     if needs[0].is_dropped:
         assumed = join_words([declared.describe(need.name) for need in needs])
-        text += f". {name} assumes that {assumed}, but the search ignored this."
+        text += f". {name} assumes that {assumed}, but the search ignored what the node assumes."
         if needs[0].is_refuted:
             text += (
                 " However, another run violates the same property within the node's assumptions, "
@@ -126,7 +126,7 @@ def describe_needs(scenario: Scenario, needs: Sequence[Need]) -> Iterator[str]:
     if refuted := [f"{need.name}={need.value!r}" for need in needs if need.is_refuted]:
         which = "this" if len(refuted) == 1 else "each"
         text += (
-            f" It would not help to assume {' or '.join(refuted)}: with {which} assumption, "
+            f" Assuming {' or '.join(refuted)} would not help. Even with {which} assumption, "
             "another run violates the same property."
         )
     yield text

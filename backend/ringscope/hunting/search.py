@@ -530,7 +530,7 @@ def _check_repeats(job: _Job, run: Violated, how: str, instead: Violated | None 
     raise _NotRepeatedError(
         instead or run,
         f"This violation could not be reproduced: when schedule {run.number} was run {how}, it "
-        f"violated {result}. So these lines may not show the violation. {fix}",
+        f"violated {result}. So running these scenario lines may not show the violation. {fix}",
     )
 
 

@@ -180,8 +180,8 @@ def assumptions_of(
         return found[0]
     if is_used("Assumptions") or any(type(var) is Assumptions for var in module_globals.values()):
         notes.append(
-            f"{name}: the Assumptions object has no effect where it is; write assumes = "
-            "rs.Assumptions(...) in the class, outside its methods"
+            f"{name}: the Assumptions object is in the wrong place, so it has no effect; write "
+            "assumes = rs.Assumptions(...) in the class, outside its methods"
         )
     elif "assumes" in members and not is_used("assumes"):
         notes.append(

@@ -228,7 +228,7 @@ def recovery_of(name: str, members: Mapping[str, Any], notes: list[str]) -> Reco
 
     def ignore(key: str, expected: str) -> None:
         notes.append(
-            f"{name}: {key} must be {expected}, so the liveness check ignores its current value"
+            f"{name}: the liveness check ignores {key}, because its value is not {expected}"
         )
 
     is_minority = isinstance(tolerates, str) and tolerates == "minority"

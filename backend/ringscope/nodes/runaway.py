@@ -32,7 +32,7 @@ _TRACED_EXCESS = 1_000
 _GROWTH = 1.5
 _WORDS = {
     "messages": ("sent", "messages"),
-    "log": ("logged", f"lines (a long one counts once for each {LINE_BYTES} bytes)"),
+    "log": ("logged", f"lines (a long line counts as one extra line for every {LINE_BYTES} bytes)"),
 }
 
 
@@ -72,6 +72,7 @@ class Allowance:
 
     def __init__(self, limit: RunLimit, scale: int) -> None:
         self._limit = limit
+        self._noun = "log lines" if limit == "log" else "messages"
         self.room = self._maximum = MAX_IN_WINDOW[limit] * scale
         self.deeds: list[ExcessOutput] = []
         self._counts: deque[int] = deque()  # One count per finished tick in the window.
@@ -117,8 +118,9 @@ class Allowance:
         sentences = [
             excess,
             self._describe_growth(now),
-            f"This line {verb} {share}{f', as {kind}' if kind else ''}{through}.",
-            _describe_trigger(blamed),
+            f"This line of code {verb} {share} "
+            f"{self._noun}{f', as {kind}' if kind else ''}{through}.",
+            _describe_trigger(blamed, self._noun),
         ]
         text, callers = " ".join(filter(None, sentences)), places[first + 1 :]
         return NodeFailed(
@@ -131,11 +133,11 @@ class Allowance:
         last = max(range(len(counts)), key=counts.__getitem__)
         first = min((n for n in range(last + 1) if counts[n]), key=lambda n: (counts[n], -n))
         if counts[last] < _GROWTH * counts[first]:
-            return f"The busiest tick had {counts[last]:,}."
+            return f"The busiest tick had {counts[last]:,} {self._noun}."
         start = now + 1 - len(counts)
         return (
-            f"Their number grew from {counts[first]:,} in tick {start + first} to "
-            f"{counts[last]:,} in tick {start + last}."
+            f"The number of {self._noun} per tick grew from {counts[first]:,} in tick "
+            f"{start + first} to {counts[last]:,} in tick {start + last}."
         )
 
 
@@ -152,17 +154,20 @@ def dominant_stack(stacks: Sequence[tuple[Caller, ...]]) -> tuple[Caller, ...]:
     return max(majority, key=len) if majority else max(counts, key=counts.__getitem__, default=())
 
 
-def _describe_trigger(deeds: Sequence[ExcessOutput]) -> str:
+def _describe_trigger(deeds: Sequence[ExcessOutput], noun: str) -> str:
     """Return a sentence on which incoming messages caused the excess output in `deeds`."""
     [(handled, count)] = Counter(deed.handled for deed in deeds).most_common(1)
     if not handled:
-        return "It did so without handling a message."
+        return "The peers were not handling an incoming message when this line ran."
     calls = Counter((deed.peer, deed.call) for deed in deeds if deed.handled == handled)
     [(usual, _)] = Counter(calls.values()).most_common(1)
     each = (
         f"{usual:,}" if round(count / len(calls)) == usual else f"about {count / len(calls):,.1f}"
     )
-    return f"It did so for {len(calls):,} arriving {handled}, each of which caused {each}."
+    return (
+        f"The line ran while the peers handled {len(calls):,} incoming {handled}. New {noun} per "
+        f"incoming message: {each}."
+    )
 
 
 def _is_helper(code: NodeCode, place: Caller) -> bool:

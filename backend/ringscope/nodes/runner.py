@@ -304,8 +304,8 @@ class NodeRunner:
                 host.take_members(now, self._peer, node)
             elif type(node.members) is not _ReadOnlyMembers and host.features.are_observed:
                 raise TypeError(
-                    "the node sets self.members, but did not set it when it started; write "
-                    "keeps_members = True in its class"
+                    "the node sets self.members during the run, but did not set self.members at "
+                    "the start; write keeps_members = True in the node's class"
                 )
             if not isinstance(node.disk, dict):
                 node.disk = {}

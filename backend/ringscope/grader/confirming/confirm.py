@@ -105,8 +105,9 @@ def confirm(
     except (_ImpossibleError, *_MACHINE_ERRORS) as error:
         reason = getattr(error, "strerror", None) or error
         summary = (
-            f"Not confirmed with the course's driver: {reason}. So Ringscope has not tried other "
-            "seeds, and has not checked for a full network or for a crash after the last tick."
+            f"Not confirmed with the course's driver: {reason}. So Ringscope has "
+            "not tried other seeds. It also has not checked whether the network becomes full, or "
+            "whether the program crashes after the last tick."
         )
         yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
 
@@ -155,7 +156,9 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
     if others := [scenario.name for scenario in scenarios if run_id(scenario, 0) not in of_course]:
         raise _ImpossibleError(f"{others[0]} is not one of this assignment's scenarios")
     if folder is None or code.sources is None:
-        raise _ImpossibleError("Ringscope does not know the folder of this version of the code")
+        raise _ImpossibleError(
+            "Ringscope does not know which folder this version of the code came from"
+        )
     files = files_of(code.sources, folder)
     names = {basename(path) for path in files}
     missing = [name for name in _DRIVER_FILES if name not in names]

@@ -135,8 +135,8 @@ def collect_evidence(
         ordered = in_course_order(inside := _drop_copies(inside, notes, doubts))
         if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
             doubts.append(
-                "a later log in which one peer fails may belong to another run; name each log "
-                "after its scenario"
+                "the order of the logs does not identify their scenarios, because they may come "
+                "from different gradings; name each log after its scenario"
             )
             ordered = inside
         logs = others + ordered
@@ -150,7 +150,8 @@ def collect_evidence(
         matching = []
     elif scenario and not matching and is_whole and scenario.name not in ASSIGNMENT_OF:
         problem = (
-            f"you asked to grade {scenario.name}, but these logs belong to the course's scenarios"
+            f"you asked to grade the scenario {scenario.name}, but these logs belong to the "
+            "course's standard scenarios"
         )
         return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
     # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left over

@@ -228,8 +228,8 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         notes += (f"{test}: the log {note}" for note in excerpt.notes)
         if len(log.lines) > MAX_EXPLAINED:
             notes.append(
-                f"{test}: the log has {len(log.lines):,} lines about members and operations, "
-                "which is too many to explain; a normal run has about 1,000"
+                f"{test}: the log has {len(log.lines):,} lines about members and operations, so "
+                "it is too long for Ringscope to explain; a normal run has about 1,000 such lines"
             )
         sections: dict[Rubric, Section] = {}
         if rubric != "strict":

@@ -94,8 +94,8 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
         why = first.explanation and LostPoints(
             rule=(
-                f"The run is graded with the {self.rubric} rubric. This test then gives the same "
-                "percentage of its own points, rounded down."
+                f"The run is graded with the {self.rubric} rubric. If the run earns, for example, "
+                "half of the rubric's points, it earns half of this test's points, rounded down."
             ),
             expected=f"{section.max} of {section.max}",
             seen=f"{section.total}. {reason}",
@@ -136,8 +136,8 @@ def read_own_tests(path: Path, find: Callable[[str], Path] | None = None) -> Own
     names = [*COURSE_SCENARIOS, *(test.name for test in found.test)]
     if not found.test or len({*names}) < len(names):
         raise IntakeError(
-            f"{path.name}: expected at least one [[test]]; each test's scenario needs a unique "
-            "name that is not one of the course's seven scenario names"
+            f"{path.name}: the file needs at least one [[test]], and each test's scenario needs a "
+            "different name. Do not use the names of the course's seven scenarios"
         )
     tests = (_with_scenario(test, find or path.parent.joinpath) for test in found.test)
     return replace(found, test=tuple(tests))
@@ -237,9 +237,9 @@ def _with_demands(test: OwnTest, scenario: Scenario, kind: Assignment) -> OwnTes
             ticks -= {*NodeReport.of(scenario, seed).failed_ticks(scenario)}
         if not ticks and test.properties is None:
             raise IntakeError(
-                f"{test.conf}: no operation is certain to succeed, so a node that does nothing "
-                "would pass; add operations, list the properties to check, or write assignment = "
-                '"mp1"'
+                f"{test.conf}: this test does not require any operation to succeed, so a node "
+                "that does nothing would pass; add operations, list the properties to check, or "
+                'write assignment = "mp1"'
             )
     return replace(test, properties=properties, succeed=tuple(sorted(ticks)))
 

@@ -220,14 +220,14 @@ def summarize_submission(
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
     spread_note = (
-        f"The runs earned {join_words(totals, 20)} points. The {count} run counts, which is run "
-        f"{counted + 1}."
+        f"The runs earned {join_words(totals, 20)} points. The grade is based on the {count} run, "
+        f"which is run {counted + 1}."
     )
     notes = [*submission.notes, *found.notes, *_crash_notes(found)]
     if len({*totals}) > 1:
         has_hidden = any(check.id.startswith(HIDDEN) for check in checks)
         notes.append(
-            f"The runs earned different points. The {count} run counts."
+            f"The runs earned different points. The grade is based on the {count} run."
             if has_hidden
             else spread_note
         )

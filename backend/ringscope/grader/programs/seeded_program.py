@@ -173,7 +173,7 @@ class SeededProgram:
         try:
             run_jobs([job], self._base)
         except CompilerError:
-            raise GraderError("the compiler cannot build Ringscope's clock") from None
+            raise GraderError("the compiler cannot build Ringscope's file clock.cpp") from None
         (folder := self._base / "clock").mkdir()
         folder.chmod(0o755)
         Path(shutil.copy(job.made, folder)).chmod(0o444)

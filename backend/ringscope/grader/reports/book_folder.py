@@ -98,8 +98,9 @@ class BookFolder:
         for name in names:
             if (self.folder / name).exists() and not self._is_unedited(name):
                 raise IntakeError(
-                    f"{self.folder / name}: already exists, and was edited or not written by "
-                    "Ringscope; rename it, or choose another folder with --book"
+                    f"{self.folder / name}: already exists. Someone has edited this file, or "
+                    "Ringscope did not write it; rename the file, or choose another folder with "
+                    "--book"
                 )
 
 

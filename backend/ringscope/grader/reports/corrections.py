@@ -138,8 +138,9 @@ def _parse_correction(student: str, points: str, reason: str, assignment: str) -
     is_number = _POINTS.fullmatch(points)
     if not is_number and points.casefold() not in _STATUS_WORDS:
         raise IntakeError(
-            f"the points must be a number, `excused` or `dropped`, not {points[:40]!r}; the "
-            "number is the new grade on Ringscope's scale, such as 67.5 for 75 % of 90"
+            f"the points must be a number, `excused` or `dropped`, not {points[:40]!r}. A number "
+            "is the new grade in Ringscope's points: for example, write 67.5 to give 75 % of 90 "
+            "points"
         )
     if not (student and reason):
         raise IntakeError(

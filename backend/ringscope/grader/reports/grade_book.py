@@ -181,8 +181,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         """
         runs = pluralize(self.runs, "run")
         rule = (
-            f"The {self.counted} of {runs} counts. The grading scripts are those of edition "
-            f"{self.edition}"
+            f"The grade is based on the {self.counted} of {runs}. The grading scripts are from "
+            f"edition {self.edition}"
         )
         compiler = next((grade.built_with for grade in self.grades if grade.built_with), "")
         return f"{rule}; C++ was built with {compiler}." if compiler else f"{rule}."
@@ -239,8 +239,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         # An assignment in doubt may be the better one, unless the other has full marks.
         best = max(row.sets, key=lambda s: (s.full_marks, not s.sections, s.section.total, s.kind))
         note = (
-            "The course has not specified an assignment, so only the assignment with the most "
-            "points counts."
+            "The course staff have not specified which assignment to grade, so only the "
+            "assignment with the most points counts."
         )
         return [replace(best, notes=(note, *best.notes))]
 

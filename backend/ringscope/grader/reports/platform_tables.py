@@ -46,8 +46,8 @@ _ID = re.compile(r"\s*\((\d+)\)$")
 _MAX_BONUS_FACTOR = 2
 _Grades = Mapping[Assignment | None, FinalGrade]
 _MOODLE_GROUPS_NOTE = (
-    "Moodle's ids for groups look like its ids for participants. If students submitted in groups, "
-    "grade again with the grading worksheet as the roster."
+    "Ringscope cannot tell Moodle's group ids from its participant ids. If students submitted in "
+    "groups, grade again, and use Moodle's grading worksheet as the roster."
 )
 
 
@@ -254,8 +254,8 @@ class _Export:
         kinds, chosen = self._sheet.assignments, self._sheet.choices.titles
         if None in chosen and len(kinds) > 1:
             raise IntakeError(
-                "the class has both assignments; specify which one you mean, as in --column "
-                "mp2=TITLE"
+                "the submissions include both MP1 and MP2; specify which assignment the column is "
+                "for, as in --column mp2=TITLE"
             )
         columns = {}
         for kind in kinds:
@@ -284,8 +284,9 @@ class _Export:
         is_meant = sheet.choices.assignments or not most or self._maximum(title) == total
         if len(sheet.assignments) > 1 and not is_meant:
             raise IntakeError(
-                f"the class has both assignments, worth {total} points together, but the "
-                f"worksheet's maximum is {most}; specify the worksheet's assignment with --kind"
+                f"the submissions include both MP1 and MP2, worth {total} points together, but "
+                f"the worksheet's maximum is {most}; specify the worksheet's assignment with "
+                "--kind"
             )
         return dict.fromkeys(sheet.assignments, title)
 
@@ -459,19 +460,21 @@ class _Export:
             elif roster_maxima:
                 yield (
                     f"{lead} go into a new column {title}, and Canvas will ask which assignment "
-                    "that is. To keep students excused and see which grades change, choose one "
-                    f"of these columns with --column: {'; '.join(roster_maxima)}."
+                    "the column belongs to. To keep excused students excused, and to see which "
+                    "grades change, choose one of these columns with --column: "
+                    f"{'; '.join(roster_maxima)}."
                 )
             else:
                 yield (
                     f"{lead} go into the column {title}. The import overwrites the grades in that "
                     f"column, even for excused students. If you use {platform}'s export as the "
-                    "roster, Ringscope scales the points, keeps students excused and lists the "
-                    "changes."
+                    "roster, Ringscope scales the points, does not overwrite the status "
+                    "“excused”, and lists the changes."
                 )
             if not worth and roster_maxima.get(title):
                 yield (
-                    f"The points cannot be scaled to that maximum, so full marks are {most} points."
+                    "The points cannot be scaled to the column's maximum, so full marks are "
+                    f"{most} points."
                 )
             elif not worth:
                 yield f"The points are not scaled, so that column must be worth {most} points."

@@ -173,10 +173,10 @@ def once(log: CourseLog) -> RuleResult:
     "accuracy",
     8,
     "No live peer is removed",
-    "No peer may remove a member that has not failed. This applies to the whole run, and also to "
-    "peers that fail later. Each wrong removal costs two points, or one point if the scenario "
-    "loses messages. If a peer removes the same member again, this counts only once. A log "
-    "without any removal earns no points.",
+    "No peer may remove a member that has not failed. This rule applies to the whole run, even to "
+    "a peer that fails after the removal. Each wrong removal costs two points, or one point if "
+    "the scenario loses messages. If a peer removes the same member several times, this counts as "
+    "one removal. A log without any removal earns no points.",
 )
 def accuracy(log: CourseLog) -> RuleResult:
     """Deduct points for each (peer, member) pair in which the peer removed a live member."""

@@ -424,8 +424,8 @@ def must_fail(log: CourseLog) -> RuleResult:
     "stabilisation",
     3,
     "Only missing copies are made",
-    "Stabilisation must make exactly the copies that are missing. The points depend on the share "
-    "of logged copies that were needed.",
+    "Stabilisation must make exactly the copies that are missing. The points depend on what "
+    "percentage of the logged copies were needed.",
 )
 def stabilisation(log: CourseLog) -> RuleResult:
     """Check that the store copies keys after a crash only to replace the copies that were lost.

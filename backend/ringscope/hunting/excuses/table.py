@@ -178,9 +178,9 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         "second-quorum", STORE_PROPERTIES,
-        "a surviving peer was cut off, and had continued to work with a new peer",
-        "Since tick {since}, a surviving peer was cut off from the peers that held {key}, and had "
-        "continued to work with a new peer.",
+        "a surviving peer was cut off from the key's other peers, and used a new peer instead",
+        "From tick {since} on, a surviving peer was cut off from the peers that held {key}. It "
+        "continued to work with a new peer instead.",
         _second_quorum, is_of_key=True,
     ),
     Excuse(
@@ -195,7 +195,8 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         LOST_STATE, STORE_PROPERTIES, "too many peers had lost their state",
-        "By tick {since}, more peers had lost their state than the node has to survive.",
+        "By tick {since}, too many peers had lost their state. The node does not have to "
+        "tolerate so many losses.",
         _lost_state, is_of_key=True,
     ),
     Excuse(
@@ -210,11 +211,11 @@ EXCUSES = {excuse.name: excuse for excuse in (
     ),
     Excuse(
         "no-member", RECOVERING_PROPERTIES, "no member was left",
-        "No member was left, and not all peers came back.",
+        "The group had no members left, and some peers never came back.",
         _no_member,
     ),
     Excuse(
-        "silence", ["accuracy"], "a fault had kept other peers from hearing a live peer",
+        "silence", ["accuracy"], "a fault had kept a live peer's messages from reaching others",
         "No peer can distinguish a silent peer from a crashed peer.",
         partial(_removal, Silences.by_fault),
     ),
@@ -286,4 +287,4 @@ def unexcused_removals(
 OUTSIDE = "outside"
 #: Maps the name of each exemption to its clause in the summary of a search.
 REASONS = {name: excuse.reason for name, excuse in EXCUSES.items()}
-REASONS[OUTSIDE] = "the scenario's own lines broke the node's assumptions"
+REASONS[OUTSIDE] = "the lines written in the scenario broke the node's assumptions"

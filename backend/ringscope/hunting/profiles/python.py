@@ -142,7 +142,8 @@ class PythonProfile(SearchProfile):
         if name not in (self.offered.properties or ()):
             return ""
         advice = (
-            "If the node does not guarantee this property, declare properties = [...] without it."
+            "If the node does not guarantee this property, write properties = [...] in the node's "
+            "class, and list only the other properties."
         )
         if name in ("replicas", "durability", "convergence"):
             return f"Ringscope sees only the copies in self.store. {advice}"

@@ -48,7 +48,7 @@ _LIKELY_TYPOS = {
     "tautological-compare": "has a comparison whose result is always the same",
     "array-compare": "compares the addresses of two arrays, not their contents",
     "implicit-fallthrough": (
-        "is where one `case` continues into the next, because there is no `break`"
+        "lets one `case` continue into the next `case`, because there is no `break`"
     ),
 }
 

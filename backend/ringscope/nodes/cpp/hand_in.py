@@ -98,7 +98,10 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
     needed = {file for path in submitted for file in included(path, texts, texts.__getitem__)}
     for path in sorted(needed.union(units_of(sources)) - {*submitted}):
         if not is_framework_file(path):
-            text = f"This file is not submitted: {_SUBMITS}. Move its code into those files."
+            text = (
+                f"This file is not submitted: {_SUBMITS}. Move this file's code into the "
+                "submitted files."
+            )
             yield Diagnostic(path, 1, "hand-in", text)
     code = {path: without_comments(text) for path, text in submitted.items()}
     submitted_names = {name for text in code.values() for name in _declared(text)}

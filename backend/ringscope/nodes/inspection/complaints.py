@@ -58,8 +58,8 @@ def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> It
         name = mutable.label_of_change(code.shared.initial[mutable]).name
         if name.startswith(classes) and not hasattr(mutable.holder, "cache_info"):
             yield (
-                f"{code.name}: {name} changes during a run, but all peers and runs share it; set "
-                "it in the method start instead"
+                f"{code.name}: {name} changes during a run, but all peers and runs share this "
+                "attribute; set the attribute in the method start() instead"
             )
 
 

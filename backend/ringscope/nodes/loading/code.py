@@ -182,8 +182,8 @@ class NodeCode:
             self.positions = Positions(self.layout.of_peer, self.layout.of_key)
         elif self._mentions.has_name("RingLayout") or RingLayout in map(type, variables.values()):
             notes.append(
-                f"{self.name}: the RingLayout object has no effect where it is; write ring = "
-                "rs.RingLayout(...) in the class, outside its methods"
+                f"{self.name}: the RingLayout object is in the wrong place, so it has no effect; "
+                "write ring = rs.RingLayout(...) in the class, outside its methods"
             )
 
     def _source_of(self, members: Mapping[str, Any]) -> ClassSource:
@@ -343,8 +343,8 @@ class NodeCode:
             if name in ("on_start", "on_tick") and len(signature(member).parameters) < 2:
                 raise ScenarioError.in_code(
                     where,
-                    f"{name} would be a message handler, but it has no sender parameter; did "
-                    f"you mean {name[3:]}?",
+                    f"{name} has the name of a message handler, but it has no sender parameter; "
+                    f"did you mean {name[3:]}?",
                 )
 
 

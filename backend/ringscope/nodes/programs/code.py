@@ -276,9 +276,9 @@ class ProgramCode(NodeCode):
         elif pace.needs_kill:
             assumed = replace(self.assumptions, power_cuts=False)
             yield (
-                f"{name}: in a trial run, the program noticed a killed peer, but not a peer that "
-                "lost power. If it only has to notice killed peers, crash peers with KILL, and "
-                f"write assumes = {assumed!r}"
+                f"{name}: in a trial run, the program noticed a killed peer, but did not notice a "
+                "peer that lost power. If the program only has to notice killed peers, use KILL "
+                f"to crash peers, and write assumes = {assumed!r}"
             )
         elif self.judges_lists and pace.settled and not (pace.detected or self.detects_within):
             yield (

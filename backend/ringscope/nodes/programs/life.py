@@ -28,8 +28,8 @@ Step: TypeAlias = tuple[str, int, list[str], list[tuple[Any, ...]]]
 KILL: tuple[int, str, list[Any]] = 0, "kill", []
 
 REPEAT_ADVICE = (
-    "make sure that the program does not depend on id(), on file paths or file times, on the "
-    "order of library objects in a set, or on a C library with its own clock or randomness"
+    "make sure that the program does not depend on any of these: id(), file paths, file times, "
+    "the order of library objects in a set, or a C library with its own clock or randomness"
 )
 #: If peers start one by one: the seconds until the second peer starts, and between later peers.
 _HEAD_START, _STAGGER = 1.0, 0.2

@@ -134,8 +134,8 @@ def _bounds(members: Mapping[str, Any]) -> tuple[float, float] | None:
     pair = given if isinstance(given, list | tuple) else (given, given)
     are_numbers = len(pair) == 2 and all(type(bound) in (int, float) for bound in pair)
     example = (
-        "5, 10 (the first member list must drop a crashed peer within 5 seconds, and all lists "
-        "within 10; the maximum is 600)"
+        "5, 10 (at least one peer must remove a crashed peer from its member list within 5 "
+        "seconds, and all peers within 10 seconds; the maximum is 600)"
     )
     _expect(are_numbers and 0 < pair[0] <= pair[1] <= 600, "detects_within", example)
     if members.get("keeps_members") is False:
@@ -161,8 +161,8 @@ def _filled(name: str, text: Any, example: str, **values: object) -> str:
     except (LookupError, ValueError, AttributeError):
         known = ", ".join(f"{{{key}}}" for key in values)
         raise ValueError(
-            f"the only placeholders allowed in the setting {name} are {known}; write any other "
-            "brace twice"
+            f"the only placeholders allowed in the setting {name} are {known}; for a literal "
+            f"brace, write {{{{ or }}}}"
         ) from None
 
 

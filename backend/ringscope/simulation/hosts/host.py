@@ -234,7 +234,9 @@ class Host(ABC, Generic[NodeT]):
 
         Returns None on success, or an error message. Only the built-in store supports this.
         """
-        return f"Only the built-in store can forget a peer, not {self.capabilities.name}."
+        return (
+            f"{self.capabilities.name} cannot forget a peer. Only the built-in store can do that."
+        )
 
     def is_only_peer(self, peer: int) -> bool:
         """Return whether every peer except `peer` has left or was declared gone for good.

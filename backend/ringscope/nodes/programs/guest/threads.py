@@ -199,12 +199,12 @@ class Lock:
     def _report_long_wait(self) -> bool:
         holder, took = self._holder, f" at {self._taken_at}" if self._taken_at else ""
         if holder is getcurrent():
-            who = f"it already acquired itself{took}"
+            who = f"this same thread has already acquired{took}"
         else:
             waits_at = holder.gr_frame and place(holder.gr_frame)
             state = "has ended" if holder.dead else f"is waiting at {waits_at or 'another place'}"
             who = (
-                f"the thread {getattr(holder, 'title', 'main')} acquired{took}; the thread that "
+                f"the thread {getattr(holder, 'title', 'main')} acquired{took}. The thread that "
                 f"holds the lock {state}"
             )
         title = getattr(getcurrent(), "title", "")
