@@ -220,13 +220,11 @@ class OffsetType(ParamType):
 class UntilType(ParamType):
     input_kind, example, expected, keyword = "until", "200", "a tick", True
     label = "Until tick"
-    meaning = (
-        "The first tick in which the fault is over. By default, it lasts to the end of the run."
-    )
+    meaning = "The first tick without the fault. By default, the fault lasts to the end of the run."
 
     def parse(self, line: LineParser) -> int:
         word = line.take_token("a tick after UNTIL").text
-        later = f"an UNTIL tick that is later than its start at tick {line.tick}"
+        later = f"an UNTIL tick that is later than the fault's first tick ({line.tick})"
         until = line.read(word, later, read_whole, line.tick + 1)
         if line.ticks is not None and until > line.ticks:
             raise line.error(f"an UNTIL tick of at most {line.ticks} (the end of the run)", word)
@@ -267,7 +265,8 @@ class LatenessType(SpanType):
 class OrdinalType(ParamType):
     input_kind, example, expected, keyword = "count", "2", "the number of a message", True
     meaning = (
-        "Which matching message is affected, counted from this tick. The default is the first."
+        "Which of the matching messages is affected: 1 is the first from this tick on, 2 is the "
+        "second, and so on. The default is 1."
     )
 
     def parse(self, line: LineParser) -> int:
@@ -383,10 +382,10 @@ class LinksType(ParamType):
         ("FROM", "BETWEEN"),
     )
     words: ClassVar[Mapping[str, str]] = {
-        "FROM": "Links in one direction: from these peers.",
-        "TO": "Links in one direction: to these peers.",
-        "BETWEEN": "Links in both directions: the peers on one side.",
-        "AND": "Links in both directions: the peers on the other side.",
+        "FROM": "The peers that send. Only one direction of each link is affected.",
+        "TO": "The peers that receive. Only one direction of each link is affected.",
+        "BETWEEN": "The peers at one end of the links. Both directions are affected.",
+        "AND": "The peers at the other end of the links. Both directions are affected.",
         "ALL": "All peers.",
         "OTHERS": "All peers that are not on the other side.",
     }

@@ -39,8 +39,9 @@ from ringscope.system import missing_posix
     metavar="PATH",
     type=click.Path(path_type=Path),
     help=(
-        "Also compare with a build of that program that has NUMBER_OF_INSERTS set to 9000. You do "
-        "not need this option if the source files are in the same folder as --reference."
+        "Also compare with a build of the course's C++ program in which NUMBER_OF_INSERTS is "
+        "9000. You do not need this option if the source files are in the same folder as the "
+        "program given by --reference."
     ),
 )
 @click.option(

@@ -43,8 +43,8 @@ _MARKER_FILE = "RINGSCOPE_SEED"
     "--debugger",
     type=click.Choice(["gdb", "lldb", "none"]),
     help=(
-        'Start this debugger (default: whichever is installed). Use "none" to only write the '
-        "replay, for example for VS Code."
+        'Start this debugger (default: whichever is installed). Use "none" to write the replay '
+        "without starting a debugger, for example to debug in VS Code."
     ),
 )
 @click.option(

@@ -198,7 +198,10 @@ def _print_interrupted(
     from ringscope.course.campaign import needs_confirmation
 
     if has_cpp:
-        reason = "The grading was interrupted before the official runs confirmed these points."
+        reason = (
+            "These points are not confirmed, because the grading was interrupted before the "
+            "official runs finished."
+        )
         pending = [
             Check(f"{scenario.name}.official", "Official runs", 0, 0, None, reason)
             for scenario in filter(needs_confirmation, scenarios)

@@ -56,8 +56,9 @@ _GRADING_OPTIONS = (
         type=click.Choice(["mp1", "mp2", "both", "auto"]),
         default="auto",
         help=(
-            'Choose the assignment to grade. "auto" uses the assignment of --skeleton, or detects '
-            "it for each submission if there is no skeleton."
+            'Choose the assignment to grade. "auto" takes the assignment from the starter code '
+            'given by --skeleton. Without --skeleton, "auto" detects the assignment of each '
+            "submission."
         ),
     ),
     click.option(
@@ -65,8 +66,8 @@ _GRADING_OPTIONS = (
         type=click.Choice(["cpp", "python", "any", "auto"]),
         default="auto",
         help=(
-            'Choose the language that the course accepts. "auto" means cpp if there is a '
-            "skeleton, unless one of your --tests is for Python nodes."
+            'Choose the language that the course accepts. With --skeleton, "auto" means cpp, '
+            "unless one of your --tests is for Python nodes."
         ),
     ),
     click.option(
@@ -96,8 +97,8 @@ _GRADING_OPTIONS = (
         type=click.IntRange(1, 1000),
         default=5,
         help=(
-            "Run each scenario this many times. If you write a grade book for a class without "
-            "this option, Ringscope skips the runs that cannot change the points."
+            "Run each scenario this many times. Without this option, Ringscope saves time when it "
+            "writes a grade book for a class: it skips the runs that cannot change the points."
         ),
     ),
     click.option(
@@ -487,9 +488,9 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
         click.echo("Students can read the skeleton, so it must not contain a solution.")
     if staff_mp1 and target.is_public:
         click.secho(
-            "Warning: students can read the staff's MP1 in this package. Unless you mean to "
-            "publish it, leave out --staff-mp1 here, and give it to grade-program for the final "
-            "grades.",
+            "Warning: students can read the staff's MP1 in this package. If you do not want to "
+            "publish this MP1, leave out --staff-mp1 here. Use that option with grade-program "
+            "instead, for the final grades.",
             fg="yellow",
             err=True,
         )

@@ -110,7 +110,9 @@ def print_scenarios(
         worst, result = worst_of(scenario_reports), verdict_of(scenario_reports)
         points = f"{worst.mp1.total}/{worst.mp1.max}" if worst.mp1.checks else "-"
         if len(scenario_reports) == 1 and sections[0][index] != live_sections[index]:
-            ending = f"with the course's driver; {live_sections[index].total} with Ringscope's"
+            ending = (
+                f"with the course's driver; {live_sections[index].total} with Ringscope's driver"
+            )
         elif len(scenario_reports) == 1:
             ending = f"seed {worst.seed}, run {run_id(scenario, worst.seed)}"
         else:

@@ -81,7 +81,8 @@ def _quiet_scenario() -> "list[Scenario]":
     "--promise",
     metavar="A,B,...",
     help=(
-        "Report violations of these properties even in the cases that the search normally ignores."
+        "Report all violations of these properties, including the exempt violations that the "
+        "search normally ignores."
     ),
 )
 @click.option(
@@ -118,9 +119,9 @@ def _quiet_scenario() -> "list[Scenario]":
     "--coverage",
     is_flag=True,
     help=(
-        "Show what the search covered: the schedules per fault class, the lines of a node that "
-        "were never reached, and the conditions that never changed. With --json, this is printed "
-        'as a final object, {"coverage": ...}.'
+        "Show what the search covered: the number of schedules for each fault class, the lines of "
+        "your node that never ran, and the conditions that were always true or always false. With "
+        '--json, this is printed as a final object, {"coverage": ...}.'
     ),
 )
 @click.option(
@@ -294,7 +295,8 @@ def _progress() -> "Iterator[Callable[[SearchProgress], None]]":
                 count, broken = tried.schedules.total(), sum(map(len, tried.broken.values()))
                 rate = f", {count / tried.seconds:.0f} a second" if tried.seconds else ""
                 shrunk = (
-                    f"; shrinking a finding: {tried.lines} lines after {tried.variants:,} variants"
+                    f"; simplifying a finding: {tried.variants:,} variants tried, {tried.lines} "
+                    "lines left"
                 )
                 doing = shrunk if tried.shrinking else ""
                 status.update(

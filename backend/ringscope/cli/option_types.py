@@ -33,7 +33,7 @@ class ReadingCommand(click.Command):
 class _NotEmpty(click.types.StringParamType):
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
         if value == "":
-            self.fail("it is empty; give it a value, or leave it out", param, ctx)
+            self.fail("the value is empty; give a value, or leave out this argument", param, ctx)
         return super().convert(value, param, ctx)
 
 

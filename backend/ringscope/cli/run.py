@@ -84,7 +84,8 @@ class JudgedRun(msgspec.Struct, frozen=True):
     is_flag=True,
     help=(
         "Check the properties. Exit with code 1 if a property is violated or still undecided at "
-        "the end, or if too little could be checked."
+        "the end. Also exit with code 1 if the run tested too little, for example if one of your "
+        "invariants was never checked."
     ),
 )
 @click.option("--json", "in_json", is_flag=True, help="Print the results of --properties as JSON.")
@@ -237,8 +238,9 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     of_properties = _worst_property_outcome(runs)
     if overall != of_properties:
         click.echo(
-            f"If the course's test is included, the verdict is {overall}. But with --properties, "
-            f"the exit code depends only on the properties, and their verdict is {of_properties}."
+            "With --properties, the exit code depends only on the properties. Their verdict is "
+            f"{of_properties}. The overall verdict, which includes the course's test, is "
+            f"{overall}."
         )
 
 
@@ -326,7 +328,7 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
                 f"none, but the property is still undecided at the end of {undecided} of the runs",
             )
         if others := len(column) - len(checked):
-            detail = f"{detail or 'none'} (not checked in {others} more)"
+            detail = f"{detail or 'none'} (not checked in {others} of the runs)"
         if unchanged := [c for c in checked[0].unchanged if all(c in o.unchanged for o in checked)]:
             detail = f"{detail or 'none'} (never exercised: {quoted(unchanged)})"
         table.add_row(title, f"[{colour}]{rate}[/]", escape(detail))
@@ -343,7 +345,7 @@ def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
         click.echo(f"Worst seed: {worst.seed} violates {', '.join(prop.name for prop in found)}")
         click.echo(found[0].text)
     else:
-        click.echo(f"Worst seed: {worst.seed} leaves its properties undecided")
+        click.echo(f"Worst seed: {worst.seed}, whose run ends with undecided properties")
         click.echo(worst.verdict.summary)
     click.echo(f"See it again: {replace(name, seed=worst.seed).command('run', '--properties')}")
 

@@ -53,8 +53,8 @@ def _load_run(name: "RunName") -> "RunInputs":
     metavar="PEER",
     type=click.IntRange(1),
     help=(
-        "Choose the observing peer for --suspect, --removed or --listed. These options ask about "
-        "this peer's member list."
+        "Choose the peer whose member list you ask about. Use it with --suspect, --removed or "
+        "--listed."
     ),
 )
 @click.option(
@@ -76,7 +76,9 @@ def _load_run(name: "RunName") -> "RunInputs":
     help="Explain the first violation of this property, such as invariant.",
 )
 @click.option(
-    "--key", metavar="KEY", help="Explain which peers store this key, and why it is not repaired."
+    "--key",
+    metavar="KEY",
+    help="Explain which peers store this key, and why any missing or old copies are not repaired.",
 )
 @click.option(
     "--check", metavar="ID", help="Explain the result of this grading check, such as read.2."
@@ -227,7 +229,9 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
         assert isinstance(answer, Explanation)
         last_tick = max([answer.tick or 0, *(step.tick for step in answer.steps)])
         if last_tick >= before:
-            refuse_options(f"{reason}, and this answer needs tick {last_tick}", "before")
+            refuse_options(
+                f"{reason}, and the answer to this question includes tick {last_tick}", "before"
+            )
     _warn_of_ignored_options(reason, "before")
 
 

@@ -54,8 +54,8 @@ def grading_note(scenario: Scenario) -> str:
         )
     if scenario.peers != 10:
         return (
-            "The course's rules are made for 10 peers. Ringscope scales them for other numbers of "
-            "peers."
+            "The course's rules are made for 10 peers. Ringscope adapts them to the number of "
+            "peers in this scenario."
         )
     return ""
 

@@ -78,7 +78,10 @@ def grade_membership(
     # grep fails, and so it finds no false removal.
     with_word, is_removed = unique(grep_file(grep("failed"), lines)), results[-1].check.evidence
     if len(with_word) > 1 and is_removed:
-        reason = "Several lines have the word 'failed', so the grader sees no false removal."
+        reason = (
+            "Several lines contain the word 'failed'. In that case, the course's grader cannot "
+            "detect false removals, so this check passes."
+        )
         return [*results, official_result("drop.accuracy", True, reason, with_word, decided=None)]
     return [*results, _accuracy(test, failures, removals, peers)]
 
@@ -179,7 +182,9 @@ def _accuracy(
         )
     else:
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
-        reason += "" if passed else " The rule needs at least one such line."
+        reason += (
+            "" if passed else " The rule needs at least one line that removes the failed peer."
+        )
     evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
     return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
 

@@ -255,7 +255,7 @@ def _translate_element(pattern: str, position: int, before: Sequence[str]) -> tu
         if inside is None:
             raise re.error("unmatched [")
         if re.fullmatch(r"\^?:\w+:\]", inside[0]):
-            raise re.error("a class needs two pairs of brackets")
+            raise re.error("a character class needs two pairs of brackets, as in [[:digit:]]")
         return 1 + inside.end(), "[" + _SPECIAL_IN_SETS.sub(_translate_in_set, inside[0])
     if character == "." or (character == "*" and repeatable):
         return 1, character

@@ -189,7 +189,10 @@ class PartitionRing(Split):
     until: Until = None
 
     title, demo, fewest = "Ring of majorities", "majority-ring", 4
-    says = "every peer reaches only its nearest neighbours, which are just enough for a majority"
+    says = (
+        "every peer reaches only its nearest neighbours, and has just enough of them to form a "
+        "majority"
+    )
     ended = "All peers reach each other again."
 
     def effect(self, peers: Peers) -> Effect:
@@ -298,7 +301,7 @@ class Flap(NetworkFault):
     title, demo, example = "Flapping peer", "flapping-peer", "FLAP 3 DOWN 12 UP 8"
     deed = "kept disconnecting"
     says = "peer {peer} is unreachable for {down}, then reachable for {up}, and so on"
-    ended = "Peer {peer} no longer keeps disconnecting."
+    ended = "The repeated disconnections of peer {peer} have ended."
 
     @property
     def exclusion_key(self) -> Hashable:

@@ -14,13 +14,14 @@ from ringscope.phrasing import as_sentence
 #: The message kind that represents a reply to a client.
 REPLY = ""
 NO_STEPS = (
-    "only a node that is a Python class can crash in the middle of a handler; instead, use DROP "
-    "MESSAGE to lose the peer's last messages, and then use FAIL to crash the peer"
+    "a peer can crash in the middle of a handler only if its node is a Python class; instead, use "
+    "DROP MESSAGE so that the peer's last messages are lost, and then crash the peer with FAIL"
 )
 
 Number = Annotated[
     Ordinal,
-    "Which matching send triggers the crash, counted from this tick. The default is the first.",
+    "Which of the matching messages triggers the crash: 1 is the first from this tick on, 2 is "
+    "the second, and so on. The default is 1.",
 ]
 
 
@@ -32,7 +33,7 @@ class StepCrash(LastingFault):
 
     is_before: ClassVar[bool] = False
     may_miss, deed = True, "prepared a crash of peer {peer}"
-    ended = "The planned crash of peer {peer} is no longer pending."
+    ended = "The crash of peer {peer} is no longer planned."
 
     @property
     def sender(self) -> int:

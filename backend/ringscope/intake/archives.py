@@ -94,7 +94,8 @@ class Allowance:
             raise IntakeError(f"it unpacks to {size:,} bytes, but the limit is {limits.unpacked:,}")
         if size > max(limits.harmless, limits.ratio * self._packed):
             raise IntakeError(
-                f"it unpacks from {self._packed:,} to {size:,} bytes, so it may be a zip bomb"
+                f"it grows from {self._packed:,} to {size:,} bytes when unpacked, so it may be a "
+                "zip bomb (an archive made to fill the disk)"
             )
         self._members, self._unpacked = members, size
 
@@ -164,7 +165,7 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
     members = []
     for index, (entry, name) in enumerate(zip(entries, names, strict=True)):
         if escapes_folder(name):
-            raise IntakeError(f"its entry {_quote(name)} has a path outside the archive")
+            raise IntakeError(f"the path {_quote(name)} in the archive points outside the archive")
         path, is_folder = clean_path(name), name.endswith(("/", "\\"))
         if not is_hidden(path) and (path or (len(entries) == 1 and not is_folder)):
             _check_entry(entry, name)

@@ -153,7 +153,10 @@ def open_tree(path: Path, limits: ZipLimits | None = None, only: Collection[str]
     elif not path.exists():
         raise IntakeError("there is no such file or folder")
     elif not path.is_file():
-        raise IntakeError("it is a pipe or device; write it to a file first")
+        raise IntakeError(
+            "this path is a pipe or a device, not a regular file; save the data in a file, and "
+            "pass that file"
+        )
     else:
         file = DiskFile(path)
         file.open().close()
@@ -267,7 +270,7 @@ def _unpack(
     if depth > allowance.limits.depth:
         raise IntakeError(f"it has archives nested more than {allowance.limits.depth} levels deep")
     if folder in tree.folders:
-        raise IntakeError("a folder next to it has the same name")
+        raise IntakeError("the archive has the same name as a folder next to it")
     members, notes = list_members(file, allowance)
     if notes:
         tree.notes[folder] = [f"{path.rpartition('/')[2]} {note}" for note in notes]

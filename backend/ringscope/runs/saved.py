@@ -173,8 +173,8 @@ def _other_run(
         for tick in range(min(max(ticks) + 1, inputs.ticks)):
             if error := engine.advance(tick + 1):
                 raise SaveError(
-                    "The run cannot be saved: when it was repeated without one of its root "
-                    f"causes, {error}."
+                    "The run cannot be saved. Ringscope repeated the run without one of the root "
+                    f"causes in the explanation, and this repeated run failed: {error}."
                 )
             if tick in ticks:
                 pictures.append(difference(before, before := cluster.snapshot()))

@@ -78,8 +78,8 @@ def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
 @cache  # The cache limits the warning to once per name.
 def _warn_of_sharing(name: str) -> None:
     sentence = (
-        f"the measure changes {name}, but all runs share this value; set it as an attribute of "
-        "self in __init__() instead"
+        f"the measure changes {name}, but all runs share this value; create the value in "
+        "__init__() instead, as an attribute of self"
     )
     logging.getLogger("ringscope").warning("%s", sentence)
 

@@ -544,9 +544,8 @@ def _node_settings(
         )
     if scenario.has_course_schedule and not offered.has_course_points:
         raise ScenarioError(
-            f"the course's scenarios and points do not apply to {code.name}, because it has its "
-            "own timing; run its file without a scenario, or with a scenario that consists of AT "
-            "lines"
+            f"{code.name} has its own timing, so the course's scenarios and points do not apply; "
+            "run the file without a scenario, or with a scenario that consists of AT lines"
         )
     fixed = dict(offered.fixed_settings)
     if any(getattr(scenario, SETTINGS[key].field) != value for key, value in fixed.items()):

@@ -151,12 +151,13 @@ class ScenarioSettings:
     )  # fmt: skip
     membership: str = setting(
         "GOSSIP", _one_of(_protocols), "ALL_TO_ALL",
-        "The membership protocol: GOSSIP, ALL_TO_ALL heartbeats, or the NODE's own code.",
+        "The membership protocol: GOSSIP, ALL_TO_ALL (heartbeats go to all members), or NODE (the "
+        "node's own code).",
     )  # fmt: skip
     store: str = setting(
         "SOUND", _one_of(_stores), "CASE-1",
-        "Which store the peers run: the correct store (SOUND), or a "
-        "buggy store such as CASE-1, which omits one rule.",
+        "Which store the peers run: the correct store (SOUND), or a buggy store such as CASE-1, "
+        "which ignores one rule of the protocol.",
     )  # fmt: skip
     node: str | None = setting(
         None, str, "raft", "A node written in Python, which all peers run instead of the store."

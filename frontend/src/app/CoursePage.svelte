@@ -132,7 +132,7 @@
     </p>
     {#if uploaded.length}
       <p class="notice">
-        This is not the course's grade: an upload has replaced the course's {joinWords(uploaded)}.
+        This is not the course's grade: the course's version of {joinWords(uploaded)} was replaced by an upload.
       </p>
     {/if}
     {#if served?.error}

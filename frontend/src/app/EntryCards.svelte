@@ -56,7 +56,8 @@
   <section class="box" aria-labelledby="grade-logs">
     <h2 id="grade-logs"><a {...link(gradeRoute(null))}>Grade logs</a></h2>
     <p class="quiet">
-      Drop the <code>dbg.log</code> of any program here, or the logs of a whole class. Each lost point is explained and replayed.
+      Drop the <code>dbg.log</code> of any program here, or the logs of a whole class. Ringscope explains each lost point,
+      and you can replay the log.
     </p>
     <div class="row way"><ChooseLogs /></div>
   </section>

@@ -25,7 +25,7 @@ export const READY_QUESTIONS: readonly ReadyQuestion[] = [
   },
   {
     ask: "Is it worth gossiping to more peers?",
-    how: "One peer crashes. In every tick, each peer gossips to between 1 and 4 other peers.",
+    how: "One peer crashes. Each peer gossips to 1, 2, 3 or 4 other peers per tick.",
     scenario: "singlefailure",
     setting: "FANOUT",
     values: "1 to 4",

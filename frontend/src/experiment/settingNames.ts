@@ -4,7 +4,7 @@ const TITLES: Readonly<Record<string, string>> = {
   MAX_NNB: "Peers",
   SINGLE_FAILURE: "One crash or many",
   DROP_MSG: "Message loss on or off",
-  MSG_DROP_PROB: "Share of lost messages",
+  MSG_DROP_PROB: "Message loss rate",
   CRUD_TEST: "Test of the store",
   TICKS: "Length of the run",
   STARTS_PER_TICK: "Peers that start at once",
@@ -19,7 +19,7 @@ const TITLES: Readonly<Record<string, string>> = {
   OPERATION_TIMEOUT: "Ticks until a timeout",
   KEYS: "Keys that are created",
   RULES: "Version of the simulator",
-  ALLOW: "Assumptions that are dropped",
+  ALLOW: "Assumptions that may be broken",
   STORE: "Correct or buggy store",
 };
 

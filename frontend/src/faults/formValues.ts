@@ -145,7 +145,10 @@ function checkField(
     case "ticks":
       return { fits: number >= 1, needed: "A number of ticks, such as 3" };
     case "offset":
-      return { fits: /^-?[1-9]\d{0,5}$/.test(text), needed: "A number of ticks, such as 20, or -20 for a slow clock" };
+      return {
+        fits: /^-?[1-9]\d{0,5}$/.test(text),
+        needed: "A number of ticks, such as 20, or -20 if the clock is behind",
+      };
     case "range": {
       const [least = NaN, most = least] = text.split("-").map(Number);
       const fits = /^[\d\s]+(-[\d\s]+)?$/.test(text) && most >= 1 && least <= most;

@@ -84,7 +84,7 @@
         <dt>A class</dt>
         <dd>
           A folder or an archive of submissions, or a download from Canvas, Moodle, Blackboard, Brightspace or
-          Gradescope. You get a table of all submissions and the checks that were lost most often.
+          Gradescope. You get a table of all submissions and the checks that failed most often.
         </dd>
       </dl>
       <p class="quiet small">

@@ -44,7 +44,7 @@
 </script>
 
 {#snippet check({ id, title }: FailingCheck)}
-  <button class="link" title="Show only the submissions that lost this check" onclick={() => onpick(id)}>
+  <button class="link" title="Show only the submissions that lost points in this check" onclick={() => onpick(id)}>
     {title}
   </button>
   <span class="quiet mono small wrap">{id}</span>

@@ -115,7 +115,9 @@
       {#each neighbours as [word, other] (word)}
         {#if other}<a {...link(submissionRoute(other, classRoute))}>{word}: {other.name}</a>{/if}
       {/each}
-      {#if all.length === 1}<span class="quiet">The address of this page shows only this student.</span>{/if}
+      {#if all.length === 1}<span class="quiet">
+          Someone who opens this page's address sees only this student's results.
+        </span>{/if}
     {:else}
       <a {...link(gradeRoute(null))}>Grade other logs</a>
     {/if}

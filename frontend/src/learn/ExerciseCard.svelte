@@ -60,7 +60,7 @@
       <details bind:open={view.solution}>
         <summary>A solution</summary>
         <p class="quiet small">
-          Add these methods to the earlier solutions, and replace any methods that have the same name.
+          Add these methods to the code from the earlier steps. If a method already exists there, replace it.
         </p>
         <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
         <pre tabindex="0">{step.solution.replace(/^(?=.)/gm, "    ")}</pre>

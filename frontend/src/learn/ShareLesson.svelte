@@ -17,7 +17,7 @@
   const name = $derived(code || lesson.name);
   const url = $derived(location.origin + formatUrl({ name: "learn", lesson: name }));
   const LONG_LINK_HINT =
-    "The link contains the whole lesson. It works on every Ringscope server: put that server's address in front of /learn.";
+    "The link contains the whole lesson. To use it on another Ringscope server, replace the part before /learn with that server's address.";
 
   async function shorten() {
     try {

@@ -49,7 +49,7 @@
           <tr
             class:selected={selected === i + 1}
             class:kept={isKeptOnDisk}
-            title={isKeptOnDisk ? "This peer is down, but still has its disk. This is the last row that it had." : null}
+            title={isKeptOnDisk ? "This peer is down, but still has its disk. The row shows its last values." : null}
           >
             <th scope="row" class="peer">
               <span class="visually-hidden">Peer {i + 1}{isKeptOnDisk ? ", down" : ""}</span>

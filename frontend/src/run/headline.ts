@@ -83,7 +83,7 @@ export function headlines(input: HeadlineInput): Headline[] {
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
   const expected = describeUnanswered(input.operations.filter(isExpected)).map((headline): Headline => ({
     ...headline,
-    text: `${headline.text} The course's test expects that.`,
+    text: `${headline.text} This is expected in the course's test.`,
     tone: "plain",
   }));
   const moreTime = rows.get("progress")?.moreTime;

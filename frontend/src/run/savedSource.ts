@@ -178,7 +178,7 @@ export class SavedSource implements RunSource {
     const snapshot = restoreSnapshots(pictures).find((candidate) => candidate.tick === tick);
     if (!snapshot)
       throw new ApiError(
-        problem(404, "Not saved", "The saved file contains this run only at the ticks of the explanation's steps."),
+        problem(404, "Not saved", "For this run, the file contains only the ticks that the explanation shows."),
       );
     return { snapshot, history };
   }

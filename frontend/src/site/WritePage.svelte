@@ -30,7 +30,7 @@
     </p>
   {:else}
     {#if node}<p class="notice bad">
-        This browser has no {node}.py. To send a node to someone, run it and press Share.
+        {node}.py is not saved in this browser. To send a node to someone, run it and press Share.
       </p>{/if}
     <p>
       A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> show

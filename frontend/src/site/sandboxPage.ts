@@ -8,7 +8,7 @@
 export const SANDBOX_SCRIPT = `onmessage = ({ source, data, ports }) => {
   if (source !== parent) return;
   const worker = new Worker("data:text/javascript," + encodeURIComponent(data.script), { type: "module" });
-  worker.onerror = (error) => parent.postMessage(error.message ?? "Its worker did not start.", "*");
+  worker.onerror = (error) => parent.postMessage(error.message ?? "The web worker did not start.", "*");
   worker.postMessage(data.start, [...ports, ...Object.values(data.start.files)]);
 };`;
 

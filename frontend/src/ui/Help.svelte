@@ -51,7 +51,7 @@
     ["Quorum", "How many replicas must answer before an operation can end: by default, two of three."],
     [
       "Round",
-      "A message to all replicas, and their replies. An operation has a query round, and may then have a write round that sends the new copy.",
+      "The coordinator sends a message to all replicas, and they reply. An operation has a query round, and may then have a write round that sends the new copy.",
     ],
     [
       "Stabilisation",

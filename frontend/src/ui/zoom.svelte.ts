@@ -3,7 +3,8 @@ import type { Attachment } from "svelte/attachments";
 import { on } from "svelte/events";
 import { isTyping } from "./keyboard";
 
-export const ZOOM_HINT = "To zoom, use the mouse wheel, pinch, or press z and Shift Z. Press 0 to show everything";
+export const ZOOM_HINT =
+  "Zoom with the mouse wheel, two fingers, or the keys z and Shift Z. Press 0 to show everything";
 
 /** The range of an axis that is currently visible. */
 export class Zoom {

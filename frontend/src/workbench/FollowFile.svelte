@@ -64,7 +64,7 @@
       const dropped = run.info!.actions.length - actions.length;
       if (dropped > 0)
         showToast(
-          `${plural(dropped, "injected action")} did not fit the new scenario and ${dropped === 1 ? "was" : "were"} left out.`,
+          `${plural(dropped, "injected action")} could not be used in the new scenario and ${dropped === 1 ? "was" : "were"} left out.`,
           "Ran again",
           "bad",
         );

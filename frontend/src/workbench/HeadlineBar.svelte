@@ -107,9 +107,7 @@
   <div class="line first">
     {@render line(lines[0]!, aftermath)}
     {#if (aftermath || (run.hasEnded && run.info!.injected.some((action) => action.is_fault))) && run.isSimulated && !run.pendingActions.length}
-      <button class="link undo" title="Go back to before the last action (Ctrl Z)" onclick={() => run.undo()}>
-        Undo
-      </button>
+      <button class="link undo" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}> Undo </button>
     {/if}
     {#if lines.length > 1}
       <button class="link more" aria-expanded={open} onclick={() => (open = !open)}>

@@ -64,7 +64,7 @@
   {#await linkTo(info, route) then packed}
     {#if packed && packed.length <= MAX_LINK_LENGTH}
       <CopyField
-        label="Link that contains the run, for any Ringscope ({kilobytes(packed.length)})"
+        label="Link that contains the run, for any Ringscope server ({kilobytes(packed.length)})"
         what="link that contains the run"
         text={packed}
         hint="{IS_SITE && run.node

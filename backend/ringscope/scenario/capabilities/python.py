@@ -19,7 +19,9 @@ if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
 
 #: A finding does not record where the code is. The command line prints the full command next to it.
-REPLAY_WITH_CODE = "To see it, run this file with --properties, and pass your code with --node."
+REPLAY_WITH_CODE = (
+    "To see the violation, run this file with --properties, and pass your code with --node."
+)
 #: The built-in settings that also set a node's constant of the same name. Other names, such as
 #: `TICKS` or `KEYS`, rarely mean the same in a class as in a scenario.
 _MEMBERSHIP_SETTINGS = ("FANOUT", "T_FAIL", "T_CLEANUP")
@@ -162,7 +164,7 @@ def _may_read_clock(code: "NodeCode") -> bool:
 
 
 def _words(code: "NodeCode") -> PeerWords:
-    from_class = f"To see it: rs.run(finding.conf, node={code.name})"
+    from_class = f"To see the violation: rs.run(finding.conf, node={code.name})"
     return PeerWords(
         member_list="list",
         outcomes={

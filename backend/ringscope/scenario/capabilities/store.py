@@ -9,7 +9,7 @@ from ringscope.scenario.capabilities.declaration import Capabilities, PeerWords
 _WORDS = PeerWords(
     member_list="ring",
     outcomes={
-        "failure": "fails: the newest copy does not allow it",
+        "failure": "fails: the key's newest copy does not allow this operation",
         "timeout": "times out: too few replicas answered",
         "lost": "is lost: its coordinator went down",
     },
@@ -21,8 +21,8 @@ _WORDS = PeerWords(
     no_error="The store has not failed.",
     keeps_members="keeps its member lists",
     replay=(
-        "To see it, run this file with --properties, or open it in the dashboard and go to that "
-        "tick."
+        "To see the violation, run this file with --properties, or open the file in the dashboard "
+        "and go to the tick of the violation."
     ),
 )
 

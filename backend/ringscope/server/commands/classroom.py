@@ -56,8 +56,8 @@ def read_ballot(
         int,
         Meta(
             description=(
-                "version that you already have; the request waits up to 25 s for a different "
-                "version"
+                "version that you already have; the server waits up to 25 s for a different "
+                "version before it responds"
             )
         ),
     ]

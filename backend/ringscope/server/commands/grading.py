@@ -50,7 +50,8 @@ Scenarios = (
         Sequence[Conf | str],
         Meta(
             description=(
-                "scenarios to grade; each is a name with a text, or the name of a stored scenario"
+                "scenarios to grade; give each as an object with a name and a text, or as the "
+                "name of a stored scenario"
             )
         ),
     ]

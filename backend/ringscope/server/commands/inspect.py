@@ -239,7 +239,14 @@ def why(
         Meta(description="observer: the peer that suspected, removed or lists the other peer"),
     ]
     | None = None,
-    tick: Annotated[TickNumber, Meta(description="explain the last occurrence before this tick")]
+    tick: Annotated[
+        TickNumber,
+        Meta(
+            description=(
+                "look only at the ticks before this tick, and explain the last matching event"
+            )
+        ),
+    ]
     | None = None,
     operation: Annotated[Number, Meta(description="transaction number")] | None = None,
     message: MessageId = None,
@@ -250,7 +257,8 @@ def why(
         Meta(
             max_length=40,
             description=(
-                "id of a check, such as read.2; with `tick`, the run is treated as ending there"
+                "id of a check, such as read.2; if you also pass `tick`, the run is treated as if "
+                "it ended at that tick"
             ),
         ),
     ]

@@ -78,12 +78,16 @@ def start(
         str,
         Meta(
             max_length=64,
-            description="run id of a shared run, so that it runs with its original rules",
+            description=(
+                "id of a run that someone shared; the new run then uses the same version of the "
+                "rules"
+            ),
         ),
     ] = "",
     node: NodeName = None,
     of_lesson: Annotated[
-        bool, Meta(description="true if a lesson starts and labels this run")
+        bool,
+        Meta(description="true if this run belongs to a lesson, which also sets the run's label"),
     ] = False,
     membership: Membership = None,
 ) -> RunInfo:

@@ -162,5 +162,6 @@ def _check_owner(arguments: Any, server: Services, caller: Caller) -> None:
     # If the object does not exist, the owner is None, and the command reports the error.
     if owner not in (None, caller.key):
         raise unauthorized(
-            "this belongs to someone else, so you need the server's token to change it", "not-yours"
+            "you need the server's token to change something that belongs to another user",
+            "not-yours",
         )

@@ -20,7 +20,7 @@ from ringscope.server.problems import ProblemError
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.served_files import SavedFolder, ServedFiles
 
-_REPLACED = "Not confirmed with the course's driver: a newer version has been saved."
+_REPLACED = "Not confirmed with the course's driver: the code has changed since this grading began."
 
 
 @task("confirmations")

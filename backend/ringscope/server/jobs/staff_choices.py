@@ -66,8 +66,8 @@ def apply_choices(
     grading = msgspec.json.decode(gzip.decompress(content), type=LogGrading)
     if grading.sheet is None:
         raise invalid(
-            "staff choices, such as corrections, only apply to the grading of a class; if this "
-            "upload is a class, grade it again"
+            "staff options, such as grade corrections, only apply when a whole class is graded; "
+            "if this upload contains the work of a class, grade the upload again"
         )
     book = None
     if stored_book:

@@ -127,7 +127,10 @@ class ReplayCache:
         try:
             stored = self._storage.replay(run)
         except msgspec.DecodeError:  # An older release stored it in a different format.
-            raise conflict(f"the log of {run} has to be graded again", "not-computable") from None
+            raise conflict(
+                f"the replay {run} was stored in an older format; grade its log again",
+                "not-computable",
+            ) from None
         if stored is None:
             raise not_found(f"there is no replay {run[:64]!r}", "unknown-run")
         return ReplayedLog(run, stored, self._runtime)

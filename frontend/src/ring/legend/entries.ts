@@ -38,7 +38,7 @@ const STATUSES: Readonly<Record<Status, Words>> = {
   leaving: ["leaving", "This peer has begun to leave the group on purpose."],
   left: ["left", "This peer has left the group on purpose."],
   self: ["observer", "The ring shows this peer's member list. The list may be wrong."],
-  unlisted: ["on another side", "This peer is on another side of the split."],
+  unlisted: ["on another side", "The network is split, and this peer is in another part of it."],
 };
 /** The texts that replace those in `STATUSES` while the ring shows one observer's member list. */
 const LOCAL_STATUSES: Readonly<Partial<Record<Status, Words>>> = {
@@ -59,17 +59,17 @@ const PEER_MARKS: Readonly<Record<string, Words>> = {
   waiting: ["no answer", "This replica has not sent an answer."],
   rank: ["replica 1, 2, 3", "The replicas of the selected key, in clockwise order. Replica 1 is the primary."],
   differs: ["differs", "This peer has a different state in the other run."],
-  initial: ["attribute", "The first letter of the attribute that gives the peer its colour."],
+  initial: ["attribute", "The first letter of an attribute's value. This value also sets the peer's colour."],
 };
 
 const SHAPES = {
-  place: ["key", "The position of the followed key on the ring. It is a hash of the key's name."],
+  place: ["key", "The ring position of the key that you follow. It is a hash of the key's name."],
   way: [
     "its replicas",
     "This arc goes clockwise from the key to its last replica. The peers on this arc should hold the key.",
   ],
   newest: ["value", "The value that this peer holds for the key. It is the newest value."],
-  stale: ["old value", "This peer holds an older value than another peer."],
+  stale: ["old value", "This peer holds an old value for the key. Another peer has a newer value."],
   missing: ["no copy", "This peer is a replica of the key, but has no copy of it."],
   gone: ["value at a crashed peer", "The value that this peer held when it crashed."],
   repair: ["repair", "A copy is on its way to a replica that lacks it."],
@@ -80,7 +80,7 @@ const SHAPES = {
   keys: ["keys", "Each short line is one key, at its position on the ring. Click a line to follow that key."],
   lacking: ["key lacks a copy", "A replica of this key has no copy, or has an old copy."],
   positions: ["virtual node", "One of the several positions that a peer has on the ring."],
-  path: ["message", "A message that belongs to this picture. Numbers give the order of the hops."],
+  path: ["message", "A message involved in the event shown. The numbers give the order of the hops."],
   pointers: [
     "pointer",
     "A pointer from one peer to another, such as an entry in a finger table. Select a peer to see its pointers.",

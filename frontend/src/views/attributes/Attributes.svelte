@@ -59,8 +59,8 @@
       {/each}
     </div>
     {#if run.tracks.length}<p class="quiet small">
-        Each peer has a lane or a line, and the selected peer is highlighted. A gap means that the peer is down, or that
-        the value is None.
+        Each peer is drawn as a row or a curve, and the selected peer is highlighted. A gap means that the peer is down,
+        or that the value is None.
       </p>{/if}
     {#if names.length > MAX_ATTRIBUTES}<p class="quiet small">
         Only the first {MAX_ATTRIBUTES} attributes are drawn. The table shows all attributes.

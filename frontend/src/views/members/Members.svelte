@@ -98,8 +98,8 @@
   <div class="tables" role="region" aria-label="Membership as a table" tabindex="0">
     {#if block > 1}
       <p>
-        With {shown.peers.length} peers, only the matrix of blocks is available. The table in the Ring view shows how many
-        peers list and suspect each peer.
+        With {shown.peers.length} peers, only a matrix that groups the peers into blocks is available. The table in the Ring
+        view shows how many peers list and suspect each peer.
       </p>
     {:else}
       <Table
@@ -155,7 +155,9 @@
           : ""}
       </span>
       {#if hasStaleEntries}<span><i class="ghost"></i>listed, but crashed</span>{/if}
-      {#if block > 1}<span>Each cell shows the oldest heartbeat of {block} × {block} peers.</span>{/if}
+      {#if block > 1}<span>
+          Each cell covers {block} observers and {block} members, and shows the oldest heartbeat.
+        </span>{/if}
     </div>
   </div>
 {/if}

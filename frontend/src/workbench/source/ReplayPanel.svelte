@@ -9,7 +9,9 @@
   let { run }: { run: Run } = $props();
 </script>
 
-<p class="quiet small">{readOnlyReason(run.info)} To inject faults, <a {...link(START)}>start the same scenario</a>.</p>
+<p class="quiet small">
+  {readOnlyReason(run.info)} To inject faults, <a {...link(START)}>start a new run of the same scenario</a>.
+</p>
 {#if run.unknown.size}
   <div class="small">
     <h3 class="small">Not in the log</h3>

@@ -103,7 +103,10 @@
       <Menu label="Time options" upwards>
         <label>
           Jump to
-          <select title="Press 1 to 7 to jump forward. Hold Shift to jump back." bind:value={run.jumpTo as MarkKind}>
+          <select
+            title="Each of the keys 1 to 7 jumps forward to one kind of event. Hold Shift to jump back."
+            bind:value={run.jumpTo as MarkKind}
+          >
             {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
           </select>
         </label>
