@@ -169,11 +169,21 @@ def test_broken_lines_are_refused(line: str) -> None:
 @pytest.mark.parametrize(
     ("line", "sentence"),
     [
-        ("RESTART 3 KEPT", "RESTART is complete before 'KEPT'; write RESTART 3 or RESTART 3 KEEP"),
+        (
+            "RESTART 3 KEPT",
+            "RESTART has unexpected extra text, starting at 'KEPT'; write RESTART 3 or RESTART 3 "
+            "KEEP",
+        ),
         ("PAUSE", "PAUSE needs a peer from 1 to 12, found nothing; write PAUSE 3 or PAUSE 3 UNTIL"),
         ("PAUSE 13", "PAUSE needs a peer from 1 to 12, found '13'"),
-        ("PAUSE 3 UNTIL 100", "PAUSE needs an UNTIL later than its own tick 100, found '100'"),
-        ("RESUME 3 UNTIL 200", "RESUME is complete before 'UNTIL'; write RESUME 3"),
+        (
+            "PAUSE 3 UNTIL 100",
+            "PAUSE needs an UNTIL tick that is later than its start at tick 100, found '100'",
+        ),
+        (
+            "RESUME 3 UNTIL 200",
+            "RESUME has unexpected extra text, starting at 'UNTIL'; write RESUME 3",
+        ),
         ("SLOW 3 4", "SLOW needs EVERY and a number of ticks, found '4'; write SLOW 3 EVERY 4 or"),
         ("SLOW 3 EVERY 1", "SLOW needs a number of ticks from 2 to 100000 after EVERY, found '1'"),
         ("FLAP 3 DOWN 12", "FLAP needs UP and a number of ticks, found nothing; write FLAP 3 DOWN"),
@@ -183,7 +193,10 @@ def test_broken_lines_are_refused(line: str) -> None:
         ),
         ("CHURN 25", "CHURN needs EVERY and a number of ticks, found '25'; write CHURN EVERY 25"),
         ("DROP 110%", "DROP needs a probability from 0 to 1, found '110%'; write DROP 0.3"),
-        ("DROP 0.1 1 TO 2", "DROP is complete before '1'; write DROP 0.3, DROP 0.3 BETWEEN 3"),
+        (
+            "DROP 0.1 1 TO 2",
+            "DROP has unexpected extra text, starting at '1'; write DROP 0.3, DROP 0.3 BETWEEN 3",
+        ),
         ("CUT", "CUT needs links such as FROM 1 TO 2, found nothing; write CUT FROM 3 TO OTHERS,"),
         ("CUT 1 TO 2", "CUT needs FROM peers TO peers or BETWEEN peers AND peers, found '1'"),
         (
@@ -197,15 +210,15 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("CUT FROM 1 TO 2,ALL", "ALL or OTHERS after TO, found 'ALL'"),
         ("CUT FROM 1 AND 2", "ALL or OTHERS after FROM, found '1 AND 2'"),
         ("CUT BETWEEN 1 TO 2", "CUT needs AND and the peers on the other side"),
-        ("CUT FROM 1,1 TO 2", "CUT names peer 1 twice; remove one"),
-        ("CUT FROM 1-4,3 TO 2", "CUT names peer 3 twice; remove one"),
-        ("CUT FROM 3 TO 3", "CUT has peer 3 on both sides, and no peer has a link to itself; name"),
-        ("CUT FROM OTHERS TO OTHERS", "CUT has OTHERS on both sides; name peers on one of them"),
-        ("CUT FROM OTHERS TO ALL", "CUT names all peers on one side, so OTHERS is empty"),
-        ("CUT FROM 1-12 TO OTHERS", "so OTHERS is empty; write ALL on both sides or name"),
+        ("CUT FROM 1,1 TO 2", "CUT lists peer 1 twice; list each peer only once"),
+        ("CUT FROM 1-4,3 TO 2", "CUT lists peer 3 twice; list each peer only once"),
+        ("CUT FROM 3 TO 3", "CUT has peer 3 on both sides, but a peer has no link to itself; use"),
+        ("CUT FROM OTHERS TO OTHERS", "CUT has OTHERS on both sides; specify peers on one side"),
+        ("CUT FROM OTHERS TO ALL", "CUT has all peers on one side, so OTHERS is empty"),
+        ("CUT FROM 1-12 TO OTHERS", "so OTHERS is empty; write ALL on both sides, or list"),
         (
             "CUT FROM 1 TO 2 UNTIL soon",
-            "CUT needs an UNTIL later than its own tick 100, found 'soon'",
+            "CUT needs an UNTIL tick that is later than its start at tick 100, found 'soon'",
         ),
         (
             "CLOG UNTIL 200",
@@ -213,24 +226,31 @@ def test_broken_lines_are_refused(line: str) -> None:
         ),
         (
             "PARTITION HALVES 1-3",
-            "PARTITION HALVES is complete before '1-3'; write PARTITION",
+            "PARTITION HALVES has unexpected extra text, starting at '1-3'; write PARTITION",
         ),
         ("PARTITION THIRDS", "PARTITION needs groups of peers from 1 to 12, found 'THIRDS'; write"),
-        ("PARTITION 1-3 | 3", "PARTITION names peer 3 twice; remove one"),
+        ("PARTITION 1-3 | 3", "PARTITION lists peer 3 twice; list each peer only once"),
         (
             "DELAY",
-            "DELAY needs ticks from 1 to 100000 or a range of them, found nothing; write DELAY",
+            "DELAY needs a number of ticks from 1 to 100000, or a range such as 1-4, found "
+            "nothing; write DELAY",
         ),
-        ("DELAY 0", "DELAY needs ticks from 1 to 100000 or a range of them, found '0'"),
-        ("DELAY 4-1", "DELAY needs ticks from 1 to 100000 or a range of them, found '4-1'"),
-        ("DELAY 1-2-3", "a range of them, found '1-2-3'"),
-        ("DELAY 100001", "a range of them, found '100001'"),
+        (
+            "DELAY 0",
+            "DELAY needs a number of ticks from 1 to 100000, or a range such as 1-4, found '0'",
+        ),
+        (
+            "DELAY 4-1",
+            "DELAY needs a number of ticks from 1 to 100000, or a range such as 1-4, found '4-1'",
+        ),
+        ("DELAY 1-2-3", "a range such as 1-4, found '1-2-3'"),
+        ("DELAY 100001", "a range such as 1-4, found '100001'"),
         (
             "DUPLICATE 2",
             "DUPLICATE needs a probability from 0 to 1, found '2'; did you mean 0.02?",
         ),
         ("REORDER", "REORDER needs a probability from 0 to 1, found nothing; write REORDER 0.3"),
-        ("HEAL 3", "HEAL is complete before '3'; write HEAL"),
+        ("HEAL 3", "HEAL has unexpected extra text, starting at '3'; write HEAL"),
         ("PUASE 3", "unknown verb 'PUASE'; did you mean PAUSE?"),
         ("crash 3", "unknown verb 'crash'; did you mean FAIL?"),
     ],
@@ -244,7 +264,7 @@ def test_invalid_line_gets_a_one_sentence_error_with_a_valid_example(
 
 
 def test_huge_partition_line_with_repeated_peers_is_refused() -> None:
-    with pytest.raises(ScenarioError, match="names peer 1 twice"):
+    with pytest.raises(ScenarioError, match="lists peer 1 twice"):
         parse_action("PARTITION " + "1-30000|" * 10_000 + "1", 100, peers=30_000)
 
 

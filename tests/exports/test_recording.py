@@ -51,12 +51,15 @@ def test_arrays_are_recorded_as_lists() -> None:
     [
         (b"", "is empty"),
         (record(EVENTS)[:-1], "line 4: the recording is cut off here"),
-        (record([START]) + b"nonsense\n", "line 2: not an event"),
-        (record([START]) + b'{"event":"Unknown","tick":1}\n', "line 2: not an event"),
-        (record([START]) + b'{"event":"TickEnded","tick":"x"}\n', "line 2: not an event"),
-        (record([START]) + b"\xff\n", "line 2: not an event"),
-        (record(EVENTS[1:]), "line 1: a recording has RunStarted as its first event"),
-        (record([START, START]), "line 2: a recording has RunStarted as its first event"),
+        (record([START]) + b"nonsense\n", "line 2: this line is not an event"),
+        (record([START]) + b'{"event":"Unknown","tick":1}\n', "line 2: this line is not an event"),
+        (
+            record([START]) + b'{"event":"TickEnded","tick":"x"}\n',
+            "line 2: this line is not an event",
+        ),
+        (record([START]) + b"\xff\n", "line 2: this line is not an event"),
+        (record(EVENTS[1:]), "line 1: RunStarted must be the first event of a recording"),
+        (record([START, START]), "line 2: RunStarted must be the first event of a recording"),
     ],
 )
 def test_broken_recordings_name_file_and_line(tmp_path: Path, content: bytes, words: str) -> None:

@@ -22,7 +22,7 @@ from ringscope.why.queries import WhyDetection
 
 
 class Mute(NetworkFault):
-    """Nobody hears the peer, and it hears everybody. It stands for a broken transmitter."""
+    """Nobody hears the peer, and it hears everybody. It simulates a broken transmitter."""
 
     peer: Peer
     until: Until = None
@@ -95,7 +95,7 @@ def test_custom_fault_appears_in_snapshots_and_on_the_timeline() -> None:
     for event in events():
         historian.on_event(event)
     texts = [mark.text for mark in historian.full().marks]
-    assert "From here on nobody hears peer 3." in texts
+    assert "From now on, nobody hears peer 3." in texts
     assert "Peer 3 is heard again." in texts
 
 
@@ -103,4 +103,6 @@ def test_why_names_a_custom_fault_as_the_cause() -> None:
     scenario = parse_scenario(f"MAX_NNB: 6\nTICKS: 120\n{LINE}\n", "mute")
     told = WhyDetection("suspect", 1, 3).answer(RunInputs.of(scenario).rerun(120))
     assert LINE in told.answer
-    assert f"From tick 60 on nobody hears peer 3 ({LINE})." in [step.text for step in told.steps]
+    assert f"Starting at tick 60, nobody hears peer 3 ({LINE})." in [
+        step.text for step in told.steps
+    ]

@@ -10,15 +10,19 @@ TEN = "MAX_NNB: 10\n"
 @pytest.mark.parametrize(
     ("lines", "sentence"),
     [
-        ("AT 90 FAIL 3\nAT 100 PAUSE 3", "line 3: peer 3 failed at tick 90 (line 2) and is not"),
+        (
+            "AT 90 FAIL 3\nAT 100 PAUSE 3",
+            "line 3: peer 3 failed at tick 90 (line 2) and is still down",
+        ),
         ("AT 90 LEAVE 3\nAT 100 SLOW 3 EVERY 2", "line 3: peer 3 left at tick 90 (line 2)"),
         ("AT 1 PAUSE 9", "line 2: peer 9 only starts at tick 2; choose that tick or a later one"),
         ("AT 90 PAUSE 11\nAT 100 JOIN 11", "line 2: PAUSE needs a peer from 1 to 10, found '11'"),
         ("AT 90 CUT FROM 1 TO 11", "line 2: CUT needs peers from 1 to 10, ALL or OTHERS after TO"),
         (
             "AT 90 PAUSE 3\nAT 100 PAUSE 3",
-            "line 3: the PAUSE (line 2) lasts to the end, so PAUSE cannot begin at tick 100; "
-            "end it by UNTIL 100 or AT 100 RESUME 3 before",
+            "line 3: the PAUSE (line 2) lasts to the end of the run, so PAUSE cannot begin at "
+            "tick 100; end the earlier fault with UNTIL 100, or add AT 100 RESUME 3 before this "
+            "line",
         ),
         (
             "AT 90 SLOW 3 EVERY 2 UNTIL 101\nAT 100 PAUSE 3",
@@ -26,8 +30,8 @@ TEN = "MAX_NNB: 10\n"
         ),
         (
             "AT 100 RESUME 3",
-            "line 2: peer 3 is neither paused nor slow at tick 100, so it cannot go on; "
-            "write AT <tick> PAUSE 3 before",
+            "line 2: peer 3 is neither paused nor slow at tick 100, so it cannot resume; add AT "
+            "<tick> PAUSE 3 before this line",
         ),
         ("AT 90 PAUSE 3 UNTIL 100\nAT 100 RESUME 3", "line 3: peer 3 is neither paused nor slow"),
         ("AT 90 PAUSE 3\nAT 95 HEAL\nAT 100 RESUME 3", "line 4: peer 3 is neither paused nor"),
@@ -40,11 +44,14 @@ TEN = "MAX_NNB: 10\n"
             "line 5: peer 3 is neither paused nor slow",
         ),
         ("AT 100 RESTART 3 KEEP", "line 2: peer 3 has not failed by tick 100, so it cannot"),
-        ("AT 90 LEAVE 3\nAT 100 RESTART 3 KEEP", "line 3: peer 3 left and did not fail; write"),
+        (
+            "AT 90 LEAVE 3\nAT 100 RESTART 3 KEEP",
+            "line 3: peer 3 cannot restart, because it left the group and did not fail; write",
+        ),
         (
             "AT 90 DROP 0.1 UNTIL 150\nAT 100 DROP 0.2",
             "line 3: the DROP (line 2) lasts until tick 150, so DROP cannot begin at tick 100; "
-            "end it by UNTIL 100 or AT 100 HEAL before",
+            "end the earlier fault with UNTIL 100, or add AT 100 HEAL before this line",
         ),
         (
             "AT 90 PARTITION 1-3 UNTIL 150\nAT 100 PARTITION HALVES",

@@ -118,12 +118,12 @@ def test_message_faults_select_the_same_links_as_other_faults(links):
 
 
 def test_unknown_message_kind_is_refused():
-    with pytest.raises(ScenarioError, match="of the kind 'pingg'; did you mean ping"):
+    with pytest.raises(ScenarioError, match="kind of message called 'pingg'; did you mean ping"):
         inputs("9 DROP MESSAGE pingg")
     cluster = inputs().cluster()
     cluster.inject(parse_action("DROP MESSAGES vote", 0))
     [rejected] = [event for event in cluster.step() if isinstance(event, ActionRejected)]
-    assert rejected.reason == "No message is of the kind 'vote'; the kinds are ping, pong."
+    assert rejected.reason == "There is no kind of message called 'vote'; the kinds are ping, pong."
 
 
 def test_all_kinds_that_the_store_sends_can_be_named():

@@ -60,4 +60,4 @@ def test_palette_has_unique_names_and_titles_and_covers_every_fault_verb() -> No
 def test_the_hint_for_the_keyword_every_fits_its_example() -> None:
     [hint] = [word for word in timeline_words() if word.word == "EVERY"]
     assert hint.example.startswith("SLOW")
-    assert "turns of a slow peer" in hint.meaning
+    assert "a slow peer's turns" in hint.meaning

@@ -8,63 +8,68 @@ from ringscope.history.run_history import HistoryBuilder
 
 WORDS = {
     "PAUSE 3": (
-        "peer", 3, "From here on peer 3 stands still, and messages to it wait.",
-        "Peer 3 goes on.",
+        "peer", 3, "From now on, peer 3 is paused, and its incoming messages wait.",
+        "Peer 3 resumes.",
     ),
     "SLOW 3 EVERY 4": (
-        "peer", 3, "From here on peer 3 takes a turn only every 4 ticks.",
+        "peer", 3, "From now on, peer 3 takes a turn only every 4 ticks.",
         "Peer 3 is as fast as the others again.",
     ),
     "FLAP 3 DOWN 12 UP 1": (
-        "network", 3, "From here on peer 3 cannot be reached for 12 ticks, then it can for 1 tick, "
-        "and so on.", "Peer 3 no longer flaps.",
+        "network", 3,
+        "From now on, peer 3 is unreachable for 12 ticks, then reachable for 1 tick, and so on.",
+        "Peer 3 no longer keeps disconnecting.",
     ),
     "CHURN EVERY 25": (
-        "peer", None, "From here on a member crashes every 25 ticks and comes back, with empty "
-        "memory, 25 ticks later.", "The churn is over.",
+        "peer", None, "From now on, a member crashes every 25 ticks and comes back, with empty "
+        "memory, 25 ticks later.",
+        "The churn is over.",
     ),
     "DROP 0.25 FROM 3 TO ALL": (
-        "network", None, "From here on 25 % of the messages from peer 3 to all peers are lost.",
+        "network", None, "From now on, 25 % of the messages from peer 3 to all peers are lost.",
         "No more messages from peer 3 to all peers are lost.",
     ),
     "CUT BETWEEN 1-3,7 AND OTHERS": (
-        "network", None, "From here on no message gets through between peers 1-3 and 7 and all "
-        "others.", "Messages get through between peers 1-3 and 7 and all others again.",
+        "network", None,
+        "From now on, no message gets through between peers 1-3 and 7 and all others.",
+        "Messages get through between peers 1-3 and 7 and all others again.",
     ),
     "PARTITION 1-3 | 4,5": (
-        "network", None, "From here on the network is split: 1-3 | 4,5.",
-        "The network is whole again.",
+        "network", None, "From now on, the network is split: 1-3 | 4,5.",
+        "The network is connected again.",
     ),
     "PARTITION 3": (
-        "network", None, "From here on the network is split: 3 | the others.",
-        "The network is whole again.",
+        "network", None, "From now on, the network is split: 3 | the others.",
+        "The network is connected again.",
     ),
     "PARTITION BRIDGE": (
-        "network", None, "From here on the network is split into two halves, and one peer reaches "
-        "both.", "The network is whole again.",
+        "network", None,
+        "From now on, the network is split into two halves, and one peer reaches both.",
+        "The network is connected again.",
     ),
     "PARTITION RING": (
-        "network", None, "From here on every peer reaches only its nearest neighbours, just enough "
-        "for a majority.", "All peers reach each other again.",
+        "network", None, "From now on, every peer reaches only its nearest neighbours, which are "
+        "just enough for a majority.",
+        "All peers reach each other again.",
     ),
     "DELAY 3": (
-        "network", None, "From here on messages take 3 ticks longer.",
-        "Messages take no longer than usual again.",
+        "network", None, "From now on, messages take 3 ticks longer.",
+        "Messages are no longer delayed.",
     ),
     "DELAY 1-4 FROM 2 TO 5": (
-        "network", None, "From here on messages from peer 2 to peer 5 take 1 to 4 ticks longer.",
-        "Messages from peer 2 to peer 5 take no longer than usual again.",
+        "network", None, "From now on, messages from peer 2 to peer 5 take 1 to 4 ticks longer.",
+        "Messages from peer 2 to peer 5 are no longer delayed.",
     ),
     "DUPLICATE 0.5": (
-        "network", None, "From here on 50 % of the messages arrive twice.",
+        "network", None, "From now on, 50 % of the messages arrive twice.",
         "No more messages arrive twice.",
     ),
     "REORDER 1": (
-        "network", None, "From here on 100 % of the messages are overtaken by all that arrive with "
-        "them.", "Messages arrive in order again.",
+        "network", None, "From now on, 100 % of the messages are delivered last in their tick.",
+        "Messages arrive in order again.",
     ),
     "CLOG FROM ALL TO 4": (
-        "network", None, "From here on messages from all peers to peer 4 are held back.",
+        "network", None, "From now on, messages from all peers to peer 4 are held back.",
         "Messages from all peers to peer 4 are no longer held back; all of them arrive now.",
     ),
 }  # fmt: skip
@@ -89,8 +94,8 @@ def test_fault_replaced_by_another_of_its_kind_gets_no_end_mark() -> None:
     for event in (FaultBegan(60, loss, [1]), FaultEnded(80, loss), FaultBegan(80, more, [1])):
         historian.on_event(event)
     assert [mark.text for mark in historian.full().marks] == [
-        "From here on 10 % of the messages are lost.",
-        "From here on 20 % of the messages are lost.",
+        "From now on, 10 % of the messages are lost.",
+        "From now on, 20 % of the messages are lost.",
     ]
 
 

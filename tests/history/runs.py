@@ -49,7 +49,7 @@ def root_text(line: str) -> str:
     """Return the root step about the lasting fault in `line`."""
     fault = parse_line(line)
     assert isinstance(fault, LastingFault)
-    return f"From tick {fault.tick} on {fault.format_sentence(fault.says)} ({fault})."
+    return f"Starting at tick {fault.tick}, {fault.format_sentence(fault.says)} ({fault})."
 
 
 def events_of(rerun: Rerun) -> Iterator[AnyEvent]:

@@ -142,16 +142,16 @@ def judged_claim(tmp_path, body, name="invariant"):
     [
         ("assert (one.count < 0, 'text')", "peer.py:9 that is always true, since it is a tuple"),
         ("assert one.count >= 0; assert (one.count < 0, 'text')", "it is a tuple"),
-        ("assert one.count >= 0; assert 'one.count < 0'", "is a text"),
+        ("assert one.count >= 0; assert 'one.count < 0'", "is a string"),
         ("assert one.count >= 0 and (one.count < 0, 'text')", "it is a tuple"),
-        ("assert f'{one.count} is negative'", "is a text"),
-        ("assert one.count < 0 or 'text'", "'text' is a text"),
+        ("assert f'{one.count} is negative'", "is a string"),
+        ("assert one.count < 0 or 'text'", "'text' is a string"),
         ("assert one.count == 1 or 2", "2 is a constant"),
         ("assert lambda: one.count < 0", "remove the lambda"),
         ("assert one.is_fine", "one.is_fine is not called"),
         ("assert is_sorted", "is_sorted is not called"),
-        ("assert (n.count < 0 for n in nodes)", "a generator; put it into all"),
-        ("assert [n.count < 0 for n in nodes]", "put it into all"),
+        ("assert (n.count < 0 for n in nodes)", "a generator; wrap it in all"),
+        ("assert [n.count < 0 for n in nodes]", "wrap it in all"),
         ("assert map(Peer.is_fine, nodes)", "an iterator"),
         ("assert one.with_reason()", "it is a tuple"),
         ("ok = one.count < 0, 'text'; assert ok", "it is a tuple"),
@@ -160,7 +160,7 @@ def judged_claim(tmp_path, body, name="invariant"):
         ("return one.count < 0 or True", "True is a constant"),
         ("return all(n.is_fine for n in nodes)", "n.is_fine is not called"),
         ("return all((n.count < 0, 'text') for n in nodes)", "it is a tuple"),
-        ("return len([n for n in nodes if n.count]) >= 0", "no length is negative"),
+        ("return len([n for n in nodes if n.count]) >= 0", "a length is never negative"),
     ],
 )
 def test_a_condition_that_is_always_true_is_not_checked(tmp_path, body, cure):
@@ -221,7 +221,7 @@ def test_workload_with_a_vacuous_assertion_is_unchecked_but_still_finds_violatio
 def test_hunt_does_not_pass_a_node_whose_invariant_cannot_be_checked(tmp_path):
     claim = "    @staticmethod\n    def invariant(nodes): {}\n"
     (path := tmp_path / "peer.py").write_text(NODE + claim.format("assert len(nodes) < 99 or 'no'"))
-    with pytest.raises(ValueError, match="nothing was found, but peer has not passed"):
+    with pytest.raises(ValueError, match="no violation was found, but peer has not passed"):
         [*rs.hunt(path, schedules=2)]
     path.write_text(NODE + claim.format("return len(nodes) < 99"))
     assert not [*rs.hunt(path, schedules=2)]

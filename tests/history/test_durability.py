@@ -30,7 +30,7 @@ def test_a_write_is_lost_with_the_last_disk(rules):
     kept, wiped = (durability(timeline, ticks=60, head=rules) for timeline in (KEPT, WIPED))
     assert (kept.standing, kept.violated_at) == ("holds", None)
     assert (wiped.standing, wiped.violated_at, wiped.key) == ("violated", 55, "k")
-    assert "acknowledged at tick 34 is lost: no peer has had it since tick 55" in wiped.text
+    assert "acknowledged at tick 34, but it is lost. No peer has had it since tick 55" in wiped.text
 
 
 def test_durability_is_open_while_only_crashed_peers_have_a_write_and_suggests_a_fix():

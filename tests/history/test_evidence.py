@@ -300,7 +300,7 @@ def test_shell_and_notebook_report_unchecked_properties(tmp_path):
     def output(*options):
         return CliRunner().invoke(main, ["run", str(conf), "--out", str(tmp_path), *options]).output
 
-    assert "never struck" in output()
+    assert "never took effect" in output()
     assert output("--properties").count("not checked") == 5
     seeds = CliRunner().invoke(
         main, ["run", str(conf), "--properties", "--seeds", "1-2", "--jobs", "1"]
@@ -308,9 +308,9 @@ def test_shell_and_notebook_report_unchecked_properties(tmp_path):
     assert seeds.output.count("not checked") == 5
     run = rs.run("MAX_NNB: 3\nTICKS: 60\nAT 20 BROADCAST 1\nAT 30 READ\n", node=Forgetful)
     assert "does not check code, consistency, progress" in repr(run)
-    assert "AT 20 DROP MESSAGE read never struck" in repr(rs.run(conf))
+    assert "AT 20 DROP MESSAGE read never took effect" in repr(rs.run(conf))
     grade = CliRunner().invoke(main, ["grade", str(conf)])
-    assert "never struck" in grade.output.splitlines()[-1]
+    assert "never took effect" in grade.output.splitlines()[-1]
 
 
 @pytest.mark.parametrize("seeds", [[], ["--seeds", "1-2", "--jobs", "1"]])

@@ -75,7 +75,7 @@ def test_a_key_with_a_contradiction_comes_first(operations: Operations) -> None:
     b, a = operations.histories(None, 50).keys
     assert (b.key, b.operations, b.standing, b.since) == ("b", 4, "violated", 32)
     assert b.misplaced == (5, 6)
-    assert b.text.startswith("Peer 1 read 'old' at 32")
+    assert b.text.startswith("Peer 1 read 'old' at tick 32")
     assert b.order == (4, 5)
     assert (a.key, a.standing, a.since, a.misplaced) == ("a", "holds", None, ())
     assert a.order == (1, 2, 3)

@@ -172,7 +172,7 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         146-148 VIA 5 update new
         156-158 VIA 1 read old
         """,
-        "Peer 1 read 'old' at 158, though the update to 'new' was confirmed at 148.",
+        "Peer 1 read 'old' at tick 158, although the update to 'new' was confirmed at tick 148.",
     ),
     "reads that go back": (
         """
@@ -181,7 +181,8 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         22-24 VIA 2 read new
         26-28 VIA 3 read old
         """,
-        "Peer 3 read 'old' at 28, though peer 2 read 'new' at 24 and no client wrote 'old' since.",
+        "Peer 3 read 'old' at tick 28, although peer 2 read 'new' at tick 24 and no client wrote "
+        "'old' after that.",
     ),
     "dirty read": (
         """
@@ -189,45 +190,47 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         62-64 VIA 2 create bad !
         240-242 VIA 3 read bad
         """,
-        "Peer 3 read 'bad' at 242, though the create that wrote it failed at 64.",
+        "Peer 3 read 'bad' at tick 242, although the create that wrote this value failed at tick "
+        "64.",
     ),
     "a write that was read and fails": (
         """
         60-70 VIA 2 create bad !
         62-64 VIA 3 read bad
         """,
-        "Peer 3 read 'bad' at 64, though the create that wrote it failed at 70.",
+        "Peer 3 read 'bad' at tick 64, although the create that wrote this value failed at tick "
+        "70.",
     ),
     "a value from nowhere": (
         """
         50-52 VIA 1 create good
         62-64 VIA 2 read bad
         """,
-        "Peer 2 read 'bad' at 64, though no client had written that.",
+        "Peer 2 read 'bad' at tick 64, although no client had written this value.",
     ),
     "a lost write": (
         """
         61-66 VIA 12 create w1
         72-74 VIA 1 read !
         """,
-        "Peer 1 did not find the key at 74, though the create of 'w1' was confirmed at 66 "
-        "and no client deleted the key since.",
+        "Peer 1 did not find the key at tick 74, although the create of 'w1' was confirmed at "
+        "tick 66 and no client deleted the key after that.",
     ),
     "a key replaced": (
         """
         50-52 VIA 1 create precious
         102-104 VIA 1 create oops
         """,
-        "The create of 'oops' was confirmed at 104, though the create of 'precious' was "
-        "confirmed at 52 and no client deleted the key since.",
+        "The create of 'oops' was confirmed at tick 104, although the create of 'precious' was "
+        "confirmed at tick 52 and no client deleted the key after that.",
     ),
     "two creates at once": (
         """
         50-52 VIA 1 create one
         51-53 VIA 2 create other
         """,
-        "The create of 'other' was confirmed at 53, though the create of 'one' was confirmed "
-        "at 52 and no client deleted the key since.",
+        "The create of 'other' was confirmed at tick 53, although the create of 'one' was "
+        "confirmed at tick 52 and no client deleted the key after that.",
     ),
     "an update of what was deleted": (
         """
@@ -235,12 +238,12 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         60-62 VIA 1 delete
         70-72 VIA 2 update other
         """,
-        "The update to 'other' was confirmed at 72, though a delete was confirmed at 62 "
-        "and no client created the key since.",
+        "The update to 'other' was confirmed at tick 72, although a delete was confirmed at tick "
+        "62 and no client created the key after that.",
     ),
     "a delete of what was never there": (
         "50-52 VIA 1 delete",
-        "A delete was confirmed at 52, though no client had created the key.",
+        "A delete was confirmed at tick 52, although no client had created the key.",
     ),
     "a key that is there again": (
         """
@@ -248,8 +251,8 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         60-62 VIA 1 delete
         70-72 VIA 2 create other !
         """,
-        "Peer 2 found the key at 72 and did not create it, though a delete was confirmed at 62 "
-        "and no client created the key since.",
+        "Peer 2 found the key at tick 72 and did not create it, although a delete was confirmed "
+        "at tick 62 and no client created the key after that.",
     ),
     "three that contradict each other": (
         """
@@ -258,8 +261,9 @@ ANOMALIES: dict[str, tuple[str, str]] = {
         21-23 VIA 1 create c
         15-30 VIA 1 delete
         """,
-        "No order explains that the create of 'a' was confirmed at 12, the create of 'b' was "
-        "confirmed at 22 and the create of 'c' was confirmed at 23.",
+        "No order of the operations can explain these results: the create of 'a' was confirmed at "
+        "tick 12, the create of 'b' was confirmed at tick 22 and the create of 'c' was confirmed "
+        "at tick 23.",
     ),
 }
 
@@ -270,7 +274,7 @@ def test_anomaly_text_names_the_contradicting_calls(name: str) -> None:
     result = check_history("k", history(lines))
     assert result.text == text
     for call in result.calls:
-        named = f"at {call.ended}" in text
+        named = f"at tick {call.ended}" in text
         assert named == (call.transaction in result.misplaced)
 
 
@@ -327,7 +331,8 @@ def test_a_write_that_timed_out_may_take_effect_much_later() -> None:
     assert check_history("k", history(calls)).order == (1, 3, 2, 4)
     again = check_history("k", history(f"{calls}    60-62 VIA 1 read old"))
     assert again.text == (
-        "Peer 1 read 'old' at 62, though peer 1 read 'new' at 52 and no client wrote 'old' since."
+        "Peer 1 read 'old' at tick 62, although peer 1 read 'new' at tick 52 and no client wrote "
+        "'old' after that."
     )
 
 

@@ -163,7 +163,7 @@ def test_an_answer_does_not_depend_on_earlier_queries(text: str, firsts: list[in
 
 @pytest.mark.parametrize("text", ["", "5", "5x3", "m5", "5m", "5m3+", "5m3+0", "-1m2"])
 def test_an_invalid_id_is_an_error(text: str) -> None:
-    with pytest.raises(ValueError, match="is not the id of a message"):
+    with pytest.raises(ValueError, match="is not a message id"):
         parse_id(text)
 
 

@@ -12,7 +12,7 @@ HISTORY = History(
     marks=(
         Mark(11, "failure", 3, "Peer 3 crashes."),
         Mark(11, "failure", 4, "Peer 4 crashes."),
-        Mark(12, "network", None, "From here on 10 % of the messages are lost."),
+        Mark(12, "network", None, "From now on, 10 % of the messages are lost."),
     ),
     series=Series(
         start=10,

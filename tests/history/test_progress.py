@@ -42,8 +42,8 @@ def test_write_timeout_violates_progress_if_no_writer_of_the_key_is_served() -> 
     found = progress(BURST + "".join(f"AT {at} UPDATE tea c VIA 1\n" for at in range(33, 60, 3)))
     assert (found.violated_at, found.kept) == (52, False)
     assert found.text == (
-        "The update of key tea (operation 11) timed out at tick 52, though peer 1 could reach a "
-        "quorum (peers 1, 2 and 3) and no writer of the key was served meanwhile."
+        "The update of key tea (operation 11) timed out at tick 52. But peer 1 could reach a "
+        "quorum (peers 1, 2 and 3), and no other write to the key was answered during that time."
     )
 
 

@@ -238,7 +238,7 @@ def test_live_members_are_removed_when_most_gossip_is_lost() -> None:
     assert accuracy.standing == "violated"
     assert accuracy.violated_at is not None
     assert 50 < accuracy.violated_at < 300
-    assert "while DROP 0.8 UNTIL 300 was active" in accuracy.text
+    assert "At that time, DROP 0.8 UNTIL 300 was active" in accuracy.text
 
 
 def test_removing_a_paused_peer_violates_accuracy() -> None:
@@ -297,7 +297,7 @@ def test_a_slow_network_gives_recovery_more_time() -> None:
 )
 def test_recovery_deadline_depends_on_the_active_faults(fault: str, ticks: int) -> None:
     found = judged(f"MAX_NNB: 10\nTICKS: 102\nAT 90 {fault}\nAT 100 FAIL 4\n")
-    assert found["completeness"].text.endswith(f"until tick {100 + ticks}.")
+    assert found["completeness"].text.endswith(f"until tick {100 + ticks} to recover.")
 
 
 @pytest.mark.parametrize(

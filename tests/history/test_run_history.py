@@ -211,7 +211,7 @@ def test_a_failure_its_detection_and_its_removal_are_marked_once() -> None:
 
 def test_false_suspicion_is_marked_as_wrong() -> None:
     marks = build(*group_of(3), MembersSuspected(7, [2], [3])).full().marks
-    assert texts(marks) == ["Peer 2 is the first to suspect peer 3, wrongly."]
+    assert texts(marks) == ["Peer 2 is the first to wrongly suspect peer 3."]
 
 
 def test_restarts_and_new_peers_are_marked_but_not_the_first_starts() -> None:
@@ -223,7 +223,7 @@ def test_restarts_and_new_peers_are_marked_but_not_the_first_starts() -> None:
         PeerStarted(4, 4, False),
     )
     assert texts(builder.full().marks) == [
-        "Peer 2 says goodbye and hands its keys over.",
+        "Peer 2 announces that it is leaving and hands over its keys.",
         "Peer 2 starts again, with empty memory, and joins.",
         "Peer 4 is new and asks to join.",
     ]
@@ -270,7 +270,7 @@ def test_many_detections_of_a_tick_are_one_mark() -> None:
     found = [m for m in build(*events).full().marks if m.lane == "detection"]
     assert texts(found) == [
         "201 peers are suspected for the first time.",
-        "201 peers are now listed by no live member.",
+        "201 peers are no longer listed by any live member.",
     ]
 
 

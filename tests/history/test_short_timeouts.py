@@ -76,8 +76,11 @@ def test_longer_timeout_is_suggested_even_on_a_fault_free_network():
 
 
 def test_timeout_advice_also_suggests_spacing_out_competing_writes():
-    assert "between the writes" in progress(conf(f"25 DELAY 3; 32 DELETE tea; {WRITES}")).text
-    assert "between the writes" not in progress(conf(f"25 DELAY 3; {WRITES}")).text
+    assert (
+        "between writes to the same key"
+        in progress(conf(f"25 DELAY 3; 32 DELETE tea; {WRITES}")).text
+    )
+    assert "between writes to the same key" not in progress(conf(f"25 DELAY 3; {WRITES}")).text
 
 
 @pytest.mark.parametrize(
@@ -111,4 +114,4 @@ def test_run_command_reports_the_suggested_timeout_once(options, tmp_path):
     (path := tmp_path / "delay.conf").write_text(conf(f"25 DELAY 2; {WRITES}"))
     result = CliRunner().invoke(main, ["run", str(path), "--out", str(tmp_path), *options])
     assert ('"needed_timeout": 12' in result.stdout) == bool(options)
-    assert result.stderr.count("write OPERATION_TIMEOUT: 12.") == (not options)
+    assert result.stderr.count("Set OPERATION_TIMEOUT: 12.") == (not options)

@@ -81,7 +81,7 @@ SENT = "20 BROADCAST 7 VIA 1"
 def test_each_kind_of_fault_is_reported_when_without_effect(node, rest, missing, striking):
     found = verdicts(f"{missing}; {rest}", node, ticks=50)["faults"]
     assert found.is_unchecked
-    assert f"AT {missing.split(';')[0]} never struck" in found.text
+    assert f"AT {missing.split(';')[0]} never took effect" in found.text
     assert "faults" not in verdicts(f"{striking}; {rest}", node, ticks=50)
 
 

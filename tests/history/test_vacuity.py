@@ -102,8 +102,8 @@ def test_exercised_invariant_does_not_hide_an_unexercised_invariant():
         invariant_a=lambda nodes: nodes[0].moving < 2, invariant_b=lambda nodes: not nodes[0].still
     )
     run = rs.run("MAX_NNB: 3\nTICKS: 45", node=node)
-    assert run.verdict.summary == "Passed, but “invariant_b” was never at stake."
-    assert "never puts “invariant_b” at stake" in repr(run)
+    assert run.verdict.summary == "Passed, but “invariant_b” was never exercised."
+    assert "never exercises “invariant_b”" in repr(run)
     found = verdicts("", node, ticks=45)["invariant"]
     assert (found.standing, found.unchanged) == ("holds", ("invariant_b",))
 
@@ -181,7 +181,7 @@ def test_unexercised_invariant_is_reported_and_the_command_passes(tmp_path, monk
     monkeypatch.chdir(tmp_path)
     (tmp_path / "once.py").write_text(NEVER.format(duplication=False))
     done = CliRunner().invoke(main, f"{command} once.py")
-    assert (done.exit_code, "never at stake" in done.output) == (0, True), done.output
+    assert (done.exit_code, "never exercised" in done.output) == (0, True), done.output
 
 
 @pytest.mark.slow

@@ -22,12 +22,12 @@ THREE_BACK = f"{OUTAGE}; 45 RESTART 1 KEEP; 45 RESTART 2 KEEP; 45 RESTART 3 KEEP
 @pytest.mark.parametrize(
     ("peers", "timeline", "awaited", "titles"),
     [
-        (5, THREE_BACK, (4, 5), ["Restart peers 4 and 5", "Go on without peers 4 and 5"]),
+        (5, THREE_BACK, (4, 5), ["Restart peers 4 and 5", "Continue without peers 4 and 5"]),
         (
             5,
             f"{THREE_BACK}; 50 DROP 0.01",
             (4, 5),
-            ["Restart peers 4 and 5", "Go on without peers 4 and 5"],
+            ["Restart peers 4 and 5", "Continue without peers 4 and 5"],
         ),
         (
             5,
@@ -35,7 +35,7 @@ THREE_BACK = f"{OUTAGE}; 45 RESTART 1 KEEP; 45 RESTART 2 KEEP; 45 RESTART 3 KEEP
             (4, 5),
             ["Heal the network and restart peers 4 and 5"],
         ),
-        (2, "40 FAIL 2", (2,), ["Restart peer 2", "Go on without peer 2"]),
+        (2, "40 FAIL 2", (2,), ["Restart peer 2", "Continue without peer 2"]),
         (2, "40 FAIL 1; 40 FAIL 2", (1, 2), ["Restart peers 1 and 2"]),
         (3, "40 PAUSE 2; 40 PAUSE 3", (2, 3), ["Resume peers 2 and 3"]),
         (3, "40 PAUSE 2; 40 FAIL 3", (2, 3), ["Resume peer 2 and restart peer 3"]),

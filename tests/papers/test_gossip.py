@@ -183,11 +183,11 @@ def test_verdict_explanation_and_story_report_a_reappearing_crashed_peer() -> No
     assert "removed it and later added it again" in str(run.why(violated="completeness"))
     *_, story = build_story(RunInputs.of(run.scenario).rerun(90))
     assert [step.text for step in story.steps if "again" in step.text] == [
-        f"Peer {first.observer} adds peer 4 again, although that peer is down.\n\n"
-        f"It had removed peer 4 at tick {removed}. Peer 4 returns to a list {len(later)} more "
-        f"times, last at tick {later[-1].tick}."
+        f"Peer {first.observer} adds peer 4 again, although peer 4 is down.\n\nPeer "
+        f"{first.observer} had removed peer 4 at tick {removed}. After this, peer 4 is added to a "
+        f"member list {len(later)} more times. The last time is at tick {later[-1].tick}."
     ]
-    assert "Peer 4 is down, but still listed." in story.steps[-1].text
+    assert "Peer 4 is down, but still in a member list." in story.steps[-1].text
 
 
 def test_the_story_does_not_report_a_restarted_peer_as_down() -> None:

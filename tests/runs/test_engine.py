@@ -88,8 +88,8 @@ def test_a_second_crash_is_not_blamed_on_the_protocol(lines, fits, did_right):
     engine = RunEngine(RunInputs("x", rs.load("singlefailure", ticks=200).text, 1, lines), "run")
     engine.finish()
     _, completeness, _ = engine.grade(200, bool(lines)).mp1.checks
-    assert completeness.passed == fits == ("no longer fits" not in completeness.reason)
-    assert ("did right" in completeness.reason) == did_right
+    assert completeness.passed == fits == ("no longer applies" not in completeness.reason)
+    assert ("worked correctly" in completeness.reason) == did_right
 
 
 def test_the_grade_lists_properties_not_yet_exercised():

@@ -146,7 +146,9 @@ def test_snapshot_difference_contains_only_the_changes() -> None:
 
 @pytest.mark.parametrize(("peers", "ticks"), [(65, 10), (64, 600), (10, 30_000)])
 def test_a_too_large_run_is_refused_with_an_alternative(peers: int, ticks: int) -> None:
-    with pytest.raises(ExportTooLargeError, match=r"keep its \.conf or its events\.jsonl instead"):
+    with pytest.raises(
+        ExportTooLargeError, match=r"Save the run as \.conf or events\.jsonl instead"
+    ):
         check_size(peers, ticks)
 
 

@@ -31,7 +31,7 @@ def test_a_consistency_level_after_a_key_gets_a_note_naming_the_quorum_setting(
     word, verb, setting, key
 ):
     [note] = notes(f"AT 40 {verb} {key} {word} VIA 2; AT 50 {verb} {key} {word}")
-    assert note.startswith(f"line 4: '{word}' after the key")
+    assert note.startswith(f"line 4: the value '{word}' in this {verb} line")
     assert setting in note
 
 
@@ -41,14 +41,18 @@ def test_the_note_on_a_consistency_level_refers_to_the_code_of_a_custom_node():
 
 
 def test_a_consistency_level_is_refused_after_a_value_but_accepted_as_a_value():
-    with pytest.raises(ScenarioError, match="complete before 'ALL'"):
+    with pytest.raises(ScenarioError, match="unexpected extra text, starting at 'ALL'"):
         notes("AT 40 UPDATE tea cold ALL")
     assert notes("AT 40 UPDATE tea ALL") == ()
 
 
 @pytest.mark.parametrize(
     ("line", "said"),
-    [("READ tea hot", "only logged"), ("READ tea @3", "VIA 3"), ("READ green tea", "with blanks")],
+    [
+        ("READ tea hot", "only written to the log"),
+        ("READ tea @3", "VIA 3"),
+        ("READ green tea", "contains spaces in quotes"),
+    ],
 )
 def test_an_extra_word_after_a_key_gets_a_single_note(line, said):
     [note] = notes(f"AT 40 {line}")
@@ -62,7 +66,7 @@ def test_spelling_notes_do_not_hide_the_note_on_an_ignored_word():
 @pytest.mark.parametrize(("node", "is_noted"), [("gossip", True), ("raft", False), ("", False)])
 def test_restart_keep_gets_a_note_if_the_peers_have_no_disk(node, is_noted):
     twice = "AT 40 FAIL 2; AT 41 RESTART 2 KEEP; AT 42 FAIL 2; AT 43 RESTART 2 KEEP"
-    assert ["KEEP keeps nothing" in note for note in notes(twice, node)] == [True] * is_noted
+    assert ["KEEP has no effect" in note for note in notes(twice, node)] == [True] * is_noted
 
 
 def test_failing_more_replicas_than_a_key_has_gets_a_note():
@@ -71,7 +75,9 @@ def test_failing_more_replicas_than_a_key_has_gets_a_note():
 
 def test_an_operation_without_a_handler_gets_a_single_note():
     run = rs.run("MAX_NNB: 5\nTICKS: 40\nAT 20 READ a\nAT 30 READ b", node="gossip")
-    assert run.scenario.notes == ("line 3: gossip has no handler read, so no READ takes place",)
+    assert run.scenario.notes == (
+        "line 3: gossip has no read handler, so READ lines have no effect",
+    )
     assert "never began" not in repr(run)
 
 
@@ -81,15 +87,15 @@ def test_an_operation_without_a_handler_gets_a_single_note():
 @pytest.mark.parametrize(
     ("lines", "node", "said"),
     [
-        ("T_FAIL: 5; RULES: 9", "gossip", "has its own T_FAIL"),
+        ("T_FAIL: 5; RULES: 9", "gossip", "defines its own T_FAIL"),
         ("T_CLEANUP: 50; RULES: 9", "gossip", "deadlines of the properties"),
         ("T_CLEANUP: 15", "swim", "deadlines of the properties"),
-        ("READ_QUORUM: 3", "store", "store.py:25 has its own QUORUM"),
-        ("FANOUT: 2; MEMBERSHIP: ALL_TO_ALL", "", "only gossip reads"),
-        ("MSG_DROP_PROB: 0.1", "", "only with DROP_MSG: 1"),
-        ("DROP_MSG: 0; MSG_DROP_PROB: 0.3", "", "only with DROP_MSG: 1"),
-        ("KEYS: 5", "", "only with a CRUD_TEST"),
-        ("ALLOW: loss", "", "no assumptions to drop"),
+        ("READ_QUORUM: 3", "store", "store.py:25 defines its own QUORUM"),
+        ("FANOUT: 2; MEMBERSHIP: ALL_TO_ALL", "", "only affects gossip"),
+        ("MSG_DROP_PROB: 0.1", "", "no effect without DROP_MSG: 1"),
+        ("DROP_MSG: 0; MSG_DROP_PROB: 0.3", "", "no effect without DROP_MSG: 1"),
+        ("KEYS: 5", "", "no effect without CRUD_TEST"),
+        ("ALLOW: loss", "", "no assumptions, so ALLOW has no effect"),
         ("REPLICAS: 5; READ_QUORUM: 3", "raft", "sets REPLICAS, which raft never reads"),
     ],
 )
@@ -110,7 +116,7 @@ class Careful(rs.Node):
     [
         ({"allow": "loss"}, []),
         ({"allow": "all"}, []),
-        ({"allow": "loss,skew"}, ["sets ALLOW, but Careful assumes nothing about skew"]),
+        ({"allow": "loss,skew"}, ["sets ALLOW, but Careful declares no assumption about skew"]),
         ({"fanout": 3, "t_fail": 10, "replicas": 3, "read_quorum": 2, "keys": 100}, []),
         ({"t_cleanup": 60}, []),  # the manual's way to give it more time
     ],

@@ -29,10 +29,10 @@ def test_a_recording_loads_as_the_scenario_of_its_run(recording: Path, mark: str
     ("change", "complaint"),
     [
         (lambda first: {**first, "engine": "rules 1000"}, "recorded by a newer release"),
-        (lambda first: {**first, "engine": "rules x"}, "no complete recording"),
-        (lambda first: {**first, "name": 5}, "no complete recording"),
-        (lambda first: {**first, "scenario": None}, "no complete recording"),
-        (lambda first: {"event": "TickEnded"}, "no complete recording: it must begin with"),
+        (lambda first: {**first, "engine": "rules x"}, "not a complete recording"),
+        (lambda first: {**first, "name": 5}, "not a complete recording"),
+        (lambda first: {**first, "scenario": None}, "not a complete recording"),
+        (lambda first: {"event": "TickEnded"}, "not a complete recording: it must begin with"),
     ],
 )
 def test_an_incomplete_or_too_new_recording_is_refused(recording: Path, change, complaint) -> None:

@@ -209,7 +209,7 @@ def test_a_scenario_carries_its_own_text() -> None:
         (f"{TEN}MSG_DROP_PROB: nan", "my.conf, line 2: ", "found 'nan'"),
         (f"{TEN}MSG_DROP_PROB: inf", "my.conf, line 2: ", "found 'inf'"),
         (f"{TEN}CRUD_TEST: WRITE", "my.conf, line 2: ", "CREATE, READ, UPDATE, DELETE"),
-        (f"{TEN}FOO: 3", "my.conf, line 2: ", "has this constant; the keys are MAX_NNB"),
+        (f"{TEN}FOO: 3", "my.conf, line 2: ", "defines this constant; the keys are MAX_NNB"),
         (f"{TEN}\n\nT-FIAL: 3", "my.conf, line 4: ", "did you mean T_FAIL?"),
         (f"{TEN}hello", "my.conf, line 2: ", "found 'hello'"),
         (f"{TEN}nodes CRUD_TEST: READ", "my.conf, line 2: ", "found 'nodes' before CRUD_TEST"),
@@ -243,36 +243,44 @@ def test_invalid_text_gets_a_single_line_error_with_location_and_advice(
         ("AT 700 FAIL 3", 2, "ticks 0 to 699; choose an earlier tick or raise TICKS"),
         ("TICKS: 50\nAT 50 FAIL 3", 3, "ticks 0 to 49"),
         ("AT soon FAIL 3", 2, "AT needs a whole number of ticks, found 'soon'"),
-        ("AT 100", 2, "expected what to do at tick 100"),
+        ("AT 100", 2, "the action is missing after AT 100"),
         ("AT 100 FIAL 3", 2, "did you mean FAIL?"),
         ("AT 1 FAIL 9", 2, "peer 9 only starts at tick 2; choose that tick or a later one"),
         ("AT 100 FAIL 11", 2, "a peer from 1 to 10, found '11'"),
         ("AT 100 FAIL 0", 2, "a peer from 1 to 10, found '0'"),
-        ("AT 100 FAIL 3 4", 2, "FAIL is complete before '4'"),
+        ("AT 100 FAIL 3 4", 2, "FAIL has unexpected extra text, starting at '4'"),
         ("AT 100 FAIL 3\nAT 200 FAIL 3", 3, "peer 3 failed at tick 100 (line 2)"),
         ("AT 100 LEAVE 3\nAT 200 FAIL 3", 3, "add AT <tick> JOIN 3 before"),
         ("AT 100 FAIL 3\nAT 200 LEAVE 3", 3, "add AT <tick> RESTART 3 before"),
-        ("AT 100 FAIL 3\nAT 200 READ key VIA 3", 3, "is not back at tick 200"),
+        ("AT 100 FAIL 3\nAT 200 READ key VIA 3", 3, "is still down at tick 200"),
         ("AT 100 RESTART 3", 2, "has not failed by tick 100"),
         ("AT 100 LEAVE 3\nAT 200 RESTART 3", 3, "write AT 200 JOIN 3"),
         ("AT 100 FAIL 3\nAT 200 JOIN 3", 3, "write AT 200 RESTART 3"),
-        ("AT 100 JOIN 3", 2, "already there at tick 100; a new one would be AT 100 JOIN 11"),
+        (
+            "AT 100 JOIN 3",
+            2,
+            "already in the group at tick 100; to add a new peer, write AT 100 JOIN 11",
+        ),
         ("AT 100 JOIN 12", 2, "a peer from 1 to 11, found '12'"),
         ("AT 100 FAIL 11\nAT 200 JOIN 11", 2, "a peer from 1 to 10, found '11'"),
         ("AT 100 DROP 2", 2, "a probability from 0 to 1, found '2'"),
-        ("AT 100 DROP 0.1 UNTIL 100", 2, "an UNTIL later than its own tick 100"),
-        ("AT 100 DROP 0.1 UNTIL 701", 2, "at most 700, the end of the run"),
+        ("AT 100 DROP 0.1 UNTIL 100", 2, "an UNTIL tick that is later than its start at tick 100"),
+        ("AT 100 DROP 0.1 UNTIL 701", 2, "at most 700 (the end of the run)"),
         ("AT 100 DROP 0.1 UNTIL 300\nAT 200 DROP 0.2", 3, "(line 2) lasts until tick 300"),
         ("AT 100 PARTITION", 2, "at least one group of peers"),
-        ("AT 100 PARTITION 1,2 | 2,3", 2, "names peer 2 twice"),
+        ("AT 100 PARTITION 1,2 | 2,3", 2, "lists peer 2 twice"),
         ("AT 100 PARTITION 1,2 | 3,11", 2, "peers from 1 to 10, found '11'"),
-        ("AT 100 PARTITION 1,2 UNTIL 300\nAT 299 PARTITION 3", 3, "end it by UNTIL 299"),
+        (
+            "AT 100 PARTITION 1,2 UNTIL 300\nAT 299 PARTITION 3",
+            3,
+            "end the earlier fault with UNTIL 299",
+        ),
         ("AT 100 CREATE key", 2, "CREATE needs a value, found nothing"),
         ('AT 100 READ ""', 2, "a key that is not empty"),
-        ('AT 100 READ "key', 2, "a double quote is not closed"),
+        ('AT 100 READ "key', 2, "is not closed or is inside a word"),
         ("AT 100 READ k\x07y", 2, "control character '\\x07'"),
         ('AT 100 CREATE key "va\u2028lue"', 2, "control character '\\u2028'"),
-        ("AT 100 CREATE key " + "v" * 4001, 2, "4001 characters; 4000 is the most"),
+        ("AT 100 CREATE key " + "v" * 4001, 2, "4001 characters, but at most 4000 are allowed"),
         ("AT 100 FAIL REPLICAS 0 key", 2, "a number of replicas from 1 to 10"),
     ],
 )
@@ -367,7 +375,9 @@ def test_changing_a_setting_cannot_bypass_validation() -> None:
         scenario.with_(fanout=0)
     with pytest.raises(ScenarioError, match="T_CLEANUP must be more than T_FAIL"):
         scenario.with_(t_fail=20)
-    with pytest.raises(TypeError, match="a scenario has no fan_out; it has peers"):
+    with pytest.raises(
+        TypeError, match="a scenario has no setting fan_out; the settings are peers"
+    ):
         scenario.with_(fan_out=1)
     with pytest.raises((TypeError, ValueError), match="init=False"):  # by Python's version
         replace(scenario, fanout=1)

@@ -102,7 +102,7 @@ def test_prompts_titles_and_markup_around_a_scenario_are_ignored(text: str) -> N
 def test_free_text_below_a_course_file_is_ignored_with_a_note(remark: str) -> None:
     scenario = parse_scenario(COURSE + remark, "my")
     assert scenario.text == COURSE + remark
-    assert scenario.notes == (f"line 3: {remark!r} is taken for a remark",)
+    assert scenario.notes == (f"line 3: {remark!r} is treated as a comment",)
 
 
 @pytest.mark.parametrize(("shown", "meant"), [("0.1%", 0.1), ("10%", 0.1)])
@@ -114,7 +114,9 @@ def test_the_end_mark_of_zsh_is_no_percentage(shown: str, meant: float) -> None:
 @pytest.mark.parametrize("key", ["Tea", "tea?", "<tea>", "key=tea"])
 def test_a_key_resembling_a_created_key_gets_a_note(key: str) -> None:
     scenario = parse_scenario(f"{TEN}AT 60 CREATE tea hot\nAT 70 READ {key}\nAT 80 READ x", "my")
-    assert scenario.notes == (f"line 3: the key {key!r} is never created; 'tea' is",)
+    assert scenario.notes == (
+        f"line 3: the key {key!r} is never created, but the similar key 'tea' is created",
+    )
 
 
 def test_the_fast_path_for_plain_operations_changes_no_result(monkeypatch) -> None:
@@ -148,15 +150,15 @@ def test_shipped_scenarios_are_not_respelled() -> None:
         (f"{COURSE}FAIL 3", "has no tick"),
         (f"{COURSE}crash 3", "has no tick"),
         (f"{COURSE}120 crash 3", "did you mean FAIL?"),
-        (f"{COURSE}100 read operations", "can be an operation or a remark"),
-        (f"{COURSE}then try SEED=7", "SEED stands within other text"),
+        (f"{COURSE}100 read operations", "could be an operation or a comment"),
+        (f"{COURSE}then try SEED=7", "SEED appears in the middle of other text"),
         (f"sede = 7\n{TEN}", "did you mean SEED?"),
-        (f"{TEN}AT 9 FAIL 3 peers", "complete before 'peers'"),
+        (f"{TEN}AT 9 FAIL 3 peers", "unexpected extra text, starting at 'peers'"),
         (f"{TEN}AT 1.000 HEAL", "can mean 1 or 1000"),
         (f"{TEN}TICKS: 1.200", "can mean 1.2 or 1200"),
         (f"{TEN}SEED:\nAT 9 HEAL", "SEED has no value"),
-        (f"{TEN}SEED: 7 ; TICKS: 300", "can be a comment or count"),
-        (f"{COURSE}seed=7 is lucky", "stands within other text"),
+        (f"{TEN}SEED: 7 ; TICKS: 300", "is a comment; begin it with # if it is a comment"),
+        (f"{COURSE}seed=7 is lucky", "appears in the middle of other text"),
         ("NODE: 10", "did you mean MAX_NNB: 10?"),
         (f"{TEN}NODES: raft", "did you mean NODE: raft?"),
         (f"{TEN}AT 9 CREATE “my key", "is not closed"),

@@ -222,24 +222,25 @@ def sentence(*sentences: str) -> Callable[[Check], Check]:
 
 @sentence(
     r"A peer is a computer\.",
-    r"Each has a list of the peers that are alive, and together they store data\.",
-    r"Time passes in ticks\.",
-    r"Its name gives a key its position on the ring\.",
-    r"Nothing announces a crash\.",
-    r"It takes time until the others notice\.",
+    r"Each peer has a list of the peers that are alive, and together they store data\.",
+    r"Time passes in steps called ticks\.",
+    r"A key's name decides its position on the ring\.",
+    r"The other peers are not told about a crash\.",
+    r"They need time to notice it\.",
     r"No peer can see a crash\.",
     r"Silence is the only sign of it\.",
     r"A peer that is silent for more than ten ticks is suspected\.",
-    r"This is not a crash: all peers keep running, but no message gets from "
-    r"(?:one side to the other|part to part)\.",
-    r"To them, a broken network looks just like a crash\.",
-    r"It stands for .*",
+    r"This is not a crash: all peers keep running, but no message gets from (?:one side to the "
+    r"other|one part to another)\.",
+    r"To the peers, a broken network looks just like a crash\.",
+    r"This fault simulates .*",
     r"Something has gone wrong\.",
-    r"It requires that .*",
+    r"The property says: .*",
     r"",
-    r"To them, silence looks just like a crash\.",
+    r"To the other peers, silence looks just like a crash\.",
     r"Their heartbeats came too late, or not at all\.",
-    r"No answer in time is not a no: the client cannot know whether its request was carried out\.",
+    r"A timeout does not mean that the request failed\.",
+    r"The client cannot know whether it was carried out\.",
 )
 def explains(case: Case) -> bool:
     return True
@@ -251,12 +252,12 @@ def found_each_other(case: Case, n: str) -> bool:
     return len(live) == number(n) and all(live - {o} <= case.now.lists[o] for o in live)
 
 
-@sentence(r"N peers? (?:is|are) in the group\.", r"At the end N peers? (?:is|are) in the group\.")
+@sentence(r"N peers? (?:is|are) in the group\.", r"At the end, N peers? (?:is|are) in the group\.")
 def in_the_group(case: Case, n: str) -> bool:
     return len(case.now.live) == number(n)
 
 
-@sentence(r"At the end N peers are in the group, and each lists all others\.")
+@sentence(r"At the end, N peers are in the group, and each peer lists all the others\.")
 def all_agree(case: Case, n: str) -> bool:
     return found_each_other(case, n)
 
@@ -297,8 +298,8 @@ def held_none(case: Case, key: str) -> bool:
 
 
 @sentence(
-    r"N ticks? after the crash, (?:all|both) (?:N )?others suspect WHO\.",
-    r"N ticks? after the crash, the only other one()? suspects WHO\.",
+    r"N ticks? after the crash, (?:all|both) (?:N )?other peers suspect WHO\.",
+    r"N ticks? after the crash, the only other peer()? suspects WHO\.",
 )
 def suspected(case: Case, after: str, others: str | None, some: str) -> bool:
     observers = case.now.members - peers_in(some)
@@ -310,8 +311,8 @@ def suspected(case: Case, after: str, others: str | None, some: str) -> bool:
 
 
 @sentence(
-    r"N ticks? after the crash, most others suspect WHO\.",
-    r"N ticks? after the crash, N of N others suspect WHO\.",
+    r"N ticks? after the crash, most other peers suspect WHO\.",
+    r"N ticks? after the crash, N of N other peers suspect WHO\.",
 )
 def mostly_suspected(case: Case, after: str, *texts: str) -> bool:
     observers = case.now.members - peers_in(texts[-1])
@@ -329,8 +330,8 @@ def mostly_suspected(case: Case, after: str, *texts: str) -> bool:
 
 
 @sentence(
-    r"(?:All|Both) (?:N )?others suspect WHO, although (?:it is|they are) alive\.",
-    r"The only other one()? suspects WHO, although (?:it is|they are) alive\.",
+    r"(?:All|Both) (?:N )?other peers suspect WHO, although (?:it is|they are) alive\.",
+    r"The only other peer()? suspects WHO, although (?:it is|they are) alive\.",
 )
 def suspected_alive(case: Case, others: str | None, some: str) -> bool:
     observers = case.now.members - peers_in(some)
@@ -341,7 +342,7 @@ def suspected_alive(case: Case, others: str | None, some: str) -> bool:
     )
 
 
-@sentence(r"N of N others? suspects? WHO, although it is alive\.")
+@sentence(r"N of N other peers? suspects? WHO, although it is alive\.")
 def suspected_by_some(case: Case, n: str, of: str, some: str) -> bool:
     observers = case.now.members - peers_in(some)
     doubting = [o for o in observers if peers_in(some) <= case.now.suspects[o]]
@@ -374,7 +375,7 @@ def unlisted_alive(case: Case, some: str = "") -> bool:
     )
 
 
-@sentence(r"N ticks? later no peer lists (?:it|them) any more\.")
+@sentence(r"N ticks? later, no peer lists (?:it|them) any more\.")
 def left_the_lists(case: Case, _: str) -> bool:
     gone = {int(peer) for peer in case.shown("peer")}
     return not any(gone & listed for listed in case.now.lists.values())
@@ -398,7 +399,7 @@ def got_copies(case: Case, some: str, key: str) -> bool:
     }
 
 
-@sentence(r"WHO drops? (?:its own|theirs), which is no longer needed\.")
+@sentence(r"WHO drops? (?:its copy, which is|their copies, which are) no longer needed\.")
 def dropped(case: Case, some: str) -> bool:
     gone = {e.peer for e in case.of(CopyDropped) if e.key == case.key}
     return gone == peers_in(some) and not gone & case.now.copies[case.key].keys()
@@ -409,7 +410,7 @@ def have_it(case: Case, n: str) -> bool:
     return len(case.now.copies[case.key]) == number(n)
 
 
-@sentence(r"No client had to ask for that\.")
+@sentence(r"The peers did this without a request from a client\.")
 def by_themselves(case: Case) -> bool:
     made = [e for e in case.events if isinstance(e, CopyStored) and e.key == case.key]
     return any(e.cause == "stabilisation" and e.tick < case.step.tick for e in made)
@@ -420,7 +421,9 @@ def leaves(case: Case, some: str) -> bool:
     return case.last(PeerLeaving, peers_in(some)) < case.step.tick
 
 
-@sentence(r"WHO comes? back with an empty memory\.", r"WHO comes? back with what was on disk\.")
+@sentence(
+    r"WHO comes? back with an empty memory\.", r"WHO comes? back with the data that was on disk\."
+)
 def returned(case: Case, some: str) -> bool:
     return case.last(PeerStarted, peers_in(some)) < case.step.tick
 
@@ -442,21 +445,21 @@ def never_unlisted(case: Case) -> bool:
     )
 
 
-@sentence(r"N ticks? later all others list (?:it|them)\.")
+@sentence(r"N ticks? later, all other peers list (?:it|them)\.")
 def known_again(case: Case, after: str) -> bool:
     back = {int(peer) for peer in case.shown("peer")}
     others = case.now.members - back
     return all(back <= case.now.lists[other] for other in others)
 
 
-@sentence(r"From now on (.*)\.")
+@sentence(r"From now on, (.*)\.")
 def fault_began(case: Case, what: str) -> bool:
     ticks = range(case.step.tick - 4, case.step.tick)  # the next scene may cut it short
     faults = [e.fault for tick in ticks for e in case.of(FaultBegan, tick)]
     return what in [f.format_sentence(f.says) for f in faults if isinstance(f, LastingFault)]
 
 
-@sentence(r"Again (?!there is)(.*)\.")
+@sentence(r"Again, (.*)\.")
 def fault_began_again(case: Case, what: str) -> bool:
     since = case.step.tick - 1
     faults = [e.fault for e in case.events if isinstance(e, FaultEnded) and e.tick <= since]
@@ -464,7 +467,7 @@ def fault_began_again(case: Case, what: str) -> bool:
     return what in before and fault_began(case, what)
 
 
-@sentence(r"Until the end (.*)\.")
+@sentence(r"Until the end of the run, (.*)\.")
 def fault_goes_on(case: Case, what: str) -> bool:
     began = [e.fault for e in case.events if isinstance(e, FaultBegan)]
     over = [e.fault for e in case.events if isinstance(e, FaultEnded)]
@@ -476,7 +479,8 @@ def fault_goes_on(case: Case, what: str) -> bool:
 
 
 @sentence(
-    r"The network splits: (.*) here, (.*) there\.", r"The network splits into three parts: .*"
+    r"The network splits: (.*) on one side, (.*) on the other\.",
+    r"The network splits into three parts: .*",
 )
 def splits(case: Case, *sides: str) -> bool:
     return case.split.tick == case.step.tick - 1 and (
@@ -492,7 +496,10 @@ def across(case: Case, lists: dict[int, set[int]]) -> list[bool]:
     ]
 
 
-@sentence(r"Each side suspects all peers on the other\.", r"Each part suspects all others\.")
+@sentence(
+    r"Each side suspects all peers on the other side\.",
+    r"Each part suspects all peers in the other parts\.",
+)
 def suspect_each_other(case: Case) -> bool:
     return all(across(case, case.now.suspects))
 
@@ -506,7 +513,7 @@ def apart(case: Case, after: str) -> bool:
     return not any(across(case, case.now.lists)) and passed == number(after)
 
 
-@sentence(r"Now there are N rings, each without the peers of the others?\.")
+@sentence(r"Now there are N separate rings, with no peer in common\.")
 def rings(case: Case, n: str) -> bool:
     return len(case.sides) == number(n)
 
@@ -517,12 +524,12 @@ def own_copies(case: Case, n: str) -> bool:
     return {len(held & side) for side in case.sides} == {number(n)}
 
 
-@sentence(r"The network is whole again\.")
+@sentence(r"The network is connected again\.")
 def whole_again(case: Case) -> bool:
     return not any("PARTITION" in str(event.fault) for event in case.of(FaultBegan))
 
 
-@sentence(r"N ticks? later all N peers list each other again\.")
+@sentence(r"N ticks? later, all N peers list each other again\.")
 def list_again(case: Case, _: str, n: str) -> bool:
     return found_each_other(case, n)
 
@@ -555,7 +562,7 @@ def wins(case: Case, new: str, old: str) -> bool:
     return set(case.now.copies[case.key].values()) == {new} != {old} and is_newest == texts
 
 
-@sentence(r"The client that wrote V had been told that it was saved\.")
+@sentence(r"The client that wrote V had been told that this value was saved\.")
 def had_been_told(case: Case, value: str) -> bool:
     return any(
         e.key == case.key and e.outcome == "success" and case.started[e.transaction].value == value
@@ -589,7 +596,7 @@ def saved(case: Case, value: str, key: str) -> bool:
     return wrote(case, key, value)
 
 
-@sentence(r"WHO stores? that it was deleted, so that no old copy comes back\.")
+@sentence(r"WHO stores? a record that the key was deleted, so that no old copy comes back\.")
 def remember(case: Case, some: str) -> bool:
     stored = [e for e in case.events if isinstance(e, CopyStored) and e.tick < case.step.tick]
     gone = {e.peer for e in stored if e.key == case.key and e.value is None}
@@ -602,14 +609,14 @@ def keep_it(case: Case, some: str) -> bool:
     return {p for p, v in case.now.copies[op.key].items() if v == op.value} == peers_in(some)
 
 
-@sentence(r"The next N peers clockwise keep a copy each\.")
+@sentence(r"The next N peers clockwise each keep a copy\.")
 def clockwise(case: Case, n: str) -> bool:
     [op] = case.operations
     home = Ring(case.states[op.tick].live, 3).replicas(op.key)
     return set(home) == case.now.copies[op.key].keys() and len(home) == number(n)
 
 
-@sentence(r"The next N peers clockwise should keep a copy each, but WHO (?:has|have) crashed\.")
+@sentence(r"The next N peers clockwise should each keep a copy, but WHO (?:has|have) crashed\.")
 def but_crashed(case: Case, n: str, some: str) -> bool:
     [op] = case.operations
     home = Ring(case.states[op.tick].live | peers_in(some), 3).replicas(op.key)
@@ -673,10 +680,11 @@ def has_looked(case: Case, peer: str) -> bool:
 
 @sentence(
     r"It needs N answer\.",
-    r"It needs N equal answers: one alone could be out of date\.",
-    r"WHO needs N (?:answer|confirmation)s?: one alone could (?:crash|be out of date)\.",
+    r"It needs N equal answers, because a single answer could be out of date\.",
+    r"WHO needs N (?:answer|confirmation)s?, because a single peer could (?:crash|be out of "
+    r"date)\.",
     r"WHO needs N (?:answer|confirmation)\.",
-    r"Each needs N answers\.",
+    r"Each request needs N answers\.",
 )
 def needs(case: Case, *texts: str) -> bool:
     return case.operations[0].quorum == number(texts[-1])
@@ -711,19 +719,20 @@ def no_confirmation(case: Case, quorum: str | None) -> bool:
     return not case.step.asked[0].answers or case.step.asked[0].answers[0].tick > case.step.tick
 
 
-@sentence(r"The answer is no\.")
+@sentence(r"The request is refused\.")
 def no(case: Case) -> bool:
     return case.end(case.operations[0]).outcome == "failure"
 
 
-@sentence(r"But WHO goes down, so there will be no answer\.")
+@sentence(r"But WHO stops, so there will be no answer\.")
 def lost(case: Case, some: str) -> bool:
     [op] = case.operations
     return {op.coordinator} == peers_in(some) and case.end(op).outcome == "lost"
 
 
 @sentence(
-    r"After N ticks? (?:the operation times out: the client gets|it has) no answer\.",
+    r"After N ticks?, (?:the operation times out: the client gets|the client still has) no "
+    r"answer\.",
     r"Again there is no answer in time\.",
 )
 def timed_out(case: Case, after: str = "") -> bool:
@@ -732,7 +741,7 @@ def timed_out(case: Case, after: str = "") -> bool:
     return end.outcome == "timeout" and (not after or end.tick - op.tick == number(after))
 
 
-@sentence(r"Yet K was saved: WHO (?:has|have) it\.")
+@sentence(r"But K was saved anyway: WHO (?:has|have) it\.")
 def saved_yet(case: Case, key: str, some: str) -> bool:
     return case.now.copies[key].keys() >= peers_in(some)
 
@@ -776,7 +785,7 @@ def copies_on_sides(case: Case, texts: str) -> bool:
     return [len(held & side) for side in case.sides] == [*map(number, counts)]
 
 
-@sentence(r"Each needs N answers?, and has N cop(?:y|ies) on its side\.")
+@sentence(r"Each request needs N answers?, and each side has N cop(?:y|ies)\.")
 def enough_on_sides(case: Case, quorum: str, n: str) -> bool:
     held = case.states[case.operations[0].tick].copies[case.operations[0].key].keys()
     return needs(case, quorum) and {len(held & side) for side in case.sides} == {number(n)}
@@ -799,21 +808,23 @@ def never_removed(case: Case) -> bool:
     return not any(members & case.states[tick + 1].live for tick, members in removed)
 
 
-@sentence(r"Nobody is left in the group\.", r"At the end nobody is left in the group\.")
+@sentence(r"No peer is left in the group\.", r"At the end, no peer is left in the group\.")
 def nobody_left(case: Case) -> bool:
     return not case.now.live
 
 
-@sentence(r"A value carries the time of a peer's clock, and the clock of peer N is .*")
+@sentence(r"Each value gets its time from a peer's clock, and the clock of peer N is .*")
 def clock_is_wrong(case: Case, peer: str) -> bool:
     return any(f"SKEW {peer} " in str(e.fault) for e in case.events if isinstance(e, FaultBegan))
 
 
-@sentence(r"It is told that (this is done|the key exists|the key does not exist)\.")
+@sentence(
+    r"The client is told that (the request succeeded|the key exists|the key does not exist)\."
+)
 def is_told(case: Case, what: str) -> bool:
     end = case.end(case.operations[0])
     refusal = "the key exists" if end.kind == "create" else "the key does not exist"
-    return what == {"success": "this is done", "failure": refusal}[end.outcome]
+    return what == {"success": "the request succeeded", "failure": refusal}[end.outcome]
 
 
 def contradicted_keys(case: Case) -> set[str]:
@@ -901,7 +912,7 @@ def test_an_interrupted_chapter_is_continued_later() -> None:
     chapters = [step.chapter for step in story.steps if step.chapter]
     assert chapters == ["The group", "Crash of 5", "A key", "Crash of 5, continued", "The end"]
     continued = next(step for step in story.steps if step.chapter == chapters[3])
-    assert "after the crash, all five others suspect peer 5" in continued.text
+    assert "after the crash, all five other peers suspect peer 5" in continued.text
 
 
 def told(text: str) -> list[str]:
@@ -912,8 +923,8 @@ def told(text: str) -> list[str]:
 @pytest.mark.parametrize("last", ["30 FAIL", "35 FAIL", "35 LEAVE"])
 def test_the_story_reports_an_empty_group_when_all_peers_are_gone(last: str) -> None:
     *_, gone, end = texts = told(f"MAX_NNB: 2\nTICKS: 60\nAT 30 FAIL 1\nAT {last} 2\n")
-    assert gone.endswith("Nobody is left in the group.")
-    assert end == "At the end nobody is left in the group."
+    assert gone.endswith("No peer is left in the group.")
+    assert end == "At the end, no peer is left in the group."
     assert not any("no peer lists" in text for text in texts)
 
 
@@ -1012,4 +1023,4 @@ def test_the_story_claims_no_mutual_suspicion_if_a_peer_restarted_during_the_spl
 
 def test_a_replaced_partition_is_not_reported_as_healed() -> None:
     lines = "AT 45 PARTITION 1-2 | 3-6\nAT 45 PARTITION HALVES\n"
-    assert not any("whole again" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))
+    assert not any("connected again" in text for text in told(f"MAX_NNB: 6\nTICKS: 80\n{lines}"))

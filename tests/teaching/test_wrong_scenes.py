@@ -58,17 +58,19 @@ def test_a_log_with_full_marks_has_no_mistake(test: str) -> None:
         (
             r"(\[17\d\] coordinator: read) success(.*), value=.*",
             r"\1 fail\2",
-            "Two replicas said yes, yet the client was told no.\n\nThis costs 9 points.",
+            "Two replicas reported success, but the client was told that the request failed.\n\n"
+            "This costs 9 points.",
         ),
         (
             r"(\[23\d\] coordinator: read) fail(.*)",
             r"\1 success\2, value=x",
-            "Only one replica said yes, yet the client was told yes.\n\nThis costs 9 points.",
+            "Only one replica reported success, but the client was told that the request "
+            "succeeded.\n\nThis costs 9 points.",
         ),
         (
             r"(\[17\d\] coordinator: read success.*value=).*",
             r"\1x",
-            "It gets `x`. That is wrong: no client had written that.\n\nThis costs 9 points.",
+            "It gets `x`. That is wrong: no client had written that value.\n\nThis costs 9 points.",
         ),
         (r".*\[23\d\] coordinator: read fail.*\n", "", "must fail”. This costs 9 points."),
     ],
@@ -79,7 +81,9 @@ def test_a_mistake_in_a_log_is_shown_with_the_points_lost(
     steps = log_story("read", pattern, replacement)
     [wrong] = [step for step in steps if step.wrong]
     assert caption in wrong.text
-    assert steps[-1].text.startswith("The log gets 31 of 40 points.\n\nIt loses 9 points in “Read")
+    assert steps[-1].text.startswith(
+        "The log gets 31 of 40 points.\n\nThe log loses 9 points in “Read"
+    )
 
 
 def test_a_crash_that_nobody_notices_costs_points() -> None:

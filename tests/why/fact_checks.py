@@ -949,7 +949,7 @@ def _(fact, run, refs=()):
     end = run.ended.get(fact.transaction)
     assert (end.tick, end.outcome) == (fact.tick, "timeout") if fact.is_over else end is None
     assert not (end and end.logged) or fact.no_answer != run.scenario.capabilities.words.no_answer
-    assert ("reply or refuse" in fact.no_answer) == (run.scenario.capabilities.kind == "Python")
+    assert ("reply() or refuse()" in fact.no_answer) == (run.scenario.capabilities.kind == "Python")
     if fact.trigger:
         was_called(fact.trigger, run, *fact.peers, fact.last)
     else:

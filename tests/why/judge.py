@@ -182,17 +182,17 @@ def judge_operation(
         )
         others = {str(fault) for fault in faults if fault.tick <= result.ended} - lines
         left_out = (line for line in sorted(others) if f"without {line}" not in repr(told))
-        if "or without any of" not in repr(told):  # which does not name them all
+        if "or without any one of" not in repr(told):  # which does not name them all
             yield Judgement(
                 "complete", not any(ends_better(frozenset([n])) for n in left_out), told
             )
-    if longer := re.search(r"(OPERATION_TIMEOUT: \d+) rather .* after (\d+) ticks", repr(told)):
+    if longer := re.search(r"(OPERATION_TIMEOUT: \d+) instead of .* after (\d+) ticks", repr(told)):
         other = results_without(f"{longer[1]}\n{text}")[name]
         yield Judgement("time", other.ended - other.started == int(longer[2]), told)
     if not lines:
         return
     is_true = are_causes(lines, ends_better)
-    if is_true and (claim := re.search(r" it would have (.*?)[.,]", told.answer)):
+    if is_true and (claim := re.search(r" the operation would have (.*?)[.,]", told.answer)):
         other = results_without(text, frozenset(lines))[name]
         done = {"success": "succeeded", "failure": "failed", "timeout": "timed out"}.get(
             other.outcome, "been lost"

@@ -54,7 +54,13 @@ _READ, _CRASH = "CRUD_TEST: READ\nKEYS: 3\nTICKS: 300", "SINGLE_FAILURE: 1\nTICK
 _NEEDS_ALL = "Coordinators do not log success although a quorum succeeded"
 #: Edits that cost points in a test of the course, with the titles of the defects that fit them.
 PLANTED = (
-    ("store.py", "self.store.setdefault(key, value)", "pass", _READ, ["Replicas lack the key"]),
+    (
+        "store.py",
+        "self.store.setdefault(key, value)",
+        "pass",
+        _READ,
+        ["Replicas do not have the key"],
+    ),
     ("store.py", "def members_changed(", "def unused(", _READ, ["Lost copies are not replaced"]),
     ("store.py", "QUORUM = 2", "QUORUM = 3", _READ, [_NEEDS_ALL]),
     ("gossip.py", "del self.members[peer]", "pass", _CRASH, ["Failed peers are not removed"]),
@@ -63,14 +69,14 @@ PLANTED = (
         "T_CLEANUP = 20",
         "T_CLEANUP = 1",
         _CRASH,
-        ["A fresh entry times out", "Live peers are removed"],
+        ["An entry times out too early", "Live peers are removed"],
     ),
     (
         "gossip.py",
         "self.gossip(sender)",
         "pass",
         _CRASH,
-        ["A message arrives, and no member is stored"],
+        ["A message arrives, but no member is stored"],
     ),
 )
 

@@ -28,7 +28,7 @@ BUTTONS = {
     "DROP 0.3": "You let messages get lost, so ",
     "PAUSE {}": "You paused peer {}, so ",
     "CUT BETWEEN {} AND OTHERS": "You cut off peer {}, so ",
-    "LEAVE {}": "You sent away ",
+    "LEAVE {}": "You shut down ",
 }
 TICKS = ((10, 100), (100, 150), (150, 290))
 
@@ -77,8 +77,8 @@ def test_read_that_should_fail_in_a_partition_is_explained_by_the_new_replica():
     inputs = course_run("read", "AT 158 PARTITION HALVES")
     told = explain_check(inputs, "read.3.1", 320)
     assert told.headline == (
-        "You split the network, so peer 6 took over the key, and the read that the test needs to "
-        "fail still had a quorum."
+        "You split the network, so peer 6 took over the key, and the read still had a quorum, "
+        "although the test expects it to fail."
     )
     assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(told)
     assert told.steps[-1].text.startswith("The read succeeded, but the test needs it to fail.")
@@ -90,7 +90,7 @@ def test_headline_says_it_takes_both_only_if_both_crashes_are_needed():
         return explain_check(course_run("read", *lines), "read.1", 200).headline
 
     assert headline("AT 140 FAIL 8", "AT 144 FAIL 10") == (
-        "You crashed two of banut's three replicas (it takes both), so the read got 1 answer and "
-        "needed 2."
+        "You crashed two of banut's three replicas (both causes were needed), so the read got 1 "
+        "answer and needed 2."
     )
-    assert "it takes" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")
+    assert "causes were needed" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")

@@ -55,7 +55,7 @@ def test_had_you_not_sentence_uses_the_past_participle():
     lines = ("AT 30 FAIL 3", "AT 40 FORGET 3")
     rerun = RunInputs("read", READ, 425, lines).rerun()
     told = new_explanation(rerun, "Why?", [CheckOtherwise(50, (), lines[1:], "read.1")], [])
-    assert told.answer.startswith("Had you not given up peer 3 at tick 40,")
+    assert told.answer.startswith("If you had not given up on peer 3 at tick 40,")
 
 
 @pytest.mark.slow
@@ -63,10 +63,15 @@ def test_injected_action_is_worded_with_you_and_a_scenario_line_is_quoted():
     click = "AT 140 FAIL REPLICAS 2 banut"
     found = explained("read.1", [click])
     assert roots(found)[0].startswith("You crashed peers 5 and 10, two replicas of banut, at")
-    assert "Had you not crashed 2 of the replicas of banut at tick 140, the check" in found.answer
+    assert (
+        "If you had not crashed 2 of the replicas of banut at tick 140, the check" in found.answer
+    )
     both = RunInputs("read", READ + TWO_REPLICAS[0], 425, TWO_REPLICAS[1:])
     mixed = WhyOperation(101).answer(both.rerun())
-    assert "Without AT 140 FAIL 8, and had you not crashed peer 10 at tick 144, it" in mixed.answer
+    assert (
+        "Without AT 140 FAIL 8, and if you had not crashed peer 10 at tick 144, the operation"
+        in mixed.answer
+    )
 
 
 @pytest.mark.slow
@@ -101,7 +106,7 @@ def test_scenario_lines_can_be_root_causes_of_a_failed_check():
 def test_an_operation_that_confuses_the_grader_is_named():
     found = explained("read.2", ["AT 130 READ banut"])
     [root] = roots(found)
-    assert root.startswith("A client sent an operation of its own (AT 130 READ banut).")
+    assert root.startswith("A client sent an extra operation (AT 130 READ banut).")
 
 
 @pytest.mark.slow
@@ -136,7 +141,12 @@ def test_why_incident_explains_a_crash_and_the_end_of_a_fault():
     assert "Peers 2 and 10, two replicas of banut, crashed at" in repr(
         WhyIncident(225).answer(rerun)
     )
-    assert WhyIncident(30).answer(rerun).steps[0].text.endswith("UNTIL 30); that ended at tick 30.")
+    assert (
+        WhyIncident(30)
+        .answer(rerun)
+        .steps[0]
+        .text.endswith("UNTIL 30). This fault ended at tick 30.")
+    )
     with pytest.raises(QueryError, match="in tick 31"):
         WhyIncident(31).answer(rerun)
 

@@ -31,13 +31,13 @@ def first_of(rerun: Rerun, kind: type) -> tuple[int, int, int]:
 def test_suspicion_is_explained_by_the_crash_and_the_number_of_silent_ticks() -> None:
     explanation = explain("AT 40 FAIL 3\n")
     assert roots(explanation) == ["Peer 3 crashed at tick 40 (AT 40 FAIL 3)."]
-    assert "was right." in explanation.answer
+    assert "was correct." in explanation.answer
     assert "because of AT 40 FAIL 3." in explanation.answer
     effect = explanation.steps[-1]
     assert effect.part == "effect"
     assert effect.text == (
-        f"{effect.tick} - {effect.tick - 11} = 11 ticks without a newer heartbeat are more than "
-        "T_fail = 10: peer 1 suspected peer 3."
+        f"Peer 1 suspected peer 3 after {effect.tick} - {effect.tick - 11} = 11 ticks without a "
+        "newer heartbeat. That is longer than T_fail = 10."
     )
 
 
@@ -48,7 +48,7 @@ def test_steps_are_in_order_of_time_and_refer_to_messages() -> None:
     [carried] = [step.messages for step in explanation.steps if step.messages]
     assert carried[0].source == 3
     assert carried[-1].target == 1
-    assert [step.text for step in explanation.steps if "peer 1 suspected peer 3" in step.text]
+    assert [step.text for step in explanation.steps if "Peer 1 suspected peer 3 after" in step.text]
 
 
 def test_the_last_detection_before_a_tick_is_explained() -> None:
@@ -58,7 +58,7 @@ def test_the_last_detection_before_a_tick_is_explained() -> None:
     last = WhyDetection("suspect", 1, 3).answer(rerun)
     assert first.steps[-1].tick < 70 < last.steps[-1].tick
     assert "was wrong: peer" in first.answer
-    assert "was right." in last.answer
+    assert "was correct." in last.answer
 
 
 def test_a_goodbye_explains_a_removal() -> None:
@@ -77,7 +77,7 @@ def test_a_fault_before_the_crash_is_the_root_cause() -> None:
     explanation = explain("AT 40 PARTITION 1,2 | 3-6 UNTIL 90\nAT 48 FAIL 3\n")
     assert roots(explanation) == [root_text("AT 40 PARTITION 1,2 | 3-6 UNTIL 90")]
     assert explanation.answer.endswith(
-        "The suspicion was right all the same: peer 3 crashed at tick 48 (AT 48 FAIL 3)."
+        "The suspicion was correct anyway: peer 3 crashed at tick 48 (AT 48 FAIL 3)."
     )
 
 
@@ -86,7 +86,7 @@ def test_suspected_peer_gets_no_gossip_and_suspects_the_others() -> None:
     line = "AT 40 CUT FROM 3 TO OTHERS UNTIL 120"
     explanation = explain(f"{line}\n", observer=3, member=1)
     assert "was wrong: peer" in explanation.answer
-    assert "did not gossip to it" in repr(explanation)
+    assert "So these peers sent no gossip to" in repr(explanation)
     assert roots(explanation) == [root_text(line)]
 
 
@@ -170,17 +170,17 @@ def test_a_suspicion_without_a_fault_is_explained_by_chance() -> None:
 
 def test_suspected_observer_gets_no_heartbeats_of_third_peers() -> None:
     explanation = explain("AT 40 CUT FROM 1 TO OTHERS UNTIL 110\n", "suspect", observer=1, member=3)
-    assert "suspected peer 1 itself, or did not list it" in repr(explanation)
+    assert "suspected peer 1 or did not have it in their member lists" in repr(explanation)
     assert root_text("AT 40 CUT FROM 1 TO OTHERS UNTIL 110") in roots(explanation)
 
 
 @pytest.mark.parametrize(
     ("observer", "member", "complaint"),
     [
-        (1, 3, "peer 1 did not suspect peer 3 in the ticks before 130"),
+        (1, 3, "peer 1 did not suspect peer 3 before tick 130"),
         (1, 9, "there is no peer 9; peers are numbered from 1 to 6"),
         (9, 1, "there is no peer 9"),
-        (2, 2, "no peer ever suspects itself"),
+        (2, 2, "a peer never suspects itself"),
     ],
 )
 def test_a_detection_that_never_happened_is_an_error(

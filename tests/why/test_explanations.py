@@ -98,9 +98,9 @@ def test_every_operation_can_be_explained(text: str, seed: int) -> None:
                 and "wrong" not in explanation.question
             ):
                 assert "Nothing was written." in explanation.notes
-            if re.search(r"Nothing was written|No peer had stored it\.", repr(explanation)):
+            if re.search(r"Nothing was written|No peer had stored the write\.", repr(explanation)):
                 assert not wrote, text
-            if re.search("stored it, (so it may|but no peer)", repr(explanation)):
+            if re.search("stored the write, (so it may|but no peer)", repr(explanation)):
                 assert wrote, text
             if (
                 end.outcome == "timeout"

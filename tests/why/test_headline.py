@@ -69,7 +69,9 @@ def test_long_explanation_prints_root_causes_effect_and_fix_and_counts_the_rest(
     assert words_in(" ".join(shown)) <= SCREEN_WORDS < words_in(found.in_full())
     assert {step.line for step in found.steps if step.part in ("root", "effect")} <= {*shown}
     assert found.notes[-1] in shown
-    assert rest.startswith(f"({len(found.steps) + len(found.notes) + 2 - len(shown)} more line")
+    assert rest.startswith(
+        f"(to see {len(found.steps) + len(found.notes) + 2 - len(shown)} more line"
+    )
 
 
 @pytest.mark.slow
@@ -77,6 +79,6 @@ def test_why_command_prints_the_proof_and_the_messages_only_with_full():
     def printed(*more):
         return CliRunner().invoke(main, ["why", "read", "--operation", "103", *more]).output
 
-    for rest in ("Without AT 225 FAIL REPLICAS 2 banut it would", "[message"):
+    for rest in ("Without AT 225 FAIL REPLICAS 2 banut, the operation would", "[message"):
         assert rest in printed("--full")
         assert rest not in printed()

@@ -94,7 +94,9 @@ def test_only_the_fault_that_changed_the_outcome_is_a_root_cause(node):
     why = WhyOperation(1).answer(played(node, "AT 5 FAIL 3\nAT 5 CUT FROM 2 TO 1"))
     assert roots(why) == ["AT 5 CUT FROM 2 TO 1"]
     assert "from peer 2 to peer 1 (written) was cut off" in why.in_full()
-    assert why.answer.endswith("Without AT 5 CUT FROM 2 TO 1 it would have succeeded at tick 12.")
+    assert why.answer.endswith(
+        "Without AT 5 CUT FROM 2 TO 1, the operation would have succeeded at tick 12."
+    )
 
 
 @pytest.mark.parametrize("via", [1, 2])
@@ -130,7 +132,7 @@ def test_message_explanation_shows_only_the_changes_of_its_own_handler():
     )
 
 
-@pytest.mark.parametrize(("fault", "verdict"), [("FAIL 3", "right"), ("PAUSE 3", "wrong")])
+@pytest.mark.parametrize(("fault", "verdict"), [("FAIL 3", "correct"), ("PAUSE 3", "wrong")])
 def test_a_removal_names_its_handler_and_its_cause(fault, verdict):
     run = played(f"MAX_NNB: 4\nTICKS: 60\nNODE: gossip\nAT 15 CUT FROM 4 TO 2\nAT 20 {fault}")
     why = WhyDetection("remove", 1, 3).answer(run)

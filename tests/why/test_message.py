@@ -47,8 +47,8 @@ def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
         )
     )
     assert query == (
-        "Peer 1 sent peer 4 a query for its copy of key tea: operation 1 is to create it. "
-        "Peer 4 replied: no copy."
+        "Peer 1 sent peer 4 a query for its copy of key tea, because operation 1 needs to create "
+        "the key. Peer 4 replied: no copy."
     )
     assert reply == (
         "Peer 2 sent peer 1 its reply to operation 1 on key tea: no copy. "
@@ -59,7 +59,8 @@ def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
         "Peer 4 stored 'hot' for key tea. Peer 4 confirmed the copy."
     )
     assert confirmation == (
-        "Peer 2 sent peer 1 its reply to operation 1 on key tea: hot. Operation 1 ended in success."
+        "Peer 2 sent peer 1 its reply to operation 1 on key tea: hot. Operation 1 ended with the "
+        "outcome “success”."
     )
 
 
@@ -75,24 +76,27 @@ def test_a_message_that_did_not_arrive_changed_nothing() -> None:
     rerun = run_of(SIX + faults)
     lost = WhyMessage(ids(rerun, first=40, until=41, source=2)[0]).answer(rerun)
     assert lost.answer.endswith(
-        "lost, because from tick 40 on 100 % of the messages are lost (AT 40 DROP 1 UNTIL 42)."
+        "lost, because starting at tick 40, 100 % of the messages are lost (AT 40 DROP 1 UNTIL 42)."
     )
     assert lost.steps[-1].part == "missing"
     cut = WhyMessage(ids(rerun, first=42, until=43, source=2)[0]).answer(rerun)
-    assert "It was cut off, because from tick 42 on no message gets through" in cut.answer
+    assert (
+        "The message was cut off, because starting at tick 42, no message gets through"
+        in cut.answer
+    )
     unheard = WhyMessage(ids(rerun, first=51, until=56, target=3)[0]).answer(rerun)
-    assert "Its target was down: peer 3 crashed at tick 50" in unheard.answer
+    assert "The receiver was down: peer 3 crashed at tick 50" in unheard.answer
 
 
 def test_a_message_may_still_be_in_flight() -> None:
     rerun = run_of(SIX, until=41)
     last = ids(rerun, first=40)[0]
-    assert "It is still in flight" in WhyMessage(last).answer(rerun).answer
+    assert "The message is still on its way" in WhyMessage(last).answer(rerun).answer
 
 
 @pytest.mark.parametrize("message", ["nonsense", "40m9999", "4000m0", "40s0"])
 def test_an_unknown_message_is_an_error(message: str) -> None:
-    with pytest.raises(QueryError, match=r"is not the id of a message|there is no message"):
+    with pytest.raises(QueryError, match=r"is not a message id|there is no message"):
         WhyMessage(message).answer(run_of(SIX))
 
 
@@ -107,22 +111,26 @@ def test_lost_message_names_only_the_drop_fault_that_hit_it() -> None:
 def test_a_late_message_names_the_fault_that_held_it(line: str) -> None:
     rerun = run_of(f"{SIX}{line}\n")
     held = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).steps[1].text
-    assert held.startswith("It was held back, because")
+    assert held.startswith("The message was held back, because")
     assert held.endswith(f"({line}).")
 
 
 def test_message_waiting_for_a_paused_peer_is_lost_when_the_peer_crashes() -> None:
     rerun = run_of(f"{SIX}AT 40 PAUSE 2\nAT 50 FAIL 2\n")
     answer = WhyMessage(ids(rerun, first=41, target=2)[0]).answer(rerun).answer
-    assert answer.endswith("It never arrived: peer 2 crashed at tick 50 (AT 50 FAIL 2).")
+    assert answer.endswith("The message never arrived: peer 2 crashed at tick 50 (AT 50 FAIL 2).")
 
 
 @pytest.mark.parametrize(
     ("kind", "text"),
     [
         ("leave-transfer", "copies of key tea, before it leaves."),
-        ("leave-reply", "Peer 4 no longer had to wait with its goodbye."),
-        ("hand-over-request", "handed over what both member lists agree on."),
+        ("leave-reply", "Peer 4 no longer had to wait to send its goodbye message."),
+        (
+            "hand-over-request",
+            "handed over the part of the ring where its member list agrees with the other peer's "
+            "list.",
+        ),
         ("hand-over", "no longer waited for a hand-over of that range."),
     ],
 )

@@ -17,7 +17,7 @@ def test_a_stale_read_is_followed_back_to_the_fault() -> None:
     )
     assert {step.text for step in told.steps} >= {
         "Operation 2 wrote 'new' to peers 3 and 4.",
-        "Peer 2 missed 'new': for peer 3 the key belonged to peers 1, 3 and 4.",
+        "Peer 2 missed 'new': according to peer 3, the key belonged to peers 1, 3 and 4.",
         "Peer 1 missed 'new': the message was cut off (AT 22 CUT FROM 3 TO 1 UNTIL 25).",
         "Peer 2 copied 'old' from peer 1 at tick 26.",
     }
@@ -38,23 +38,27 @@ def test_exactly_the_inconsistent_answers_are_labelled_wrong() -> None:
 def test_stale_read_is_explained_by_quorums_that_need_not_overlap() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nREAD_QUORUM: 1\nAT 20 CREATE tea hot\nAT 30 PARTITION 3\n"
     rerun = run_of(f"{text}AT 30 UPDATE tea cold VIA 1\nAT 36 READ tea VIA 3\n")
-    assert "Quorums of 2 and 1 need not share a replica." in repr(WhyOperation(3).answer(rerun))
+    assert "Two quorums of sizes 2 and 1 do not always have a replica in common." in repr(
+        WhyOperation(3).answer(rerun)
+    )
 
 
 def test_explanation_shows_that_a_buggy_store_decided_without_replies() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nSTORE: CASE-1\nAT 20 CREATE tea hot\nAT 30 DELETE tea\n"
     told = WhyOperation(3).answer(run_of(f"{text}AT 40 UPDATE tea cold VIA 1\n"))
-    assert "Peer 1 decided with 0 of the 2 replies that it needed." in repr(told)
+    assert "Peer 1 decided the outcome with only 0 of the 2 replies that it needed." in repr(told)
 
 
 ALONE_WITH_A_NEWCOMER = {
     "behind a partition": (
         "AT 50 PARTITION 2-4\nAT 100 UPDATE tea cold VIA 2\n",
-        "Peer 1 had gone on without peers 2, 3 and 4, which alone had 'cold'. The store does not",
+        "Peer 1 had continued without peers 2, 3 and 4, but only peers 2, 3 and 4 had 'cold'. The "
+        "store does not",
     ),
     "while all holders are down": (
         "AT 60 FAIL 2\nAT 60 FAIL 3\nAT 60 FAIL 4\n",
-        "Peer 1 had gone on without peers 2, 3 and 4, which alone had 'hot' on their disks.",
+        "Peer 1 had continued without peers 2, 3 and 4, but only peers 2, 3 and 4 had 'hot' on "
+        "their disks.",
     ),
 }
 
@@ -73,4 +77,4 @@ def test_wrong_answer_is_explained_by_a_lone_peer_that_continued_with_a_new_peer
 
 
 def test_explanation_does_not_report_a_listed_copy_holder_as_abandoned() -> None:
-    assert "gone on without" not in repr(WhyOperation(3).answer(run_of(STALE_READ)))
+    assert "continued without" not in repr(WhyOperation(3).answer(run_of(STALE_READ)))

@@ -49,7 +49,10 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
     rerun = case("why-omits-cut")
     told = WhyOperation(2).answer(rerun)
     assert {"AT 40 CUT FROM 2 TO 4,5", "AT 50 FAIL 4", "AT 150 FAIL 5"} <= root_lines(told)
-    assert "Of the root causes, AT 40 CUT FROM 2 TO 4,5 was still in force." in told.notes
+    assert (
+        "Of the faults that caused the timeout, only AT 40 CUT FROM 2 TO 4,5 was still active."
+        in told.notes
+    )
     assert "came back; no message gets through from peer 2 to peers 4 and 5. Without" in story(
         rerun
     )
@@ -58,9 +61,12 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
 @pytest.mark.slow
 def test_a_crash_that_is_long_over_is_not_blamed_alone():
     answer = WhyOperation(36).answer(case("calm-read-times-out")).in_full()
-    assert "all that had been over since tick 157" in answer
-    assert "after 4 ticks, too late for OPERATION_TIMEOUT" in answer
-    assert "A replica declined the repair" in answer
+    assert "these faults had ended by tick 157" in answer
+    assert (
+        "After 4 ticks, a round had to begin again. There was not enough time left to finish it "
+        "within OPERATION_TIMEOUT"
+    ) in answer
+    assert "A replica rejected the repair" in answer
 
 
 @pytest.mark.slow
@@ -90,7 +96,9 @@ def test_a_timeout_that_is_too_short_is_named():
             self.after(14, self.reply, client)
 
     answer = rs.run("MAX_NNB: 2\nTICKS: 40\nAT 5 READ k", node=Leisurely).why(1).notes[-1]
-    assert answer.endswith("OPERATION_TIMEOUT: 14 rather than 10 it gets an answer after 14 ticks.")
+    assert answer.endswith(
+        "OPERATION_TIMEOUT: 14 instead of 10, the operation gets an answer after 14 ticks."
+    )
 
 
 @pytest.mark.slow
@@ -107,5 +115,6 @@ def test_crash_that_only_changes_the_coordinator_is_not_a_root_cause():
     told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
     assert {line for why in told for line in root_lines(why)} == {"AT 4 CUT FROM 3 TO 1"}
     assert any(
-        "also ends better without AT 3 FAIL 2, maybe by luck" in why.in_full() for why in told
+        "is also better without AT 3 FAIL 2, but that may be a coincidence" in why.in_full()
+        for why in told
     )

@@ -1,5 +1,6 @@
 """Why operations ended as they did."""
 
+import re
 from dataclasses import replace
 from itertools import count
 
@@ -39,15 +40,19 @@ def test_write_is_explained_by_its_query_round_and_write_round() -> None:
     explanation = explain(f"AT 30 CREATE tea hot VIA {REST[0]}\n", 1)
     assert explanation.question.endswith("succeed?")
     assert explanation.answer == (
-        "In the write round all 3 replicas confirmed the new copy, and a quorum is 2: it succeeded "
-        "at tick 34."
+        "In the write round, all 3 replicas confirmed the new copy, and the quorum is 2. So the "
+        "operation succeeded at tick 34."
     )
     assert [(step.tick, step.text.split(":")[0]) for step in explanation.steps] == [
-        (30, f"A client asked peer {REST[0]} to create key tea. Query round"),
+        (
+            30,
+            f"A client asked peer {REST[0]} to create key tea. In the query round, peer {REST[0]} "
+            "asked the replicas, peers 4, 5 and 2, for their copies. The quorum is 2.",
+        ),
         (31, "Peers 4, 5 and 2 replied"),
         (32, "Write round"),
         (33, "Peers 4, 5 and 2 confirmed the copy."),
-        (34, "The client got the answer that it had succeeded."),
+        (34, "The client was told that the operation had succeeded."),
     ]
     assert [len(step.messages) for step in explanation.steps] == [3, 3, 3, 3, 0]
     assert [step.part for step in explanation.steps] == [
@@ -62,7 +67,8 @@ def test_write_is_explained_by_its_query_round_and_write_round() -> None:
 def test_a_read_has_one_round_if_the_copies_are_equal() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 40 READ tea\n", 2)
     assert explanation.answer == (
-        "All 3 replicas replied with the same copy, and a quorum is 2: it succeeded at tick 42."
+        "All 3 replicas replied with the same copy, and the quorum is 2. So the operation "
+        "succeeded at tick 42."
     )
 
 
@@ -73,8 +79,8 @@ def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
         f"AT 30 CREATE tea hot\n{missed}AT 41 FAIL {second}\nAT 42 READ tea VIA {via}\n", 3
     )
     assert explanation.answer.startswith(
-        "The newest copy needed a repair; in the write round 2 of 3 replicas confirmed the "
-        "newest copy, and a quorum is 2: it succeeded at tick 46."
+        "The newest copy needed a repair: in the write round, 2 of 3 replicas confirmed the "
+        "newest copy, and the quorum is 2. So the operation succeeded at tick 46."
     )
     texts = [step.text for step in explanation.steps]
     assert f"Peer {first} replied: warm." in texts
@@ -89,9 +95,9 @@ def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
     crashes = [f"Peer {peer} crashed at tick 50 (AT 50 FAIL {peer})." for peer in (first, second)]
     assert roots(explanation) == crashes
     assert explanation.answer == (
-        "In the query round only 1 of 3 replicas replied in time, and a quorum is 2: it timed out "
-        f"at tick 62. Without AT 50 FAIL {first} and AT 50 FAIL {second} it would have succeeded "
-        "at tick 54."
+        "In the query round, only 1 of 3 replicas replied in time, and the quorum is 2. The "
+        f"operation timed out at tick 62. Without AT 50 FAIL {first} and AT 50 FAIL {second}, the "
+        "operation would have succeeded at tick 54."
     )
     assert (explanation.tick, explanation.key, explanation.transaction) == (62, "tea", 2)
     assert explanation.without == (f"AT 50 FAIL {first}", f"AT 50 FAIL {second}")
@@ -103,7 +109,9 @@ def test_an_operation_times_out_if_too_many_listed_replicas_are_down() -> None:
 
 def test_failed_read_is_explained_by_a_key_that_was_never_written() -> None:
     explanation = explain("AT 30 READ tea\n", 1)
-    assert explanation.answer.startswith("It failed at tick 32, since by a quorum of replies key")
+    assert explanation.answer.startswith(
+        "The operation failed at tick 32, because a quorum of replies showed that key"
+    )
     assert roots(explanation) == ["No client had ever written key tea."]
 
 
@@ -114,7 +122,10 @@ def test_failed_read_names_the_operation_that_deleted_the_key() -> None:
 
 def test_failed_create_is_explained_by_the_existing_key() -> None:
     explanation = explain("AT 30 CREATE tea hot\nAT 35 UPDATE tea warm\nAT 40 CREATE tea cold\n", 3)
-    assert explanation.answer == "It failed at tick 42, since key tea existed after operation 1."
+    assert (
+        explanation.answer
+        == "The operation failed at tick 42, because key tea existed after operation 1."
+    )
     assert explanation.notes == ("Nothing was written.",)
 
 
@@ -124,8 +135,8 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
     explanation = explain(
         f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {REST[0]}\n{crashes}", 2
     )
-    assert explanation.answer.startswith("In the write round only 1 of 3 replicas confirmed")
-    assert explanation.notes == (f"Peer {TEA[0]} stored it, so it may still take effect.",)
+    assert explanation.answer.startswith("In the write round, only 1 of 3 replicas confirmed")
+    assert explanation.notes == (f"Peer {TEA[0]} stored the write, so it may still take effect.",)
     [absent] = [step.text for step in explanation.steps if step.part == "missing"]
     assert f"no reply from peers {first} and {second}: they went down before" in absent
 
@@ -133,14 +144,18 @@ def test_a_write_that_times_out_in_its_write_round_may_have_been_stored() -> Non
 def test_a_write_that_timed_out_may_have_been_replaced_already() -> None:
     text = load_scenario(shipped()["jitter"]).text
     explanation = WhyOperation(2).answer(run_of(f"RULES: 6\n{text}"))
-    assert "rejected the copy, because a newer write had sent its query there" in repr(explanation)
-    assert "Peer 8 stored it, but no peer has it any more." in explanation.notes
+    assert "rejected the copy, because it had already received the query of a newer write" in repr(
+        explanation
+    )
+    assert "Peer 8 stored the write, but no peer has it any more." in explanation.notes
 
 
 def test_a_write_that_times_out_in_its_query_round_has_no_effect() -> None:
     line = f"AT 40 PARTITION {REST[0]} UNTIL 60\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{line}AT 41 UPDATE tea cold VIA {REST[0]}\n", 2)
-    assert "In the query round no replica replied in time, and a quorum is 2" in explanation.answer
+    assert (
+        "In the query round, no replica replied in time, and the quorum is 2" in explanation.answer
+    )
     assert "Nothing was written." in explanation.notes
 
 
@@ -149,7 +164,8 @@ def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
     line = f"AT 42 CLOG FROM {via} TO OTHERS UNTIL 80\n"
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 UPDATE tea cold VIA {via}\n{line}", 2)
     assert (
-        "No peer had stored it yet, but it was in flight, so it may still" in explanation.notes[0]
+        "No peer had stored the write yet, but it was on its way, so it may still"
+        in explanation.notes[0]
     )
 
 
@@ -159,7 +175,10 @@ def test_a_copy_may_be_stored_long_after_the_timeout() -> None:
 def test_writer_waits_for_the_lease_of_another_writer() -> None:
     lines = f"AT 30 CREATE tea hot VIA {REST[0]}\nAT 30 CREATE tea cold VIA {REST[1]}\n"
     explanation = explain(lines, 2)
-    assert explanation.answer == "It failed at tick 34, since key tea existed after operation 1."
+    assert (
+        explanation.answer
+        == "The operation failed at tick 34, because key tea existed after operation 1."
+    )
     lease = "Peers 4, 5 and 2 did not reply at first: operation 1 had a lease on the key."
     assert lease in missing(explanation)
 
@@ -167,7 +186,7 @@ def test_writer_waits_for_the_lease_of_another_writer() -> None:
 def test_slow_write_is_explained_by_the_leases_of_other_writers() -> None:
     lines = "".join(f"AT 40 UPDATE tea {peer} VIA {peer}\n" for peer in REST)
     explanation = explain(f"RULES: 6\nAT 30 CREATE tea hot\n{lines}", 4)
-    assert explanation.answer == "It took 8 ticks rather than 4."
+    assert explanation.answer == "The operation took 8 ticks instead of the usual 4."
     assert missing(explanation) == [
         "Peers 4, 5 and 2 did not reply at first: operations 2 and 3 had a lease on the key."
     ]
@@ -180,8 +199,8 @@ def test_missing_reply_is_explained_by_a_replica_that_may_lack_copies() -> None:
         f"RULES: 6\nAT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2
     )
     assert (
-        f"Peers {first} and {second} did not reply at first: a copy of the key might still have "
-        "been missing there."
+        f"Peers {first} and {second} did not reply at first: the replica might still have been "
+        "missing a copy of the key."
     ) in missing(explanation)
     assert f"Peer {first} crashed at tick 50 (AT 50 FAIL {first})." in roots(explanation)
 
@@ -196,7 +215,7 @@ def test_missing_reply_is_explained_by_a_member_list_with_other_replicas() -> No
         if "rather" in explanation.answer
     ]
     assert any(
-        "did not reply: by the member list there the key belongs to" in repr(answer)
+        "did not reply: according to the replica's member list, the key belongs to" in repr(answer)
         for answer in slow
     )
     assert {root for answer in slow for root in roots(answer)} == {
@@ -207,13 +226,15 @@ def test_missing_reply_is_explained_by_a_member_list_with_other_replicas() -> No
 def test_a_new_replica_names_the_peer_whose_hand_over_it_waits_for() -> None:
     lines = "AT 30 CREATE tea hot\nAT 50 FAIL 2\nAT 50 FAIL 5\nAT 51 RESTART 5\n"
     explanation = explain(f"{lines}AT 56 READ tea VIA 1\n", 2)
-    assert "Peer 5 did not reply: waiting for peer 2 to hand the key over." in missing(explanation)
+    assert "Peer 5 did not reply: it was waiting for peer 2 to hand the key over." in missing(
+        explanation
+    )
     assert "Peer 2 crashed at tick 50 (AT 50 FAIL 2)." in roots(explanation)
 
 
 def test_missing_reply_is_explained_by_a_leaving_replica() -> None:
     lines = "AT 30 CREATE tea hot\nAT 50 LEAVE 2\nAT 50 LEAVE 5\nAT 50 READ tea VIA 1\n"
-    assert "Peers 5 and 2 did not reply: leaving the group." in missing(explain(lines, 2))
+    assert "Peers 5 and 2 did not reply: they were leaving the group." in missing(explain(lines, 2))
 
 
 @pytest.mark.slow
@@ -221,9 +242,10 @@ def test_restarted_peers_wait_for_the_rest_of_their_group() -> None:
     down = "".join(f"AT 40 FAIL {peer}\n" for peer in range(1, 7))
     back = "".join(f"AT 45 RESTART {peer} KEEP\n" for peer in range(1, 5))
     answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2)
-    assert (
-        "did not reply: waiting for peers 5 and 6, which may have served in the meantime."
-        in repr(answer)
+    assert re.search(
+        r"did not reply: (it was|they were) waiting for peers 5 and 6, which may have served "
+        r"clients and so may have newer copies\.",
+        repr(answer),
     )
 
 
@@ -270,14 +292,16 @@ def test_a_slow_success_names_the_fault_that_delayed_it() -> None:
     lines = f"AT 30 DROP 1 UNTIL 32\nAT 30 CREATE tea hot VIA {via}\n"
     explanation = explain(lines, 1)
     assert explanation.answer.endswith(
-        "It took 7 ticks rather than 4. Without AT 30 DROP 1 UNTIL 32 it would have taken 4 ticks."
+        "The operation took 7 ticks instead of the usual 4. Without AT 30 DROP 1 UNTIL 32, the "
+        "operation would have taken 4 ticks."
     )
 
 
 def test_a_running_operation_has_no_outcome() -> None:
     explanation = explain("AT 30 CREATE tea hot\n", 1, until=31)
     assert explanation.answer == (
-        "It is still running: in the query round no replica replied so far, and a quorum is 2."
+        "The operation is still running: in the query round, no replica replied so far, and the "
+        "quorum is 2."
     )
     assert len(explanation.steps) == 1
 
@@ -285,8 +309,12 @@ def test_a_running_operation_has_no_outcome() -> None:
 @pytest.mark.parametrize(
     ("lines", "complaint"),
     [
-        ("", "there is no operation 5 in the first 130 ticks; there are none"),
-        ("AT 30 CREATE tea hot\n", "they are numbered from 1 to 1"),
+        (
+            "",
+            "there is no operation 5 in the first 130 ticks; there are no operations in these "
+            "ticks",
+        ),
+        ("AT 30 CREATE tea hot\n", "the operations are numbered from 1 to 1"),
     ],
 )
 def test_an_unknown_operation_is_an_error(lines: str, complaint: str) -> None:
@@ -298,7 +326,7 @@ def test_a_fault_that_delayed_a_success_is_its_root_cause() -> None:
     via = REST[0]
     line = f"AT 41 PAUSE {via} UNTIL 60"
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 READ tea VIA {via}\n{line}\n", 2)
-    assert explanation.answer.endswith(f"Without {line} it would have taken 2 ticks.")
+    assert explanation.answer.endswith(f"Without {line}, the operation would have taken 2 ticks.")
     assert roots(explanation) == [root_text(line)]
 
 
@@ -312,7 +340,7 @@ def test_only_the_last_crash_before_a_restart_is_a_root_cause() -> None:
     assert sorted(roots(explanation)) == [
         f"Peer {peer} crashed at tick 90 (AT 90 FAIL {peer})." for peer in sorted(TEA)
     ]
-    assert "Peers 2, 4 and 5 crashed with 'hot' at tick 90." in missing(explanation)
+    assert "Peers 2, 4 and 5 crashed while holding 'hot' at tick 90." in missing(explanation)
 
 
 def test_a_partition_explains_replicas_without_a_copy() -> None:
@@ -320,7 +348,7 @@ def test_a_partition_explains_replicas_without_a_copy() -> None:
     others = ",".join(str(peer) for peer in sorted([*TEA, REST[2]]))
     lines = f"AT 30 CREATE tea hot\nAT 40 PARTITION {second} | {others} UNTIL 120\n"
     explanation = explain(f"{lines}AT 90 READ tea VIA {REST[0]}\n", 2)
-    assert "Peers 1 and 3 missed 'hot': for peer" in repr(explanation)
+    assert "Peers 1 and 3 missed 'hot': according to peer" in repr(explanation)
     assert roots(explanation) == [root_text(f"AT 40 PARTITION {second} | {others} UNTIL 120")]
 
 
@@ -329,13 +357,13 @@ def test_late_replies_are_not_counted() -> None:
     explanation = explain(
         f"AT 30 CREATE tea hot\nAT 40 DELAY 6 UNTIL 70\nAT 41 READ tea VIA {via}\n", 2
     )
-    assert "In the query round no replica replied in time" in explanation.answer
+    assert "In the query round, no replica replied in time" in explanation.answer
 
 
 def test_a_fault_without_influence_on_the_outcome_is_no_root_cause() -> None:
     """The replica that was down had the key, like the others."""
     explanation = explain(f"AT 30 CREATE tea hot\nAT 40 FAIL {TEA[0]}\nAT 41 CREATE tea cold\n", 2)
-    assert roots(explanation) == ["The key existed already: operation 1 had created it at tick 33."]
+    assert roots(explanation) == ["The key already existed: operation 1 had created it at tick 33."]
 
 
 def test_a_fault_that_has_ended_can_explain_late_replies() -> None:
@@ -397,7 +425,7 @@ def test_a_delete_is_named_when_all_its_tombstones_are_gone() -> None:
     text = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE k a VIA 1\nAT 80 DELETE k VIA 1\n"
     rerun = run_of(f"{text}AT 120 FAIL REPLICAS 3 k\nAT 200 READ k VIA 1\n")
     assert WhyOperation(3).answer(rerun).answer == (
-        "It failed at tick 202, since operation 2 had deleted key k."
+        "The operation failed at tick 202, because operation 2 had deleted key k."
     )
     decided = operation.outcome_causes(rerun, [3])[3].decided
     assert decided == ["The key did not exist, because a client had deleted it."]
@@ -408,10 +436,12 @@ def test_a_slow_success_does_not_blame_a_fault_without_which_it_fails() -> None:
     lines = f"AT 30 CREATE tea hot\n{no_delete}AT 50 DELAY 1\nAT 50 READ tea VIA 3\n"
     explanation = explain(lines, 3)
     assert roots(explanation) == [root_text("AT 50 DELAY 1")]
-    assert explanation.answer.endswith("Without AT 50 DELAY 1 it would have taken 2 ticks.")
+    assert explanation.answer.endswith(
+        "Without AT 50 DELAY 1, the operation would have taken 2 ticks."
+    )
     crowd = "AT 90 UPDATE tea a VIA 3\nAT 90 DELETE tea VIA 6\n"
     explanation = explain(f"AT 30 CREATE tea hot\n{no_delete}{crowd}", 4)
-    assert "ticks rather than 4." in explanation.answer
+    assert "ticks instead of the usual 4." in explanation.answer
     assert roots(explanation) == []
 
 
@@ -451,4 +481,4 @@ def test_explanation_is_omitted_if_its_reruns_exceed_the_work_limit(
 def test_a_failure_without_a_quorum_is_not_blamed_on_the_key() -> None:
     lines = "AT 20 CREATE tea old VIA 1\nAT 22 CUT FROM 1 TO OTHERS UNTIL 35"
     answer = rs.run("MAX_NNB: 3\nTICKS: 40\nSTORE: CASE-2", lines).why(1).answer
-    assert answer.startswith("It had no quorum by tick 30")
+    assert answer.startswith("The operation had no quorum by tick 30")

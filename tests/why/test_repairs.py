@@ -12,16 +12,22 @@ from ringscope.why.facts.store import CopyRepaired
 from ringscope.why.operation import WhyOperation
 from ringscope.why.violation import WhyProperty
 
-UNASKED = "a new version, in a repair that no client asked for. It had to override a promise to"
+UNASKED = "a new version, in a repair that no client asked for. The key was reserved for"
 CASES = {
-    "rules 10": (load("refused-create", rules=10), f"{UNASKED} operation 2 (create tea, refused)."),
+    "rules 10": (
+        load("refused-create", rules=10),
+        f"{UNASKED} operation 2 (create tea, refused), so the repair had to override that "
+        "reservation.",
+    ),
     "beside a promise on the other side": (
         load("refused-before-delete", rules=10),
-        f"{UNASKED} operation 3 (create tea, refused).",
+        f"{UNASKED} operation 3 (create tea, refused), so the repair had to override that "
+        "reservation.",
     ),
     "rules 11": (
         parse_scenario(EXAMPLES[0], "limit"),
-        f"{UNASKED} operation 2 (create tea, refused).",
+        f"{UNASKED} operation 2 (create tea, refused), so the repair had to override that "
+        "reservation.",
     ),
 }
 
@@ -54,4 +60,4 @@ def test_a_second_query_round_is_explained_by_the_missing_promise():
         AT 26 FAIL 3
         AT 26 UPDATE tea cold VIA 1"""
     explanation = WhyOperation(2).answer(RunInputs.of(parse_scenario(text, "stale")).rerun())
-    assert "too few replicas had promised the key to this write" in explanation.in_full()
+    assert "too few replicas had reserved the key for this write" in explanation.in_full()

@@ -129,7 +129,7 @@ def test_stuck_peer_is_shown_with_the_awaited_peers_and_no_pending_timer():
         ([1], [1, 2, 3], "appended 2, 3 to x"),
         ([1, 2, 3], [1], "removed 2, 3 from x"),
         ([1, 2, 3], [2, 3], "removed 1 from x"),
-        ([1, 2, 3], [1, 5, 3], "replaced 2 by 5 in x"),
+        ([1, 2, 3], [1, 5, 3], "replaced 2 with 5 in x"),
         (frozenset({1}), frozenset({1, 2}), "added 2 to x"),
         ({"a": {"b": 1}}, {"a": {"b": 2}}, "changed x['a']['b'] from 1 to 2"),
         ({"a": 1}, {}, "deleted x['a'] (it was 1)"),

@@ -159,7 +159,7 @@ def test_later_fault_that_violates_a_property_again_does_not_hide_the_first_caus
     told = why(Spreading, *lines, name="convergence")
     assert "peer 1 has none" in told.answer
     assert root_lines(told) == {"AT 12 FAIL 1", "AT 13 RESTART 1"}
-    assert told.answer.endswith("would not have been violated until tick 65.")
+    assert told.answer.endswith("would not have been violated up to tick 65.")
 
 
 @pytest.mark.slow
@@ -177,7 +177,9 @@ def test_liveness_violations_are_explained():
 def test_why_property_raises_for_an_unviolated_or_unknown_property():
     with pytest.raises(QueryError, match="invariant is not violated in the first 120 ticks"):
         why(Chooser)
-    with pytest.raises(QueryError, match="no property 'accuracy'; it has code, invariant"):
+    with pytest.raises(
+        QueryError, match="no property 'accuracy'; its properties are code, invariant"
+    ):
         why(Chooser, name="accuracy")
 
 
@@ -202,7 +204,7 @@ def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_compl
         if (tick := violated_at(run, ())) is None:
             continue
         told = WhyProperty("invariant").answer(run.rerun())
-        until = int(m[1]) if (m := re.search(r"violated until tick (\d+)", told.answer)) else 70
+        until = int(m[1]) if (m := re.search(r"violated up to tick (\d+)", told.answer)) else 70
 
         def holds_without(lines, run=run, until=until):
             return (violated_at(run, lines) or 99) > until

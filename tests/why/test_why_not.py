@@ -103,9 +103,9 @@ def test_repaired_key_is_reported_as_missing_on_no_replica():
     [
         (WhyKey("tea"), "no peer stored the key 'tea'"),
         (WhyListed(1, 1), "two different peers"),
-        (WhyListed(3, 1), "peer 3 does not run"),
-        (WhyListed(1, 9), "no peer 9 has started"),
-        (WhyListed(1, 2, before=0), "peer 1 does not run"),
+        (WhyListed(3, 1), "peer 3 is not running"),
+        (WhyListed(1, 9), "peer 9 has not started"),
+        (WhyListed(1, 2, before=0), "peer 1 is not running"),
     ],
 )
 def test_question_about_an_invalid_key_or_peer_raises_query_error(query, complaint):

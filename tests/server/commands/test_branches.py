@@ -79,7 +79,7 @@ def test_extended_branch_continues_past_the_end_of_its_parent(client: FlaskClien
     assert read(client, path) == ended
     assert post(client, f"{path}/branches", {"tick": 5, "ticks": 10})["ticks"] == 30
     refusal = post(client, f"{path}/branches", {"tick": 30, "ticks": 10**9}, 422)
-    assert "lasts at most" in refusal["detail"]
+    assert "can last at most" in refusal["detail"]
 
 
 @pytest.mark.slow
@@ -103,7 +103,7 @@ def test_a_branch_cannot_begin_after_the_live_tick(
     client: FlaskClient, parent: Json, tick: int
 ) -> None:
     problem = post(client, f"/api/runs/{parent['id']}/branches", {"tick": tick}, 422)
-    assert "between 0 and the live tick 30" in problem["detail"]
+    assert "between 0 and 30, the latest tick" in problem["detail"]
 
 
 @pytest.mark.slow

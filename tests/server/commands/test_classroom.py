@@ -66,7 +66,7 @@ def test_right_answer_is_hidden_until_revealed_and_voting_then_stays_closed(
 def test_impossible_votes_and_questions_are_refused(tmp_path: Path) -> None:
     with application(Config(tmp_path, limits=ServerLimits(phones=1, polls=1))) as client:
         lecture = asking(client)
-        assert "choices 0 to 1" in vote(client, lecture, GUEST, 2)["detail"]
+        assert "choice must be between 0 and 1" in vote(client, lecture, GUEST, 2)["detail"]
         assert "random key" in vote(client, lecture, {}, 0)["detail"]
         statuses = [vote(client, lecture, who, 0).get("status") for who in (GUEST, OTHER, GUEST)]
         assert statuses == [None, 429, None]
@@ -114,5 +114,5 @@ def test_lesson_error_names_its_line_or_else_its_scene(client: FlaskClient) -> N
     assert "line" not in edit('title = "Nothing else"')
     source = edit(lesson())["source"]
     source["steps"][0]["text"] = "{morning}"
-    assert edit(source)["detail"].startswith("Scene 1: {morning} cannot be filled in")
+    assert edit(source)["detail"].startswith("Scene 1: the placeholder {morning} is unknown")
     assert "line" not in edit(source)

@@ -43,7 +43,7 @@ def test_experiment_warns_of_an_ineffective_setting_before_any_run(
     shared_client: FlaskClient,
 ) -> None:
     first, *others = lines(shared_client, {"MSG_DROP_PROB": ["0", "0.1"], "FANOUT": ["1", "2"]}, 1)
-    assert first["notes"] == ["unnamed sets MSG_DROP_PROB, which counts only with DROP_MSG: 1"]
+    assert first["notes"] == ["unnamed sets MSG_DROP_PROB, which has no effect without DROP_MSG: 1"]
     assert (first["runs"], [line for line in others if line["notes"]]) == ([], [])
 
 

@@ -186,7 +186,7 @@ def test_workers_check_and_grade_a_node(served: FlaskClient, file: Path) -> None
         in served.post(f"/api/grade?wait={PATIENCE}", json={"scenarios": scenarios}).text
     )
     save(file, '"calm"', '__import__("random").random()')
-    assert "mood.py:6: this line draws randomness" in difference()
+    assert "mood.py:6: this line uses randomness" in difference()
 
 
 @pytest.mark.slow
@@ -225,7 +225,7 @@ def test_no_request_executes_code(file: Path, monkeypatch: pytest.MonkeyPatch) -
             assert (problem["status"], problem["type"].split(":")[-1]) == (422, "no-code")
         for path in ("runs", "hunts", "scenarios", "scenarios/check"):
             answer = client.post(f"/api/{path}", json={"name": "mine", "text": code})
-            assert "never takes code" in answer.text
+            assert "never accepts code" in answer.text
         for name in ("mood", "mood.py", "../../mood", str(file), str(file.with_suffix(""))):
             assert start(client, text=f"MAX_NNB: 3\nNODE: {name}")["status"] == 422
             assert start(client, scenario=name)["status"] == 404
@@ -241,8 +241,8 @@ def test_public_server_offers_no_nodes_even_for_earlier_runs(file: Path, how: An
         client.environ_base["HTTP_AUTHORIZATION"] = "Bearer secret"
         assert not {"node", "served"} & {*groups(client).values()}
         for text in (NAMING, old["conf"], NAMING.replace("mood", "raft")):
-            assert "offers no node" in start(client, text=text)["detail"]
-        assert "offers no node" in past(client, old)
+            assert "does not offer the node" in start(client, text=text)["detail"]
+        assert "does not offer the node" in past(client, old)
 
 
 @pytest.mark.slow
@@ -260,7 +260,10 @@ def test_a_public_server_and_its_workers_offer_just_the_nodes_of_a_folder(file: 
     with server_of(file, public=PUBLIC, node_folders=(file.parent,)) as client:
         assert "calm" in past(client, start(client, text=NAMING))
         assert start(client, text=NAMING.replace("mood", "script"))["status"] == 422
-        assert "offers no node raft" in client.post("/api/lessons", json={"text": lesson}).text
+        assert (
+            "does not offer the node raft"
+            in client.post("/api/lessons", json={"text": lesson}).text
+        )
     assert not marker.exists()
 
 

@@ -36,7 +36,7 @@ def test_saved_page_is_sent_as_an_html_attachment(
 def test_saved_page_is_refused_for_a_run_with_too_many_peers(client: FlaskClient) -> None:
     answer = client.get(start(client, "MAX_NNB: 65\nTICKS: 60\n"))
     assert answer.status_code == 422
-    assert "at most 64" in answer.json["detail"]  # type: ignore[index]
+    assert "The limit is 64 peers" in answer.json["detail"]  # type: ignore[index]
 
 
 @pytest.mark.slow

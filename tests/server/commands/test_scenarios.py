@@ -66,8 +66,8 @@ def test_every_error_is_listed_with_its_line(client: FlaskClient) -> None:
         ("MAX_NNB: 4\nMAX_NNB: 5", 2, "MAX_NNB was already given on line 1"),
         ("MAX_NNB:", 1, "MAX_NNB has no value"),
         ("MAX_NNB: 4\nT_FAIL: 30", 2, "T_CLEANUP must be more than T_FAIL"),
-        ("MAX_NNB: 6000", None, "this server takes at most 5000"),
-        ("MAX_NNB: 4\n" + "AT 1 HEAL\n" * 10_001, None, "this server takes at most 10000"),
+        ("MAX_NNB: 6000", None, "this server allows at most 5000"),
+        ("MAX_NNB: 4\n" + "AT 1 HEAL\n" * 10_001, None, "this server allows at most 10000"),
         ("MAX_NNB: 4\nAT 5 FAIL 3\r\r\n\rAT", 5, "AT needs a whole number"),
     ],
 )
@@ -164,6 +164,9 @@ def test_errors_in_a_lesson_have_their_line(client: FlaskClient) -> None:
 def test_response_to_a_posted_scenario_includes_its_notes(client: FlaskClient, path: str) -> None:
     def notes(line: str) -> list[str]:
         answer = client.post(f"/api/{path}", json={"name": "mine", "text": f"MAX_NNB: 5\n{line}"})
-        return [note[:13] for note in answer.json["notes"]]
+        return [note[:23] for note in answer.json["notes"]]
 
-    assert (notes("AT 40 READ tea ALL"), notes("AT 40 READ tea")) == (["line 2: 'ALL'"], [])
+    assert (notes("AT 40 READ tea ALL"), notes("AT 40 READ tea")) == (
+        ["line 2: the value 'ALL'"],
+        [],
+    )

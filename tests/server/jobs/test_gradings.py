@@ -89,7 +89,7 @@ def test_grading_uses_the_scenario_seed_by_default(
     ("body", "reason"),
     [
         ({"scenarios": [conf("x"), conf("x")]}, "same name"),
-        ({"scenarios": [conf("x"), conf("y", CREATE + "SEED: 9\n")]}, "different SEEDs"),
+        ({"scenarios": [conf("x"), conf("y", CREATE + "SEED: 9\n")]}, "different SEED settings"),
         ({"scenarios": [conf("a?b")]}, "cannot be the name"),
         ({"scenarios": [conf(f"x{n}") for n in range(33)]}, "at most 32"),
     ],
@@ -174,7 +174,7 @@ def test_grading_is_marked_as_failed_after_its_server_was_killed(
     storage, gradings = opened()
     found = gradings.find(job)
     assert (found.state, found.done, found.total) == ("failed", 0, 9)
-    assert "post the grading again" in str(found.error)
+    assert "Start the grading again" in str(found.error)
     storage.close()
 
 

@@ -68,7 +68,7 @@ def test_a_search_reports_its_progress_and_can_be_cancelled(client: FlaskClient)
     assert poll(lambda hunt: hunt.tried >= 16, client, job).seconds > 0
     again = client.post("/api/hunts", json={"text": QUIET})
     assert again.status_code == 429
-    assert "1 search for failures runs already" in again.text
+    assert "1 failure search is already running" in again.text
     assert client.delete(f"/api/hunts/{job}").status_code == 204
     assert poll(has_ended, client, job).state == "cancelled"
     assert client.delete(f"/api/hunts/{job}").status_code == 204
@@ -91,7 +91,7 @@ def test_cancelling_keeps_the_run_that_is_being_shrunk() -> None:
 
     jobs._launch(first, cancelled_while_shrinking(), lambda: None)
     [finding] = jobs.find("job").findings
-    assert "The shrinking was stopped" in finding.conf
+    assert "Ringscope stopped shrinking this scenario early" in finding.conf
     scenario = parse_scenario(finding.conf, "finding")
     assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken
 
@@ -127,7 +127,7 @@ def test_search_is_cancelled_when_no_client_requests_its_state(hurried: FlaskCli
     ended = poll(has_ended, hurried, job)
     assert (ended.state, ended.error) == (
         "cancelled",
-        "No client requested its state for 1 seconds.",
+        "The job was cancelled, because no client asked for its status for 1 seconds.",
     )
 
 
@@ -137,7 +137,7 @@ def test_search_is_cancelled_when_no_client_requests_its_state(hurried: FlaskCli
     [
         ({"text": "MAX_NNB: ten\n"}, "MAX_NNB must be a whole number"),
         ({"text": "MAX_NNB: 51\n"}, "at most 50 peers, not 51"),
-        ({"text": QUIET, "faults": ["storm"]}, "no class of faults 'storm'"),
+        ({"text": QUIET, "faults": ["storm"]}, "no fault class 'storm'"),
         ({"text": QUIET, "promise": ["luck"]}, "no property 'luck'"),
         ({"text": QUIET, "rules": 5}, "RULES must be a whole number from 6"),
         ({"text": QUIET, "seconds": 0}, "Seconds: expected"),

@@ -241,7 +241,7 @@ def test_a_replay_cannot_be_changed(
     ask = getattr(shared_client, method)
     answer = ask(f"/api/runs/{replay_of(read_log)}{path}", json=body)
     assert answer.status_code == 409
-    assert "can only be looked at" in answer.json["detail"]
+    assert "you can view it but not change it" in answer.json["detail"]
 
 
 def test_an_unknown_replay_is_not_found(shared_client: FlaskClient) -> None:
@@ -318,7 +318,7 @@ def test_strange_logs_are_graded_without_an_error(
 def test_an_upload_without_a_usable_log_is_explained(shared_client: FlaskClient) -> None:
     log_set = only(graded(shared_client, ("dbg.log", b"hello\n")))
     assert log_set.error
-    assert "does not name" in log_set.error
+    assert "scenario is not known" in log_set.error
 
 
 @pytest.mark.parametrize(
@@ -371,9 +371,9 @@ def test_an_invalid_request_is_explained(
 @pytest.mark.parametrize(
     ("fields", "reason"),
     [
-        ({"file": (io.BytesIO(b"x"), "read.log")}, "send files in fields `log`"),
-        ({"conf": (io.BytesIO(b"x"), "read.conf")}, "field `conf` holds a file and no text"),
-        ({"conf": ["read", "create"]}, "conf is given 2 times"),
+        ({"file": (io.BytesIO(b"x"), "read.log")}, "send each file in a field named `log`"),
+        ({"conf": (io.BytesIO(b"x"), "read.conf")}, "field `conf` contains a file instead of text"),
+        ({"conf": ["read", "create"]}, "`conf` is given 2 times"),
     ],
 )
 def test_unknown_fields_and_media_types_are_rejected(
@@ -433,7 +433,7 @@ def log_with_an_endless_expression() -> bytes:
 def test_a_worker_process_stops_grading_a_hostile_regular_expression(tmp_path: Path) -> None:
     with application(limited(tmp_path, log_patience=3.0)) as client:
         bad = only(graded(client, ("create.log", log_with_an_endless_expression())))
-        assert bad.error == "grading its logs took longer than 3 seconds"
+        assert bad.error == "grading the logs took longer than 3 seconds"
         assert bad.logs[0].replay
 
 

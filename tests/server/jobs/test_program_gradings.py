@@ -82,7 +82,7 @@ def test_uploaded_tests_cannot_name_a_file_of_the_server(
     (conf := tmp_path / "own.conf").write_text("MAX_NNB: 9\nCRUD_TEST: READ\n")
     tests = {"tests.toml": f"[[test]]\nconf = '{conf}'\npoints = 1"}
     answer = client.post("/api/grade-program", data=form(file=CLASS, tests=tests))
-    assert (answer.status_code, "is not among the files" in answer.text) == (422, True)
+    assert (answer.status_code, "is missing from the files" in answer.text) == (422, True)
 
 
 GUEST = {"Ringscope-Guest": "a" * 16}
@@ -93,7 +93,7 @@ def test_guest_cannot_grade_programs_by_default(tmp_path: Path) -> None:
     limits = ServerLimits(grades_programs=True)
     with application(Config(tmp_path, token="secret", limits=limits)) as client:
         answer = client.post("/api/grade-program", data=form(file=CLASS), headers=GUEST)
-    assert (answer.status_code, "needs the server's token" in answer.text) == (401, True)
+    assert (answer.status_code, "need the server's token" in answer.text) == (401, True)
 
 
 @pytest.mark.slow
@@ -104,7 +104,7 @@ def test_staff_get_a_worker_when_guests_occupy_all_slots(tmp_path: Path, kind: s
         workers = client.application.extensions["ringscope"].workers
         workers.start(kind, for_guest=True)
         workers.start(kind)
-        with pytest.raises(ProblemError, match="which is the most"):
+        with pytest.raises(ProblemError, match="which is this server's limit"):
             workers.start(kind)
 
 

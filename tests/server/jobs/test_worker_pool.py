@@ -41,7 +41,7 @@ def test_the_number_of_concurrent_tasks_is_limited(pool: Callable[..., WorkerPoo
     workers = pool(transcripts=1)
     reading = workers.results(LOG)
     first = next(reading)
-    with pytest.raises(ProblemError, match="1 logs of large runs are being written already"):
+    with pytest.raises(ProblemError, match="1 logs of large runs are already being written"):
         next(workers.results(LOG))
     assert first + b"".join(reading) == b"".join(workers.results(LOG)), "there is room again"
     assert workers._open() == []

@@ -178,7 +178,7 @@ def test_a_killed_process_breaks_only_its_run(
 ) -> None:
     session.step(5)
     kill(engine_of(session).process)
-    with pytest.raises(ProblemError, match=r"signal 9 .*perhaps memory was short"):
+    with pytest.raises(ProblemError, match=r"signal 9 .*it may have run out of memory"):
         session.draw()
     assert (session.state, listener.states[-1]) == ("broken", "broken")
     assert session.info().tick == 5
@@ -203,7 +203,7 @@ def test_the_past_can_be_read_again_after_its_process_was_killed(session: Sessio
     session.step(30)
     then = session.snapshot(20)
     kill(past_worker(session).process)
-    with pytest.raises(ProblemError, match="The past cannot be shown now"):
+    with pytest.raises(ProblemError, match="Earlier ticks cannot be shown now"):
         session.snapshot(25)
     assert session.snapshot(20) == then
     assert session.state == "paused"
@@ -249,7 +249,9 @@ def test_a_large_run_cannot_start_without_a_process(
         raise OSError("out of memory")
 
     monkeypatch.setattr("subprocess.Popen", start)
-    with pytest.raises(WorkerDiedError, match="o process could be started for it: out of memory"):
+    with pytest.raises(
+        WorkerDiedError, match="he worker process could not be started: out of memory"
+    ):
         session_of(stored(STORE), time.runtime, listener)
 
 

@@ -143,11 +143,11 @@ def test_unwatched_run_is_paused_when_too_many_runs_are_running(open_runs: Open)
         "paused",
         "running",
     ]
-    assert "It had no viewers" in str(forgotten.info().error)
+    assert "it had no viewers" in str(forgotten.info().error)
     publisher.watched |= {third.id}
-    with pytest.raises(ProblemError, match="2 runs advance already"):
+    with pytest.raises(ProblemError, match="2 runs are already running"):
         start(runs, "fourth", SMALL)
-    with pytest.raises(ProblemError, match="2 runs advance already"):
+    with pytest.raises(ProblemError, match="2 runs are already running"):
         runs.resume(forgotten)
     assert [run.name for run in runs.all()] == ["third", "forgotten", "watched"]
     third.pause()
@@ -181,7 +181,7 @@ def test_a_run_that_is_stepped_counts_as_advancing(open_runs: Open, time: Virtua
 
     def try_others() -> None:
         for ask in (runs.resume, runs.step):
-            with pytest.raises(ProblemError, match="1 runs advance already"):
+            with pytest.raises(ProblemError, match="1 runs are already running"):
                 ask(other)
             refused.append(ask.__name__)
         runs.find(other.id)  # there is room in memory for one, and it is not idle
@@ -288,9 +288,9 @@ def test_only_a_few_large_runs_are_in_memory(open_runs: Open) -> None:
     publisher.watched = {second.id}
     third = start(runs, "third", SMALL, paused=True)  # the first leaves
     publisher.watched |= {third.id}
-    with pytest.raises(ProblemError, match="2 large runs are open already"):
+    with pytest.raises(ProblemError, match="2 large runs are already open"):
         runs.find(first.id)
-    with pytest.raises(ProblemError, match="2 large runs are open already"):
+    with pytest.raises(ProblemError, match="2 large runs are already open"):
         start(runs, "fourth", SMALL, paused=True)
     assert len(runs.all()) == 3, "the fourth was not stored"
     runs.delete(third.id)

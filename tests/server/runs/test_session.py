@@ -141,7 +141,7 @@ def test_pause_resume_and_another_step_cancel_a_step(
 def test_the_length_of_a_step_is_limited(
     time: VirtualTime, listener: RecordingListener, ticks: int
 ) -> None:
-    with pytest.raises(ProblemError, match="from 1 to 100000 ticks"):
+    with pytest.raises(ProblemError, match="between 1 and 100000 ticks"):
         session_of(time, listener).step(ticks)
 
 
@@ -151,7 +151,7 @@ def test_a_finished_run_cannot_advance(
 ) -> None:
     session = session_of(time, listener)
     session.step(60)
-    with pytest.raises(ProblemError, match="has come to its end"):
+    with pytest.raises(ProblemError, match="has finished"):
         session.act("FAIL 1", LIMITS) if what == "act" else getattr(session, what)()
 
 
@@ -159,7 +159,7 @@ def test_a_finished_run_cannot_advance(
 def test_invalid_speeds_are_rejected(
     time: VirtualTime, listener: RecordingListener, speed: float
 ) -> None:
-    with pytest.raises(ProblemError, match="A speed is"):
+    with pytest.raises(ProblemError, match="The speed must be"):
         session_of(time, listener).set_speed(speed)
 
 
@@ -227,7 +227,7 @@ def test_only_a_pending_action_can_be_undone(
     assert session.info().actions == [line for _, line in listener.lines] == ["AT 10 FAIL 2"]
     session.step()
     assert [peer.state for peer in seen(session).peers[1:3]] == ["failed", "member"]
-    with pytest.raises(ProblemError, match="No injected action is pending"):
+    with pytest.raises(ProblemError, match="no injected action is waiting to take effect"):
         session.undo()
 
 
@@ -273,7 +273,7 @@ def test_only_ticks_up_to_the_live_one_have_a_snapshot(
 ) -> None:
     session = session_of(time, listener)
     session.step(10)
-    with pytest.raises(ProblemError, match="not between 0 and the live tick 10"):
+    with pytest.raises(ProblemError, match="not between 0 and 10, the run's latest tick"):
         session.snapshot(tick)
 
 

@@ -95,7 +95,7 @@ def test_tasks_have_the_same_errors_in_a_worker_process(small: Session, large: S
     for session in (small, large):
         with pytest.raises(ProblemError, match="There is no operation 9"):
             answer(session, answer_query(session.inputs, WhyOperation(9), 60))
-        with pytest.raises(ProblemError, match=r"In tick \d+ alone .* at most 3; events.jsonl"):
+        with pytest.raises(ProblemError, match=r"Tick \d+ has .* at most 3; download events.jsonl"):
             answer(session, page(session, 0, 50, True, facts=3))
 
 

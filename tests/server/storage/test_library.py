@@ -47,7 +47,11 @@ def test_an_uploaded_scenario_can_be_read_and_replaced(library: ScenarioLibrary)
         ("mine", f"MAX_NNB: 3\nSEED: {2**53}\n", "SEED is 9007199254740992"),
         ("mine", "MAX_NNB: 3\n" + " at 5 FAIL 1\n" * 10_001, "timeline has 10001 lines"),
         ("mine", "#" * 1_000_001, "more than 1000000 characters"),
-        ("mine", "MAX_NNB: 5000\n" + "AT 9 CUT FROM 1-5000\n" * 21, "timeline names 104979 peers"),
+        (
+            "mine",
+            "MAX_NNB: 5000\n" + "AT 9 CUT FROM 1-5000\n" * 21,
+            "timeline mentions 104979 peers",
+        ),
     ],
 )
 def test_an_invalid_upload_is_rejected(
@@ -78,7 +82,7 @@ def test_finding_a_scenario_does_not_read_other_scenarios(
 def test_the_number_of_uploaded_scenarios_is_limited(library: ScenarioLibrary) -> None:
     library.save("one", "MAX_NNB: 3\n")
     library.save("two", "MAX_NNB: 3\n")
-    with pytest.raises(ProblemError, match="2 scenarios are stored"):
+    with pytest.raises(ProblemError, match="2 scenarios are already stored"):
         library.save("three", "MAX_NNB: 3\n")
     library.save("two", "MAX_NNB: 4\n")
     library.delete("one")

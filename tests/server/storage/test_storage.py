@@ -44,7 +44,7 @@ def test_a_run_is_restored_from_its_file(storage: Storage, tmp_path: Path) -> No
 
 
 def test_only_one_server_can_use_a_folder(storage: Storage, tmp_path: Path) -> None:
-    with pytest.raises(CannotOpenError, match="another server uses the folder"):
+    with pytest.raises(CannotOpenError, match="another server is using the folder"):
         Storage(tmp_path / "instance")
     storage.add_run(stored())
     other = again(storage, tmp_path)
@@ -219,7 +219,7 @@ def test_damaged_database_is_renamed_and_recreated(
     other.close()
     [aside] = file.parent.glob("*.damaged-*")
     assert aside.read_bytes() == damaged
-    assert f"is now called {aside.name}" in caplog.text
+    assert f"was renamed to {aside.name}" in caplog.text
 
 
 @pytest.mark.posix("the modes of files")

@@ -43,7 +43,8 @@ def test_port_in_use_gives_a_one_sentence_error(tmp_path: Path) -> None:
         ended = serve(tmp_path, "127.0.0.1", str(port))
     assert ended.returncode == 2
     assert ended.stderr == (
-        f"ringscope: port {port} is in use already; stop what uses it or add --port {port + 1}\n"
+        f"ringscope: port {port} is already in use; stop the program that uses it, or add --port "
+        f"{port + 1}\n"
     )
 
 
@@ -52,8 +53,8 @@ def test_folder_in_use_gives_a_one_sentence_error(server: Server) -> None:
     ended = serve(server.instance, "127.0.0.1", "0")
     assert ended.returncode == 2
     assert ended.stderr == (
-        f"ringscope: another server uses the folder {server.instance}; "
-        "stop it or add --instance FOLDER\n"
+        f"ringscope: another server is using the folder {server.instance}; stop that server or "
+        "add --instance FOLDER\n"
     )
 
 
@@ -75,7 +76,7 @@ def test_unusable_folder_gives_a_one_sentence_error(tmp_path: Path) -> None:
 def test_a_server_that_other_machines_can_reach_needs_a_token(tmp_path: Path, host: str) -> None:
     ended = serve(tmp_path, host, "0")
     assert ended.returncode == 2
-    assert "changes need a token" in ended.stderr
+    assert "needs a token to protect it from changes" in ended.stderr
     assert "Traceback" not in ended.stderr
 
 

@@ -169,7 +169,7 @@ def test_a_url_is_split_into_origin_and_path(url: str, site: Site) -> None:
 
 @pytest.mark.parametrize("url", ["host", "ftp://host", "https://", "https://h/?x", "https://h/'>"])
 def test_an_invalid_url_is_an_error(url: str) -> None:
-    with pytest.raises(ValueError, match="is no address such as"):
+    with pytest.raises(ValueError, match="is not a valid address; use the form"):
         parse_site(url)
 
 

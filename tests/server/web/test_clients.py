@@ -44,7 +44,9 @@ def test_a_long_body_counts_as_a_hundred_requests(time: VirtualTime, body: Envir
 
 def test_commands_are_rejected_while_too_many_are_unanswered(time: VirtualTime) -> None:
     clients = RateLimiter(ServerLimits(waiting=1), time.runtime)
-    rejected = pytest.raises(ProblemError, match="1 of your commands have no answer yet")
+    rejected = pytest.raises(
+        ProblemError, match="1 of your commands are still waiting for a response"
+    )
     with (
         clients.pending_command("a"),
         clients.pending_command("b"),

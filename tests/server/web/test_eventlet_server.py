@@ -61,7 +61,7 @@ def test_process_exits_when_the_server_stops_accepting_connections(
 ) -> None:
     done = play("from ringscope.server.web.app import serve; serve(port=0)", error, tmp_path)
     assert done.returncode == 2
-    assert "ringscope: the server accepts no connections any more" in done.stderr
+    assert "ringscope: the server no longer accepts connections" in done.stderr
 
 
 def test_large_cookies_are_accepted_up_to_the_limit(tmp_path: Path) -> None:

@@ -74,7 +74,7 @@ def test_a_damaged_database_and_each_request_are_logged_as_json(tmp_path: Path) 
         requests.get(f"{server.url}/api/runs/unknown/hash?tick=12345", timeout=PATIENCE)
         server.stop()
     lines = [json.loads(line) for line in (tmp_path / "instance.stderr").read_text().splitlines()]
-    assert "is damaged; it is now called ringscope.sqlite.damaged-" in lines[0]["message"]
+    assert "is damaged; it was renamed to ringscope.sqlite.damaged-" in lines[0]["message"]
     [asked] = [line for line in lines if line.get("path") == "/api/runs/unknown/hash"]
     assert (asked["method"], asked["status"], asked["client"]) == ("GET", 404, "127.0.0.1")
     assert "12345" not in json.dumps(lines)

@@ -142,7 +142,7 @@ def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(server: Server)
         return requests.post(url, fields, files=files, timeout=PATIENCE).json()
 
     assert grade(scenarios=["create", "delete"])["scenarios"] == ["create", "delete", "mine"]
-    assert grade(seed=["1", "2"])["detail"] == "Seed is given 2 times."
+    assert grade(seed=["1", "2"])["detail"] == "The parameter `seed` is given 2 times."
 
 
 def test_openapi_operation_ids_are_unique() -> None:

@@ -105,7 +105,7 @@ def test_message_lost_is_true_in_the_tick_of_the_loss_only(times: dict[str, list
     "text", ["", "peer three is up", "peer 3 suspected by some", "operation 1 wins", "tick -1"]
 )
 def test_an_invalid_condition_is_answered_with_the_valid_forms(text: str) -> None:
-    with pytest.raises(LessonError, match="is not a condition; write it like "):
+    with pytest.raises(LessonError, match="is not a condition; use a form such as "):
         parse_condition(text)
 
 

@@ -62,15 +62,21 @@ def test_a_step_needs_its_own_solution_but_no_later_solution(node: str, step: in
     ("node", "step", "right", "wrong", "reason"),
     [
         ("detector", 1, "[sender] = self.now", "[sender] = now", "NameError"),
-        ("detector", 1, "self.members", "self.heard", "not checked for completeness"),
-        ("detector", 2, "> 20", "> 5", "though it is alive"),
+        ("detector", 1, "self.members", "self.heard", "completeness is not checked for this node"),
+        ("detector", 2, "> 20", "> 5", "was alive"),
         ("detector", 4, "min(3,", "min(6,", "at most 4 are allowed"),
-        ("store", 3, "== 2", "== 1", "returned black; it should return white"),
+        ("store", 3, "== 2", "== 1", "returned black, but it should return white"),
         ("store", 3, "results[sender]", "results[len(results)]", "it should get no answer"),
         ("store", 5, "def members_changed", "def unused", "points in read"),
         ("raft", 2, '["voted_for"] = candidate', '["voted_for"] = None', "two leaders"),
         ("raft", 4, "self.apply(committed)", "pass", "not all three peers have applied"),
-        ("raft", 6, "holders >= self.majority", "holders >= 2", "Consistency fails"),
+        (
+            "raft",
+            6,
+            "holders >= self.majority",
+            "holders >= 2",
+            "The property consistency does not hold",
+        ),
     ],
 )
 @pytest.mark.slow

@@ -37,11 +37,11 @@ def warnings(*arguments, **options):
     [
         (["operation 2"], {}, "operation 2", "has not started yet"),
         (["key milk"], {}, "key milk", "no client has used the key yet"),
-        (["view members", "key tea"], {}, "key tea", "does not mark any key"),
-        (["view counts", "peer 1"], {}, "peer 1", "does not mark any peer"),
+        (["view members", "key tea"], {}, "key tea", "cannot highlight any key"),
+        (["view counts", "peer 1"], {}, "peer 1", "cannot highlight any peer"),
         (["view members", "view counts"], {}, "view counts", "only one view"),
-        (["observer 1", "operation 1"], {}, "operation 1", "the ring of an observer"),
-        (["view attributes"], {}, "view attributes", "no such view"),
+        (["observer 1", "operation 1"], {}, "operation 1", "an observer's view of the ring"),
+        (["view attributes"], {}, "view attributes", "does not have that view"),
         (["panel selected"], {}, "panel selected", "nothing is selected"),
         (["observer 1"], {"form": "story"}, "observer 1", "a story shows only the ring"),
         (["observer 1"], {"scenario": RAFT}, "observer 1", "no member lists"),
@@ -51,7 +51,7 @@ def warnings(*arguments, **options):
 @pytest.mark.slow
 def test_a_highlight_without_effect_gets_a_single_warning(highlights, options, ignored, reason):
     [warning] = warnings(highlights, **options)
-    assert warning.startswith(f"The highlight '{ignored}' changes nothing: ")
+    assert warning.startswith(f"The highlight '{ignored}' has no effect: ")
     assert reason in warning
 
 
@@ -65,4 +65,4 @@ def test_the_lesson_command_prints_a_highlight_warning_and_accepts_the_lesson(tm
     (path := tmp_path / "mine.toml").write_text(lesson(["operation 2"]))
     result = CliRunner().invoke(main, ["lesson", str(path)])
     assert result.exit_code == 0
-    assert "mine.toml, step 1: The highlight 'operation 2' changes nothing" in result.stderr
+    assert "mine.toml, step 1: The highlight 'operation 2' has no effect" in result.stderr

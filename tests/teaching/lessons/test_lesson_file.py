@@ -99,7 +99,7 @@ def test_the_right_choice_of_a_hunt_is_the_rule_that_its_store_lacks(resolve: Re
     assert hunt.question is not None
     back, quorum = hunt.question.choices
     assert (back.right, quorum.right) == (False, True)
-    assert back.because.startswith("This store keeps that rule.")
+    assert back.because.startswith("This store follows that rule.")
 
 
 def test_a_lesson_can_use_a_shipped_scenario(resolve: ResolveText) -> None:
@@ -112,34 +112,38 @@ def test_a_lesson_can_use_a_shipped_scenario(resolve: ResolveText) -> None:
     ("text", "message"),
     [
         ("title = Crash", "mine.toml: line 1 cannot be read (Invalid value): title = Crash\n"),
-        (HEAD.replace("minutes = 2\n", ""), "mine.toml: there is no `minutes`"),
+        (HEAD.replace("minutes = 2\n", ""), "mine.toml: missing field `minutes`"),
         (HEAD.replace("2", '"few"', 1), "mine.toml: minutes: expected a number, found a text"),
-        (HEAD + "steps = []\n", "mine.toml: there are no steps; write a table"),
+        (HEAD + "steps = []\n", "mine.toml: the lesson has no steps; add a [[steps]] table"),
         (HEAD + STEP.replace("wait", "weight"),
          "mine.toml: line 12, step 1: there is no field `weight`; the fields are text, wait, name"),
         (HEAD + STEP + QUESTION.replace("because", "why", 1), "question, choice 1: there is no"),
         (HEAD + STEP.replace('"peer 4 is down', '"peer 4 is dead'), "step 1: 'peer 4 is dead"),
         (HEAD + STEP.replace("tick 40\"", "key k is there\""),
-         "'key k is there' is not a condition; write it like key coffee has 3 copies"),
+         "'key k is there' is not a condition; use a form such as key coffee has 3 copies"),
         (HEAD + STEP.replace('"peer 4",', '"pier 4",'), "step 1: 'pier 4' cannot be highlighted"),
         (HEAD + STEP.replace('"peer 4",', '"peer 9",'), "step 1: there is no peer 9 in this run"),
         (HEAD + STEP.replace('"key k"', '"key q"'), "step 1: there is no key 'q' in this run"),
-        (HEAD + STEP.replace("{tick}", "{tock}"), "step 1: {tock} cannot be filled in; write"),
-        (HEAD + STEP.replace("at tick 40", "at tick 39"), "step 1: 'tick 39' is not in the"),
+        (HEAD + STEP.replace("{tick}", "{tock}"), "step 1: the placeholder {tock} is unknown; use"),
+        (HEAD + STEP.replace("at tick 40", "at tick 39"),
+         "step 1: the text mentions 'tick 39', but the scenario has no"),
         (HEAD + STEP + LAST.replace("removed", "suspected") + LAST.replace("peer 4", "peer 1"),
-         "step 3: 'peer 1 removed by all' is never true from tick "),
+         "step 3: 'peer 1 removed by all' is never true at tick "),
         (HEAD + STEP + QUESTION.replace("after 11-59", "after 5-59").replace("1-10", "1-80") + LAST,
-         "exactly one choice must come true between this step and the end of the run (ticks 41 to "
-         "100), found 'soon' and 'late'"),
+         "exactly one choice must become true between this step and the end of the run "
+         "(ticks 41 to 100). Choices that become true: 'soon' and 'late'"),
         (HEAD + STEP + QUESTION.replace("11-59", "50-59") + LAST,
-         "found none; 'peer 4 removed by all' comes true after 2"),
+         "become true: none. Conditions: 'peer 4 removed by all' becomes true after 2"),
         (HEAD + STEP + QUESTION.replace("peer 4 removed by all after 11-59 ticks", "tick 41"),
          "'tick 41' is already true at this step (tick 41)"),
-        (HEAD + HUNT.replace("CASE-3", "CASE-0"), "step 1: there is no store 'CASE-0'"),
-        (HEAD + HUNT.replace("write back", "right back"), "there is no rule 'right back'; name"),
-        (HEAD + HUNT.replace(', "quorum"', ""), "the rule that CASE-3 lacks is not among"),
+        (HEAD + HUNT.replace("CASE-3", "CASE-0"), "step 1: hunt: there is no store 'CASE-0'"),
+        (HEAD + HUNT.replace("write back", "right back"),
+         "there is no rule 'right back'; choose from"),
+        (HEAD + HUNT.replace(', "quorum"', ""),
+         "must include the rule that the store CASE-3 breaks"),
         (HEAD + STEP.replace("wait", "hunt"), "there is no store 'peer 4 is down and tick 40'"),
-        (HEAD + STEP + QUESTION.split("[[")[0] + 'rules = ["quorum"]', "only in a step with a"),
+        (HEAD + STEP + QUESTION.split("[[")[0] + 'rules = ["quorum"]',
+         "only if its step has the field `hunt`"),
         (HEAD.replace("seed = 3\n", "") + STEP, "mine.toml: the scenario has no seed; add a line"),
         (HEAD.replace("FAIL 4", "FALL 4") + STEP, "mine.toml: scenario, line 4"),
     ],

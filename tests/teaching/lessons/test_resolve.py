@@ -122,7 +122,9 @@ def test_a_suggested_crash_has_the_effect_that_the_lesson_promises(name: str, la
 
 def test_an_invalid_suggested_action_is_refused() -> None:
     text = lesson_files()["crash"].read_text(encoding="utf-8").replace("RESTART 4", "RESTART 44")
-    with pytest.raises(LessonError, match="step 2: cannot suggest 'RESTART 44 KEEP'"):
+    with pytest.raises(
+        LessonError, match="step 2: the suggested action 'RESTART 44 KEEP' is not valid"
+    ):
         resolve.resolve_lesson(parse_lesson(text, "crash"))
 
 
