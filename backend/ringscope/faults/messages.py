@@ -72,7 +72,7 @@ class MessageFault(NetworkFault):
 
 
 class DropMessage(MessageFault):
-    """Only the next message of this kind is lost. It stands for a single lost packet. Watch whether
+    """Only the next message of this kind is lost. It simulates a single lost packet. Watch whether
     the message is sent again.
     """
 
@@ -89,9 +89,9 @@ class DropMessage(MessageFault):
 
 
 class DelayMessage(MessageFault):
-    """Only the next message of this kind is delayed by some ticks. It stands for a packet that
-    waits in a long queue. Watch what happens when the message arrives late: an old reply must not
-    count for a new request.
+    """Only the next message of this kind is delayed by some ticks. It simulates a packet that waits
+    in a long queue. Watch what happens when the message arrives late: an old reply must not count
+    for a new request.
     """
 
     by: By
@@ -109,7 +109,7 @@ class DelayMessage(MessageFault):
 
 class DuplicateMessage(MessageFault):
     """The next message of this kind arrives twice; the copy arrives immediately or some ticks
-    later. It stands for an unnecessary retransmission. Watch whether the message counts twice, or
+    later. It simulates an unnecessary retransmission. Watch whether the message counts twice, or
     undoes newer work.
     """
 
@@ -127,9 +127,9 @@ class DuplicateMessage(MessageFault):
 
 
 class DropMessages(MessageFault):
-    """Messages of this kind are lost, either all of them or each with a given
-    probability. It stands for a service whose queue is full, or packets that are too large for the
-    route. Watch how a protocol gets stuck in one phase while its heartbeats continue.
+    """Messages of this kind are lost, either all of them or each with a given probability. It
+    simulates a service whose queue is full, or packets that are too large for the route. Watch how
+    a protocol gets stuck in one phase while its heartbeats continue.
     """
 
     chance: Chance = 1.0
@@ -147,7 +147,7 @@ class DropMessages(MessageFault):
 
 class DelayMessages(MessageFault):
     """Messages of this kind are delayed by some ticks, either all of them or each with a given
-    probability. It stands for a handler that waits for its disk. Watch how messages of all other
+    probability. It simulates a handler that waits for its disk. Watch how messages of all other
     kinds overtake the delayed messages.
     """
 
@@ -167,7 +167,7 @@ class DelayMessages(MessageFault):
 
 class DuplicateMessages(MessageFault):
     """Messages of this kind arrive twice, either all of them or each with a given probability. The
-    copy may arrive some ticks later. It stands for a proxy that retries requests. Watch whether the
+    copy may arrive some ticks later. It simulates a proxy that retries requests. Watch whether the
     handler is idempotent: handling a message twice should have the same effect as handling it once.
     """
 

@@ -22,7 +22,7 @@ from ringscope.faults.validation import TimelineValidator
 
 
 class Drop(NetworkFault):
-    """Each message is lost with this probability. It stands for a congested network or a bad
+    """Each message is lost with this probability. It simulates a congested network or a bad
     wireless connection. UDP does not guarantee delivery either. Watch how gossip keeps working,
     because heartbeats also arrive by other routes. Coordinators resend messages that get no answer.
     """
@@ -39,12 +39,12 @@ class Drop(NetworkFault):
         FaultVariant(
             "Loss on a link", "DROP 0.3 BETWEEN 3 AND OTHERS", "lossy-link",
             "Messages between these peers are lost with this probability, in both directions. It "
-            "stands for one bad cable or port. Watch how gossip uses other routes, while "
+            "simulates one bad cable or port. Watch how gossip uses other routes, while "
             "operations that need this link time out.",
         ),
         FaultVariant(
             "Loss one way", "DROP 0.3 FROM 3 TO OTHERS", "one-way-loss",
-            "Messages are lost in one direction only. It stands for a full send queue, or a "
+            "Messages are lost in one direction only. It simulates a full send queue, or a "
             "fibre-optic cable that is dirty in one direction. Watch how no peer is suspected as "
             "long as some messages get through.",
         ),
@@ -67,7 +67,7 @@ class Drop(NetworkFault):
 
 
 class Cut(NetworkFault):
-    """No message gets through in one direction; the other direction works. It stands for a firewall
+    """No message gets through in one direction; the other direction works. It simulates a firewall
     rule or a broken route. Watch how the two sides disagree. If a peer's messages reach nobody, all
     other peers remove it, but it keeps them in its own member list.
     """
@@ -81,7 +81,7 @@ class Cut(NetworkFault):
     variants = (
         FaultVariant(
             "Cut link", "CUT BETWEEN 3 AND OTHERS", "cut-link",
-            "No message gets through between these peers, in either direction. It stands for an "
+            "No message gets through between these peers, in either direction. It simulates an "
             "unplugged cable, or for an isolated peer if one side is OTHERS. Watch whether the "
             "two sides still list each other: heartbeats can travel through the rest of the "
             "group.",
@@ -117,7 +117,7 @@ class Split(NetworkFault):
 
 class Partition(Split):
     """The network splits into groups that cannot reach each other, and the peers that you do not
-    list form one more group. It stands for a broken connection between data centres. Watch how each
+    list form one more group. It simulates a broken connection between data centres. Watch how each
     side continues with its own ring. When the sides reconnect, the newest versions win.
     """
 
@@ -165,8 +165,8 @@ class PartitionMajority(Split):
 
 
 class PartitionBridge(Split):
-    """Two halves cannot reach each other, but one peer reaches both. It stands for a machine that
-    is connected to two networks. Watch how this peer passes heartbeats between the halves, so each
+    """Two halves cannot reach each other, but one peer reaches both. It simulates a machine that is
+    connected to two networks. Watch how this peer passes heartbeats between the halves, so each
     half keeps listing peers that it cannot reach.
     """
 
@@ -202,7 +202,7 @@ class PartitionRing(Split):
 
 
 class Delay(NetworkFault):
-    """Each message takes some ticks longer. It stands for a long distance between peers. Watch how
+    """Each message takes some ticks longer. It simulates a long distance between peers. Watch how
     each round is delayed twice: once for the request and once for the reply. If heartbeats are
     older than T_FAIL when they arrive, live peers are suspected.
     """
@@ -219,7 +219,7 @@ class Delay(NetworkFault):
         FaultVariant(
             "Jitter", "DELAY 1-4", "jitter",
             "Each message gets a random delay from a range of ticks, so messages overtake each "
-            "other. It stands for queues along the route. Watch how replies arrive in different "
+            "other. It simulates queues along the route. Watch how replies arrive in different "
             "ticks: a quorum of two has to wait for the second fastest replica.",
         ),
     )  # fmt: skip
@@ -230,7 +230,7 @@ class Delay(NetworkFault):
 
 class Duplicate(NetworkFault):
     """Each message arrives twice with this probability. The copy arrives right after the original,
-    or with its own delay if DELAY is active. It stands for a retransmission after a lost
+    or with its own delay if DELAY is active. It simulates a retransmission after a lost
     acknowledgement. Watch how nothing changes: no heartbeat, write or reply counts twice.
     """
 
@@ -249,8 +249,8 @@ class Duplicate(NetworkFault):
 
 class Reorder(NetworkFault):
     """With this probability, a message is delivered after all other messages that reach the same
-    peer in the same tick. It stands for packets that take different routes. Watch how the queries
-    of several writers reach the replicas in different orders. The versions decide which writer is
+    peer in the same tick. It simulates packets that take different routes. Watch how the queries of
+    several writers reach the replicas in different orders. The versions decide which writer is
     first.
     """
 
@@ -268,8 +268,8 @@ class Reorder(NetworkFault):
 
 
 class Clog(NetworkFault):
-    """Messages are held back, and they all arrive in order when the link is free again. It stands
-    for a stalled TCP connection. Watch what happens when all the messages arrive at once. Old
+    """Messages are held back, and they all arrive in order when the link is free again. It
+    simulates a stalled TCP connection. Watch what happens when all the messages arrive at once. Old
     heartbeats must not bring back removed peers. Writes are stored although their coordinator has
     timed out.
     """
@@ -288,8 +288,8 @@ class Clog(NetworkFault):
 
 class Flap(NetworkFault):
     """A peer is unreachable in both directions for some ticks, then reachable for some ticks, and
-    so on. It stands for a loose cable. Watch how the length of each outage matters. If the outage
-    is shorter than T_FAIL, no peer notices. If it is longer, both sides stop sending until each has
+    so on. It simulates a loose cable. Watch how the length of each outage matters. If the outage is
+    shorter than T_FAIL, no peer notices. If it is longer, both sides stop sending until each has
     removed the other and found it again.
     """
 
@@ -314,7 +314,7 @@ class Flap(NetworkFault):
 
 class Heal(Fault):
     """All active faults end, including pauses, slow peers, flapping and churn, but crashed peers
-    stay down. It stands for the end of an outage. Watch the recovery, because most bugs appear
+    stay down. It simulates the end of an outage. Watch the recovery, because most bugs appear
     there: removed members return, and copies that differ are made equal again.
     """
 
@@ -348,7 +348,7 @@ class HealOnly(Fault):
 
 
 class HealPartition(HealOnly):
-    """Any kind of partition ends, but other faults continue. It stands for fixing only one of
+    """Any kind of partition ends, but other faults continue. It simulates fixing only one of
     several problems. Watch how the two sides find each other while the network still has other
     faults.
     """
@@ -357,7 +357,7 @@ class HealPartition(HealOnly):
 
 
 class HealDrop(HealOnly):
-    """The message loss caused by DROP ends on all links, but other faults continue. It stands for
+    """The message loss caused by DROP ends on all links, but other faults continue. It simulates
     the end of network congestion. Watch which problems remain, because these problems have another
     cause.
     """

@@ -51,7 +51,7 @@ class Crash(Fault):
 
 
 class Fail(Fault):
-    """The peer stops and loses its memory; no other peer is notified. It stands for a power cut.
+    """The peer stops and loses its memory; no other peer is notified. It simulates a power cut.
     Watch how the other peers suspect it after T_FAIL ticks, remove it after T_CLEANUP ticks, and
     copy its keys to the next peer on the ring.
     """
@@ -73,7 +73,7 @@ class Fail(Fault):
 
 class Kill(Fail):
     """The peer's process ends immediately, but its machine stays up, closes the open connections
-    and refuses new connections. It stands for kill -9, or a Ctrl-C that is not handled. Watch how
+    and refuses new connections. It simulates kill -9, or a Ctrl-C that is not handled. Watch how
     the other peers of a program get an end of file or a connection reset. For peers without
     sockets, KILL is the same as FAIL.
     """
@@ -93,7 +93,7 @@ def cuts_power(action: Action) -> bool:
 
 
 class FailRandom(Crash):
-    """A random live member crashes. It stands for an unplanned failure. Watch whether the result
+    """A random live member crashes. It simulates an unplanned failure. Watch whether the result
     depends on which peer crashes, by trying other seeds.
     """
 
@@ -106,7 +106,7 @@ class FailRandom(Crash):
 
 class FailHalf(Crash):
     """Half of the live members crash at the same time. They have consecutive numbers, and the last
-    member is never among them. It stands for the failure of a rack or a data centre. Watch the keys
+    member is never among them. It simulates the failure of a rack or a data centre. Watch the keys
     whose replicas were all in that half: they are lost.
     """
 
@@ -156,9 +156,9 @@ class FailBystander(Crash):
 
 
 class Restart(Fault):
-    """A crashed peer starts again with an empty store, and has to join. It stands for a process
-    that keeps its data only in memory, or a replaced machine. Watch how its keys are copied back,
-    if another peer still has them.
+    """A crashed peer starts again with an empty store, and has to join. It simulates a process that
+    keeps its data only in memory, or a replaced machine. Watch how its keys are copied back, if
+    another peer still has them.
     """
 
     peer: Peer
@@ -170,7 +170,7 @@ class Restart(Fault):
         FaultVariant(
             "Restart", "RESTART 3 KEEP", "kept-disk",
             "A crashed peer starts again with the data that it had stored, and has to join. It "
-            "stands for a process whose disk survived. Watch how its outdated copies are replaced "
+            "simulates a process whose disk survived. Watch how its outdated copies are replaced "
             "by newer versions. Keys that only this peer still had become available again.",
         ),
     )  # fmt: skip
@@ -186,7 +186,7 @@ class Restart(Fault):
 
 
 class Leave(Fault):
-    """The peer hands over its copies, tells the others that it is leaving, and stops. It stands for
+    """The peer hands over its copies, tells the others that it is leaving, and stops. It simulates
     a planned shutdown. Watch how the other peers remove it from the ring without suspecting it. Any
     number of peers may leave together.
     """
@@ -207,7 +207,7 @@ class Leave(Fault):
 
 
 class Join(Fault):
-    """A new peer joins with the next free number, or a peer that has left comes back. It stands for
+    """A new peer joins with the next free number, or a peer that has left comes back. It simulates
     a growing cluster. Watch how the peer takes over its part of the ring. No other keys move, which
     is the purpose of consistent hashing.
     """
@@ -225,10 +225,10 @@ class Join(Fault):
 
 
 class Forget(Fault):
-    """The store stops waiting for a crashed peer, and loses the writes that no other peer
-    has. It stands for an operator who removes a machine permanently, as with Cassandra's
-    removenode. Watch how the store answers again after an outage, or how the last remaining peer
-    serves clients alone.
+    """The store stops waiting for a crashed peer, and loses the writes that no other peer has. It
+    simulates an operator who removes a machine permanently, as with Cassandra's removenode. Watch
+    how the store answers again after an outage, or how the last remaining peer serves clients
+    alone.
     """
 
     peer: Peer
@@ -247,7 +247,7 @@ class Forget(Fault):
 
 class Pause(SpeedFault):
     """The process stops but keeps its memory, and handles all waiting messages in order when it
-    resumes. It stands for a long garbage collection or a suspended virtual machine. Watch how the
+    resumes. It simulates a long garbage collection or a suspended virtual machine. Watch how the
     other peers remove the paused peer, because a pause looks like a crash to them. The paused peer
     does not know that it was removed.
     """
@@ -260,9 +260,9 @@ class Pause(SpeedFault):
 
 
 class Slow(SpeedFault):
-    """The peer takes a turn only every few ticks, and its incoming messages wait until
-    then. It stands for an overloaded machine. Watch how its heartbeat falls behind and its replies
-    come too late. At certain speeds, the peer is suspected again and again, but never removed.
+    """The peer takes a turn only every few ticks, and its incoming messages wait until then. It
+    simulates an overloaded machine. Watch how its heartbeat falls behind and its replies come too
+    late. At certain speeds, the peer is suspected again and again, but never removed.
     """
 
     every: Annotated[
@@ -314,10 +314,10 @@ class Resume(Fault):
 
 
 class Skew(LastingFault):
-    """The clock of a peer is ahead by some ticks, or behind if the number is negative. It stands
-    for a machine without time synchronisation. Watch the peer's writes: they still get newer
-    versions than the copies that they replace. But after a partition, the write from the clock that
-    is ahead wins, even if it was not the last write.
+    """The clock of a peer is ahead by some ticks, or behind if the number is negative. It simulates
+    a machine without time synchronisation. Watch the peer's writes: they still get newer versions
+    than the copies that they replace. But after a partition, the write from the clock that is ahead
+    wins, even if it was not the last write.
     """
 
     peer: Peer
@@ -338,7 +338,7 @@ class Skew(LastingFault):
 class Churn(LastingFault):
     """At regular intervals, a random live member crashes and restarts with empty memory one
     interval later. The last live member never crashes. If HEAL ends the churn first, the crashed
-    member does not restart. It stands for a large cluster, in which something always fails. Watch
+    member does not restart. It simulates a large cluster, in which something always fails. Watch
     whether the store repairs lost copies fast enough.
     """
 

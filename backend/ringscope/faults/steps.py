@@ -78,7 +78,7 @@ class StepCrash(LastingFault):
 class FailAfterSending(StepCrash):
     """The peer crashes in the middle of a handler, right after it next sends a message of this
     kind. With TO, the peer crashes as soon as it has sent the message to these peers, and the
-    remaining peers do not get it. It stands for a crash during a broadcast, or before a write to
+    remaining peers do not get it. It simulates a crash during a broadcast, or before a write to
     disk. Watch for information that only some peers have, and for promises that the crashed peer
     forgets.
     """
@@ -94,7 +94,7 @@ class FailAfterSending(StepCrash):
 
 class FailBeforeSending(StepCrash):
     """The peer crashes in the middle of a handler, just before it next sends a message of this
-    kind. It stands for a crash after a peer makes a decision but before it tells the others. Watch
+    kind. It simulates a crash after a peer makes a decision but before it tells the others. Watch
     for changes that the peer has made but that no other peer knows about.
     """
 
@@ -108,9 +108,9 @@ class FailBeforeSending(StepCrash):
 
 
 class FailAfterReply(StepCrash):
-    """The peer crashes in the middle of a handler, right after its next answer to a
-    client. It stands for a crash after a write is confirmed but before it is saved to disk. Watch
-    whether the confirmed write survives.
+    """The peer crashes in the middle of a handler, right after its next answer to a client. It
+    simulates a crash after a write is confirmed but before it is saved to disk. Watch whether the
+    confirmed write survives.
     """
 
     peer: Sender

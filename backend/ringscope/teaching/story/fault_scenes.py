@@ -45,8 +45,8 @@ class FaultScenes:
         if change.sides:
             yield from self._partition_scenes(change)
             return
-        # Some faults' docstrings have a sentence "It stands for ...", which names a real cause.
-        purpose = re.search(r"\sIt\s+stands\s+for\s([^.;]*)", fault.__doc__ or "")
+        # Some faults' docstrings have a sentence "It simulates ...", which names a real cause.
+        purpose = re.search(r"\sIt\s+simulates\s([^.;]*)", fault.__doc__ or "")
         note = ""
         if purpose and not vars(fault).get("links") and self._story.is_new(fault.name):
             note = f"This fault simulates {' '.join(purpose[1].split())}."
