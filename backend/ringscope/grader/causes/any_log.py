@@ -39,8 +39,8 @@ def changed_driver(lost: LostCheck) -> Iterator[LossCause]:
     if lines:
         yield LossCause(
             defects.OTHER_SCENARIO,
-            f"The log says {quote_line(lines[0])}{at_lines(lines)}. The course's driver uses "
-            "different words, so Ringscope cannot explain this log.",
+            f"The log says {quote_line(lines[0])}{at_lines(lines)}. The course's driver writes "
+            "this line with different words, so Ringscope cannot explain this log.",
             "the driver was changed; run the test with the original Application.cpp",
             lines,
         )
@@ -114,7 +114,7 @@ def stopped(lost: LostCheck) -> Iterator[LossCause]:
         missing = log.next_event
         before = f", before {missing}" if missing else ""
         if not missing and log.time_is_due:
-            before = f". The line that reports the time at tick {TIME_LINE_INTERVAL} is missing"
+            before = f". The log has no line that reports the time at tick {TIME_LINE_INTERVAL}"
         yield LossCause(
             defects.STOPS,
             f"Your program stopped at tick {end} or later: the log ends there with "
@@ -144,7 +144,7 @@ def not_utf8(lost: LostCheck) -> Iterator[LossCause]:
             [
                 wording.RAW_MESSAGE,
                 "an uninitialised or freed string is logged",
-                "a message is read beyond its end",
+                "your code reads past the end of a message",
             ],
             binary,
         )

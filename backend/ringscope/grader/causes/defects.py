@@ -61,8 +61,8 @@ DEBUG_OUTPUT = Defect("debug-output", "The grader counts debug output")
 TOO_MANY_OPERATIONS = Defect("too-many-operations", "The grader counts too many operations")
 UNLUCKY = Defect("unlucky", "The grader misreads a correct log")
 FAILED_LOG = Defect("failed-log", "Peers write to the log after they have failed")
-NO_CAUSE = Defect("no-cause", "The log shows no cause")
-UNEXPLAINED = Defect("unexplained", "Tests without an explanation")
+NO_CAUSE = Defect("no-cause", "The log does not show why points were lost")
+UNEXPLAINED = Defect("unexplained", "Tests whose results Ringscope cannot explain")
 
 # --- The first steps from a template --------------------------------------------------------------
 
@@ -121,7 +121,9 @@ NOT_STORED = Defect(
     "not-stored", "A message arrives, but its heartbeat is not stored", link="stored"
 )
 AS_IF_SILENT = Defect(
-    "as-if-silent", "A member is removed, and its messages seem to be ignored", link="stored"
+    "as-if-silent",
+    "A member is removed, and the messages from this member seem to be ignored",
+    link="stored",
 )
 WRONG_HEARTBEAT = Defect(
     "wrong-heartbeat", "A stored heartbeat is higher than the member's real one", link="stored"
@@ -139,7 +141,9 @@ NOT_EVERYWHERE = Defect(
     "not-everywhere", "A failed peer times out at only some peers", link="timed-out"
 )
 REMOVED_ON_MESSAGE = Defect(
-    "removed-on-message", "A message causes an up-to-date entry to be removed", link="removed"
+    "removed-on-message",
+    "A peer removes an up-to-date entry when it handles a message",
+    link="removed",
 )
 NOT_ERASED = Defect(
     "not-erased", "A removal is logged, but the entry is not erased", link="removed"
@@ -243,7 +247,7 @@ SHARED_NUMBER = Defect("shared-number", "Operations share a transaction number",
 WRONG_KIND = Defect(
     "wrong-kind", "An operation is logged as the wrong kind of operation", link="logged"
 )
-WRONG_TIMEOUT = Defect("wrong-timeout", "A timeout is logged as another operation")
+WRONG_TIMEOUT = Defect("wrong-timeout", "A timeout is logged for the wrong kind of operation")
 WRONG_KEY = Defect("wrong-key", "Results are logged with the wrong key", link="logged")
 NO_KEY = Defect("no-key", "Results are logged without a key")
 WRONG_VALUE = Defect("wrong-value", "The wrong value is logged", link="logged")

@@ -37,7 +37,7 @@ def no_group(lost: LostCheck) -> Iterator[LossCause]:
     if lost.log.is_idle:
         yield LossCause(
             defects.NO_GROUP,
-            "No peer ever logged that it added or removed another peer, not even the introducer.",
+            "No peer, not even the introducer, ever logged that it added or removed another peer.",
             [
                 OfCpp("recvCallBack does not handle the JOINREQ (it is empty in the template)"),
                 OfCpp(

@@ -101,8 +101,8 @@ def unnamed_observers(lost: LostCheck) -> Iterator[LossCause]:
         yield LossCause(
             defects.REOPENED,
             f"{pluralize(len(unnamed), 'join line')}{at_lines(unnamed)} "
-            f"{verb(len(unnamed), 'does', 'do')} not start with the address of the logging peer. "
-            "Normally, only the first record of a log has no address.",
+            f"{verb(len(unnamed), 'does', 'do')} not start with the address of the peer that "
+            "wrote the line. Normally, only the first record of a log has no address.",
             [
                 "the log file is opened again",
                 OfCpp("the logger gets 0.0.0.0 as the peer's own address"),
@@ -130,7 +130,10 @@ def peers_without_members(lost: LostCheck) -> Iterator[LossCause]:
         if set(lonely) == set(group.members) - {INTRODUCER}:
             text = f"Only the introducer, peer {INTRODUCER}, logged that other peers joined"
         if any(set(group.removals.get(peer, ())) - {peer} for peer in lonely):
-            text += ". The logged removals show that members are added to the lists"
+            text += (
+                ". The other peers do add members to their lists, because at least one of them "
+                "logged a removal"
+            )
             reasons = [_UNLOGGED_JOIN]
     elif not known:
         text += f", and no other peer added {pronoun(lonely)}"
@@ -408,7 +411,7 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
         )
     logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
     if len(pairs) == 1 and logged:
-        text += f" and still logged a line at tick {max(logged)}"
+        text += f". Peer {first.member} still logged a line at tick {max(logged)}"
     pattern, reasons = _describe_pattern(lost, pairs)
     if _is_listed_twice(lost, first):
         pattern += f" Peer {first.peer} had logged the join of peer {first.member} twice."
@@ -441,7 +444,8 @@ def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str
     ):
         reasons = wording.OTHER_ADDRESS, *_WHY_REMOVED
         return (
-            " Every peer that removes a live member also misses the removal of a failed peer.",
+            " Each peer that removes a live member also does not log the removal of at least one "
+            "failed peer.",
             reasons,
         )
     many = len(pairs) >= max(2, (group.peers - 1) // 2)
@@ -517,8 +521,8 @@ def added_twice(lost: LostCheck) -> Iterator[LossCause]:
     if again:
         yield LossCause(
             defects.JOINED_AGAIN,
-            f"Peer {again[0].peer} logged again that peer {again[0].member} joined"
-            f"{at_lines(again)}.",
+            f"Peer {again[0].peer} logged the join of peer {again[0].member} more than "
+            f"once{at_lines(again)}.",
             [
                 OfCpp("logNodeAdd is also called for members that are already in the list"),
                 OfCpp(f"{wording.UNLOGGED_REMOVAL}, and are then added again"),
@@ -545,9 +549,10 @@ def uneven_removals(lost: LostCheck) -> Iterator[LossCause]:
         wanted = len(survivors) * (len(failed) - 1)
         yield LossCause(
             defects.REMARK,
-            "The grader checks each failed peer in turn: it counts the removals of all the other "
-            f"failed peers, and expects exactly {wanted}. So each failed peer must be removed by "
-            f"{pluralize(len(survivors), 'surviving peer')}. In this run, {counts}.",
+            "The grader does one check for each failed peer. In each check, it counts the "
+            f"removals of all the other failed peers, and expects exactly {wanted}. So each "
+            f"failed peer must be removed by {pluralize(len(survivors), 'surviving peer')}. In "
+            f"this run, {counts}.",
             (),
             log.records.of(RemovedRecord),
             sorted(short),

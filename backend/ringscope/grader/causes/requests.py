@@ -401,7 +401,7 @@ def different_rings(lost: LostCheck, request: LoggedRequest, name: str) -> Itera
             f"tick {first.tick} peer {first.peer} had removed peer {first.member}, which had not "
             f"failed{at_lines(false)}.",
             [
-                "the membership protocol removes live peers, which gives peers different rings",
+                "the membership protocol removes live peers, so the peers have different rings",
                 *other,
             ],
             [*false[:MAX_EVIDENCE], *request.lines()],
@@ -442,7 +442,9 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         )
         reasons = [stays, OfCpp("MP1Node logs a removal, but keeps the entry in memberList")]
         if not any(other.refused for other in log.requests.of(request.operation.kind)):
-            reasons.append("the new replicas do not have the key, and log nothing in that case")
+            reasons.append(
+                "the new replicas do not have the key, and they log nothing when a key is missing"
+            )
     else:
         return
     holders = log.requests.creators(request.key) - request.accepted - request.refused
@@ -479,8 +481,8 @@ def unanswered(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
         yield request_cause(
             request,
             defects.TOO_FEW_ANSWER,
-            f"Neither a replica nor the coordinator, peer {request.coordinator}, logged an answer "
-            f"to {name}.",
+            f"No replica logged an answer to {name}. The coordinator, peer {request.coordinator}, "
+            "did not log an answer either.",
             (
                 [
                     (
@@ -607,8 +609,8 @@ def _explain_value(
         ]
     if wrong.role == "coordinator":
         reasons = [
-            "the coordinator takes the value from the wrong place; for an update the value is in "
-            "the request, and for a read it is in the reply",
+            "the coordinator takes the value from the wrong place; use the value in the request "
+            "for an update, and the value in the reply for a read",
             "the value is written to the reply incorrectly, or read from it incorrectly",
         ]
         if request.refused:
@@ -809,8 +811,9 @@ def success_too_soon(lost: LostCheck, request: LoggedRequest, name: str) -> Iter
                 request,
                 defects.NO_QUORUM,
                 f"The coordinator, peer {result.peer}, logged success for {name} at tick "
-                f"{result.tick}{at_lines([result])} before {pluralize(quorum, 'replica')} had "
-                f"logged success. At that time, {peer_set(accepted)} had logged success.",
+                f"{result.tick}{at_lines([result])}. It must wait until "
+                f"{pluralize(quorum, 'replica')} {verb(quorum, 'has', 'have')} succeeded, but by "
+                f"that tick {'only ' * bool(accepted)}{peer_set(accepted)} had logged success.",
                 [
                     *_why_success(request, result),
                     "a replica succeeds, but does not log its success",
@@ -894,9 +897,9 @@ def wrong_coordinator(lost: LostCheck, request: LoggedRequest, name: str) -> Ite
         yield request_cause(
             request,
             defects.WRONG_ADDRESS,
-            f"The client sent {name} to peer {request.coordinator}, but "
-            f"{peer_set(result.peer for result in others)} logged the result as the "
-            f"coordinator{at_lines(others)}.",
+            f"The client sent {name} to peer {request.coordinator}, so that peer is the "
+            "coordinator. But the coordinator's result was logged by "
+            f"{peer_set(result.peer for result in others)}{at_lines(others)}.",
             [
                 "the coordinator logs with another peer's address",
                 OfCpp("replicas pass true for isCoordinator"),

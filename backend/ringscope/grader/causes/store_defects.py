@@ -221,7 +221,7 @@ def _why_other_key(result: ResultRecord, keys: Sequence[str]) -> list[str]:
         return ["something is added to the key before it is logged"]
     garbled = [
         OfCpp("the arguments of the logger or of Message are in the wrong order"),
-        "the message is parsed in a different format than it was written in",
+        "the sender writes the message in one format, but the receiver parses it in another format",
         wording.RAW_MESSAGE,
     ]
     if result.role == "server":
@@ -352,8 +352,8 @@ def wrong_role(lost: LostCheck) -> Iterator[LossCause]:
         who, flag = ("Coordinators", "true") if first.role == "server" else ("Replicas", "false")
         yield LossCause(
             defects.WRONG_ROLE,
-            f"{who} log their results as '{first.role}', for example peer {first.peer} at tick "
-            f"{first.tick}{at_lines(wrong)}.",
+            f"{who} log their results with the wrong role, '{first.role}'. For example, peer "
+            f"{first.peer} does this at tick {first.tick}{at_lines(wrong)}.",
             OfCpp(f"{who.lower()} must pass {flag} for isCoordinator"),
             wrong,
         )
@@ -428,7 +428,8 @@ def asks_itself(lost: LostCheck) -> Iterator[LossCause]:
             [
                 "the coordinator seems to send the request only to itself, not to the peers that "
                 f"{lost.names.replicas} returns",
-                "replicas log with the sender's address, and do not keep or find the key",
+                "replicas log with the sender's address instead of their own, and they also do "
+                "not store the key or do not find it",
             ],
             first.replies,
         )
@@ -666,8 +667,8 @@ def shared_transactions(lost: LostCheck) -> Iterator[LossCause]:
                     "operations got no result.",
                     [
                         "each operation needs its own transaction number",
-                        "replicas log and reply with a different transaction number than the "
-                        "request has",
+                        "replicas do not use the request's transaction number in their log lines "
+                        "and replies",
                     ],
                     lines,
                 )

@@ -116,8 +116,8 @@ def sorted_as_text(lost: LostCheck) -> Iterator[LossCause]:
     if sorted(ticks) != sorted(ticks, key=str):
         yield LossCause(
             defects.OTHER_SCENARIO,
-            "The grader sorts the ticks of the operations as text, so it reads "
-            f"{join_words(sorted(ticks), 7)} in the order "
+            "The grader sorts the ticks of the operations as text, not as numbers. So it puts "
+            f"the ticks {join_words(sorted(ticks), 7)} in the wrong order: "
             f"{join_words(sorted(ticks, key=str), 7)}. All these ticks must have the same number "
             "of digits.",
             (),
@@ -143,11 +143,11 @@ def misread_times(lost: LostCheck) -> Iterator[LossCause]:
     if other:
         yield LossCause(
             defects.UNLUCKY,
-            "The grader finds an operation's key by searching the log for the operation's tick, "
+            "To find an operation's key, the grader searches the log for the operation's tick, "
             f"{times[index]}. But these digits also appear in a key or value: "
-            f"{quote_line(other[0])}{at_lines(other)}. So the grader finds several keys and "
-            "treats them as one long key, which is not in any line. The keys are random, so run "
-            "the test again.",
+            f"{quote_line(other[0])}{at_lines(other)}. So the grader finds several keys and joins "
+            "them into one long key. No line of the log contains this long key. The keys are "
+            "random, so run the test again.",
             (),
             other,
         )

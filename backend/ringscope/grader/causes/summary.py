@@ -22,8 +22,8 @@ _ORDER = (
     "update.3.2", "read.4", "update.4", "read.5", "update.5",
 )  # fmt: skip
 _OTHER_RUN = (
-    "The graded run may have used a different seed and different memory contents than this run, "
-    "so it may have crashed at a different line."
+    "The graded run may have crashed at a different line than this run, because its seed and its "
+    "memory contents may have been different."
 )
 
 

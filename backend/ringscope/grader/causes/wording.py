@@ -69,7 +69,7 @@ def wrong_targets_reason(names: Names) -> str:
 
 
 MAY_HAVE_STOPPED = OfLog(
-    "the program crashed or got stuck (this log cannot show whether that happened)"
+    "the program crashed or got stuck (Ringscope cannot tell this from the log alone)"
 )
 CHANGED_DRIVER = OfLog("Application.cpp was changed, and does not run the membership protocol")
 OTHER_ADDRESS = OfCpp("logNodeRemove gets another entry's address, or the wrong entry is erased")
@@ -77,7 +77,10 @@ SLOW_GOSSIP = (
     "new heartbeats do not arrive often enough to prevent a timeout (gossip more often, gossip to "
     "more live peers, or use a longer timeout)"
 )
-NOT_RENEWED = "a newer heartbeat arrives, but is not read or not stored with a new timestamp"
+NOT_RENEWED = (
+    "a newer heartbeat arrives, but your code does not read it, or does not store it with a new "
+    "timestamp"
+)
 WRONG_AGE = "the age of an entry is computed or compared wrongly"
 STAYS_FRESH = (
     "the timestamp of a failed peer's entry is updated although its heartbeat has not increased"

@@ -35,7 +35,7 @@ def find_counting_defect(trace: OperationTrace) -> LossCause | None:
             f"{'each replica that replied' if len(replies) > 1 else 'the replica that replied'})"
         )
     if len(trace.asked) > len(trace.requests):
-        got += ", in addition to its own result"
+        got += ". It also has its own result, because it is a replica too"
     finding = (
         f"Peer {trace.coordinator} sends {trace.name} at tick {trace.tick}, and gets {got}. Peer "
         f"{trace.coordinator} {logs}."

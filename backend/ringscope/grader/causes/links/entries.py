@@ -78,8 +78,8 @@ def find_inflated_heartbeat(run: LiveRun, member: int, until: int) -> LossCause 
     if message and (sender_entry := message.view.entry(member)) and is_readable(message):
         if not has_number(message, sender_entry.heartbeat) and has_number(message, new.heartbeat):
             finding += (
-                f" The sender's entry has heartbeat {sender_entry.heartbeat}, but the sender's "
-                f"{described(message)} contains {new.heartbeat} instead."
+                f" The sender has stored heartbeat {sender_entry.heartbeat} for that peer, but "
+                f"the sender's {described(message)} contains {new.heartbeat} instead."
             )
             defect, location = defects.NOT_CARRIED, run.writer(message)
     elif old and new.heartbeat == old.heartbeat + 1 and not message:

@@ -82,13 +82,14 @@ def diagnose_unremoved(run: LiveRun, peer: int, member: int) -> LossCause | None
     if entry := (view := run.view(run.end, peer)).entry(member):
         finding = (
             f"At tick {run.end} peer {peer} still has {about} in its member list, at position "
-            f"{view.ids.index(member) + 1} of {len(view.ids)}. The entry has had {entry} since "
-            f"tick {changes[-1].tick}."
+            f"{view.ids.index(member) + 1} of {len(view.ids)}. The entry last changed at tick "
+            f"{changes[-1].tick}, and has {entry}."
         )
     if others := [other for other, removed in group.removals.items() if member in removed]:
         reasons = [
             "the search for timed-out entries skips some entries",
-            "only some peers monitor a member, and their updates are not sent or are ignored",
+            "only some peers monitor a member, and they do not report its failure, or the other "
+            "peers ignore their reports",
         ]
         finding += f" Only {peer_set(others)} logged the removal of peer {member}."
         return cause(defects.NOT_EVERYWHERE, finding, reasons, place=tick.place, tick=run.end)

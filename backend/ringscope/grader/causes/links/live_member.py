@@ -192,8 +192,8 @@ class _HeartbeatTrace(GivenUp):
                 return None
             finding = (
                 f"By tick {gap[-1]} peer {member} has increased its heartbeat to "
-                f"{last.heartbeat}, but its own entry in its memberList still has {own_entry}. No "
-                "peer updates any entry."
+                f"{last.heartbeat}. But in its memberList, the entry for itself still has "
+                f"{own_entry}. No peer updates any entry."
             )
             return self.cause(defects.OWN_ENTRY, finding, place=location, tick=gap[-1])
         if (
@@ -210,7 +210,9 @@ class _HeartbeatTrace(GivenUp):
         )
         if (can_read and has_counter(sent) and not own_entry) or not (heartbeats or can_read):
             return None
-        finding = f"the time is the only number that increases in the messages of peer {member}"
+        finding = (
+            f"the current time is the only number that increases in the messages from peer {member}"
+        )
         if heartbeats:
             finding = f"peer {member}'s own heartbeat stays at {max(heartbeats)}"
         finding = (
@@ -305,8 +307,8 @@ class _HeartbeatTrace(GivenUp):
         finding += f"The entry for peer {member} still has {turn.after.entry(member)}."
         finding += "" if self._refreshes else " No peer updates any entry."
         reasons = [
-            "the heartbeat is treated as old, or is stored in a copy of the entry or in the wrong "
-            "entry",
+            "the new heartbeat is treated as an old one, is stored only in a copy of the entry, "
+            "or is stored in the wrong entry",
             "the heartbeat is not read from the message, or is read from the wrong position",
         ]
         if not self._may_contain(message):
@@ -334,15 +336,15 @@ class _HeartbeatTrace(GivenUp):
         if not sent or (len(gap) <= _SHORT_TIMEOUT_TICKS and not has_fixed_targets):
             return None
         finding = (
-            f"Peer {self.peer}'s entry for peer {member} has had {self.entry} since tick "
-            f"{gap.start}. During that time, peer {member} sends "
-            f"{pluralize(len(sent), 'message')}, to "
+            f"Peer {self.peer}'s entry for peer {member} has not changed since tick {gap.start}, "
+            f"and still has {self.entry}. During that time, peer {member} sends "
+            f"{pluralize(len(sent), 'message')} to "
             f"{peer_set((message.target for message in sent), 9)}."
         )
         if late := next(filter(self._likely_contains, self._received_updates), None):
             finding += (
-                f" A newer heartbeat does not arrive until tick {late.tick + 1}, and it is not "
-                "stored."
+                f" A newer heartbeat finally arrives at tick {late.tick + 1}, but peer {self.peer} "
+                "does not store it."
             )
         reasons = [
             "heartbeats are sent too rarely, to too few peers, or always to the same peers",
@@ -420,7 +422,10 @@ class _HeartbeatTrace(GivenUp):
         """
         if len(self.changes) > 1 and len(self.gap) <= _SHORT_TIMEOUT_TICKS:
             return None
-        finding = f"The peer's entry for itself has had {self.entry} since tick {self.gap.start}."
+        finding = (
+            f"The peer's entry for itself has not changed since tick {self.gap.start}, and still "
+            f"has {self.entry}."
+        )
         return self.cause(defects.OWN_ENTRY, finding, place=self.place, tick=self.tick)
 
     def find_defect_from_log(self) -> LossCause | None:
@@ -446,12 +451,13 @@ class _HeartbeatTrace(GivenUp):
         if not (sent := sent_to_others(run, gap, member)):
             return None
         finding = (
-            f"This removal happens {len(gap)} ticks after peer {self.peer} added peer {member}, "
-            f"although peer {member} sends {pluralize(len(sent), 'message')} during those ticks. "
-            "The other removals happen after about the same number of ticks."
+            f"Peer {self.peer} removes peer {member} {len(gap)} ticks after adding it, although "
+            f"peer {member} sends {pluralize(len(sent), 'message')} during those ticks. Other "
+            "members are also removed about this long after they were added."
         )
         reasons = [
-            "a newer heartbeat is not stored with a new timestamp",
+            "when a newer heartbeat arrives, it is not stored, or the entry does not get a new "
+            "timestamp",
             "the heartbeat does not increase, or is not in the message",
             "the timeout is too short",
         ]

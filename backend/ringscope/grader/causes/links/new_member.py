@@ -44,7 +44,7 @@ def diagnose_unlogged_join(run: LiveRun, peer: int, member: int) -> LossCause | 
         if len(turn.after.ids) <= len(turn.before.ids):
             old, new = _describe_ids(turn.before.ids), _describe_ids(turn.after.ids)
             finding = (
-                f"{turn.doing}. Before this, its memberList had {old}. Afterwards it has {new}."
+                f"{turn.doing}. Before that, its memberList contained {old}. Now it contains {new}."
             )
             return cause(defects.OVERWRITTEN, finding, place=receive.place, tick=turn.tick)
         finding = (

@@ -69,7 +69,7 @@ def find_repair_defect(trace: OperationTrace, peer: int, lacks: str) -> LossCaus
     observation = "the store has sent messages only for client operations"
     if sent:
         observation = (
-            "the key has appeared only in messages for client operations, or in no message at all"
+            "no message has contained the key, except perhaps messages for client operations"
         )
     has = ""
     if holders:

@@ -148,7 +148,7 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
             elif line.ok and (made := trace.value_at(request.target, trace.tick + 1)):
                 defect, instead = (
                     defects.WRONG_COPY,
-                    f"and stores {made!r} for that key, which did not exist",
+                    f"and stores {made!r} for that key, although the key did not exist",
                 )
         elif len(lines) > 1:
             line, defect, instead = (
