@@ -40,8 +40,8 @@ from ringscope.system import missing_posix
     type=click.Path(path_type=Path),
     help=(
         "Also compare with a build of the course's C++ program in which NUMBER_OF_INSERTS is "
-        "9000. You do not need this option if the source files are in the same folder as the "
-        "program given by --reference."
+        "9000. You do not need this option if the folder of the --reference program also contains "
+        "its source files."
     ),
 )
 @click.option(
@@ -87,7 +87,10 @@ from ringscope.system import missing_posix
     "--document",
     metavar="FILE",
     type=click.Path(exists=True, dir_okay=False, path_type=Path),
-    help="Rerun the benchmarks quoted in FILE, a page of the manual, and update its numbers.",
+    help=(
+        "Rerun the benchmarks whose results appear in FILE, and update the numbers there. FILE is "
+        "a page of the manual."
+    ),
 )
 def bench(
     reference: Path | None,
@@ -197,8 +200,8 @@ def print_results(results: BenchmarkResults) -> None:
     if not console.is_terminal:
         console.width = 150  # This is wide enough for the notes.
     titles = {
-        "ratio": "How many times as fast as the reference",
-        "against": "How many times as fast as the other installation",
+        "ratio": "Speed-up compared with the reference program",
+        "against": "Speed-up compared with the other installation",
     }
     tables: dict[str, list[Measurement]] = {title: [] for title in (*titles.values(), "Figures")}
     for figure in results.figures:

@@ -43,8 +43,8 @@ _MARKER_FILE = "RINGSCOPE_SEED"
     "--debugger",
     type=click.Choice(["gdb", "lldb", "none"]),
     help=(
-        'Start this debugger (default: whichever is installed). Use "none" to write the replay '
-        "without starting a debugger, for example to debug in VS Code."
+        'Start this debugger (default: whichever is installed). With "none", Ringscope only '
+        "writes the files that replay the run. You can then debug in VS Code, for example."
     ),
 )
 @click.option(
@@ -85,8 +85,8 @@ def debug(
 
     if (tick is None) != (peer is None) or (at and tick is None) or (message and peer):
         raise click.UsageError(
-            "use --tick together with --peer (and optionally --at), or use only --message, or use "
-            "none of these options"
+            "these options cannot be used like this; use --tick with --peer (--at is optional), "
+            "or --message alone, or none of these options"
         )
     if at and not (at.isprintable() and {*at}.isdisjoint("'\"")):
         raise click.UsageError(
@@ -121,8 +121,8 @@ def debug(
         click.echo(f"If the peer does not reach {at} in that turn, the run continues to the end.")
     if earlier := [crash for crash in recording.crashes if crash.tick < stop.tick]:
         click.echo(
-            f"The debugger first stops at the crash at tick {earlier[0].tick}. Type `continue` to "
-            "go on."
+            f"There is an earlier crash at tick {earlier[0].tick}, so the debugger stops there "
+            "first. Type `continue` to go on."
         )
     if debugger == "none":
         click.echo(f"For VS Code, copy {shlex.quote(str(out / LAUNCH))} into the folder .vscode.")

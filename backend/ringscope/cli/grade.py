@@ -241,7 +241,8 @@ def number_range(text: str, option: str = "--seeds") -> range:
         raise BadInput(f"{option} {error}") from None
     if last - first >= MAX_SEEDS:
         raise BadInput(
-            f"the range for {option} can have at most {MAX_SEEDS} numbers, found {last - first + 1}"
+            f"the range for {option} has {last - first + 1} numbers, but at most {MAX_SEEDS} are "
+            "allowed"
         )
     return range(first, last + 1)
 

@@ -75,7 +75,7 @@ WORTH_PROCESSES_BYTES = 50_000_000
     "--conf",
     metavar="NAME|FILE",
     type=NOT_EMPTY,
-    help="Use this scenario for logs whose scenario cannot be detected.",
+    help="Assume this scenario when Ringscope cannot detect which scenario a log comes from.",
 )
 @click.option(
     "--kind",

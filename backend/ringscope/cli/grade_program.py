@@ -56,9 +56,9 @@ _GRADING_OPTIONS = (
         type=click.Choice(["mp1", "mp2", "both", "auto"]),
         default="auto",
         help=(
-            'Choose the assignment to grade. "auto" takes the assignment from the starter code '
-            'given by --skeleton. Without --skeleton, "auto" detects the assignment of each '
-            "submission."
+            'Choose the assignment to grade. With "auto", Ringscope detects the assignment from '
+            "the starter code in --skeleton. If there is no --skeleton, Ringscope detects the "
+            "assignment from each submission."
         ),
     ),
     click.option(
@@ -66,8 +66,8 @@ _GRADING_OPTIONS = (
         type=click.Choice(["cpp", "python", "any", "auto"]),
         default="auto",
         help=(
-            'Choose the language that the course accepts. With --skeleton, "auto" means cpp, '
-            "unless one of your --tests is for Python nodes."
+            "Choose the programming language that students may use. If you pass --skeleton, "
+            '"auto" means cpp, except when your --tests file has a test for Python nodes.'
         ),
     ),
     click.option(
@@ -97,8 +97,8 @@ _GRADING_OPTIONS = (
         type=click.IntRange(1, 1000),
         default=5,
         help=(
-            "Run each scenario this many times. Without this option, Ringscope saves time when it "
-            "writes a grade book for a class: it skips the runs that cannot change the points."
+            "Run each scenario this many times. If you leave out this option and write a grade "
+            "book for a class, Ringscope skips the runs that cannot change the points."
         ),
     ),
     click.option(
@@ -230,8 +230,8 @@ def _errors_as_bad_input() -> Iterator[None]:
     "--book",
     type=click.Path(file_okay=False, path_type=Path),
     help=(
-        "Write the grade book to this folder. For a class, the default is DIR-grades, unless you "
-        "use --format or --out."
+        "Write the grade book to this folder. When you grade a class without --format or --out, "
+        "the default folder is DIR-grades."
     ),
 )
 @click.option(
@@ -477,7 +477,7 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
     click.echo(f"Wrote {out}. {target.next_step}")
     if not kinds:
         click.echo(
-            "Students may solve either assignment. Use --kind to choose the assignment that counts."
+            "This package accepts both MP1 and MP2. To accept only one assignment, use --kind."
         )
     if options.skeleton is None:
         click.echo(
@@ -488,9 +488,9 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
         click.echo("Students can read the skeleton, so it must not contain a solution.")
     if staff_mp1 and target.is_public:
         click.secho(
-            "Warning: students can read the staff's MP1 in this package. If you do not want to "
-            "publish this MP1, leave out --staff-mp1 here. Use that option with grade-program "
-            "instead, for the final grades.",
+            "Warning: students can read the staff's MP1 in this package. To keep that MP1 "
+            "private, create the package without --staff-mp1. Then pass --staff-mp1 to "
+            "grade-program when you compute the final grades.",
             fg="yellow",
             err=True,
         )

@@ -47,8 +47,9 @@ def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
             elif not step.total:
                 points = sum(scenario.points for scenario in standing.scenarios)
                 click.echo(
-                    f"Provisional points: {points}. Building {escape_unprintable(standing.source)} "
-                    "with make, to confirm them with the course's driver ...",
+                    f"Provisional points: {points}. To confirm the points with the course's "
+                    f"driver, Ringscope is building {escape_unprintable(standing.source)} with "
+                    "make ...",
                     err=True,
                 )
                 total = 0

@@ -35,7 +35,7 @@ COMMANDS = {
     "grade": ("grade", "Grade scenarios by the course's official rules."),
     "grade-log": ("grade_log", "Grade log files from any program."),
     "grade-program": ("grade_program", "Build and run submissions, and write a grade book."),
-    "hunt": ("hunt", "Search for a run that violates a guarantee, and simplify it."),
+    "hunt": ("hunt", "Find a run that violates a guarantee, and simplify that run."),
     "lesson": ("grade", "Check lesson files by running them."),
     "new": ("new", "Create starter code for your own node."),
     "run": ("run", "Run scenarios and write their logs."),

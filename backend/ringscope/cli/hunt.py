@@ -60,12 +60,18 @@ def _quiet_scenario() -> "list[Scenario]":
     "--faults",
     type=NOT_EMPTY,
     metavar="A,B,...",
-    help="Use only these fault classes (such as loss) or scenario verbs (such as FAIL).",
+    help=(
+        "Use only these faults. Give fault classes (such as loss) or scenario keywords (such as "
+        "FAIL)."
+    ),
 )
 @click.option(
     "--every",
     metavar="FAULT",
-    help="Try this one fault, such as FAIL, at each tick, instead of random faults.",
+    help=(
+        "Try only this fault, such as FAIL, instead of random faults. The search makes a separate "
+        "run for each tick and each choice of affected peers."
+    ),
 )
 @click.option(
     "--ticks",
@@ -81,8 +87,8 @@ def _quiet_scenario() -> "list[Scenario]":
     "--promise",
     metavar="A,B,...",
     help=(
-        "Report all violations of these properties, including the exempt violations that the "
-        "search normally ignores."
+        "Report all violations of these properties. Normally, the search ignores violations that "
+        "are exempt."
     ),
 )
 @click.option(
@@ -245,7 +251,9 @@ def _report(finding: "Finding", out: Path, as_json: bool, searched: "RunName") -
     click.echo(finding.summary)
     # The saved file includes the membership and the rules, so the command only needs the node.
     found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
-    click.echo(f"Written to {path}; see it with {found.command('run', '--properties')}")
+    click.echo(
+        f"Written to {path}. To see the violation again, run {found.command('run', '--properties')}"
+    )
     click.echo(
         f"For an explanation, run {found.command('why', '--violated', finding.broken.property)}\n"
     )

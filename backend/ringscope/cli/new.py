@@ -34,8 +34,8 @@ def new(name: str, file: Path | None, example: bool) -> None:
     source = (shipped_nodes() if example else skeletons).get(name)
     if source is None:
         raise BadInput(
-            f"there is no {'example' if example else 'skeleton'} {name}; choose from "
-            f"{', '.join(skeletons)}, program, or use --example and choose from "
+            f"there is no {'example' if example else 'skeleton'} {name}; the skeletons are: "
+            f"{', '.join(skeletons)}, program; the examples (with --example) are: "
             f"{', '.join(shipped_nodes())}"
         )
     file = file or Path(source.name)
@@ -53,7 +53,8 @@ def _write(file: Path, content: bytes, suggested_fix: str) -> None:
     except FileExistsError:
         raise BadInput(f"{file} already exists; {suggested_fix}") from None
     click.echo(
-        f"Wrote {file}. To run it each time you save it: ringscope serve {command_line([file])}"
+        f"Wrote {file}. This command runs the file each time you save it: ringscope serve "
+        f"{command_line([file])}"
     )
 
 

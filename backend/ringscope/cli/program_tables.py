@@ -45,7 +45,9 @@ def print_summary(book: "GradeBook", file: TextIO) -> None:
     for pair in book.similar[:_MAX_SIMILAR_PAIRS]:
         console.print(escape(f"Similar ({pair.share:.0%}): {pair.first} and {pair.second}"))
     if more := book.similar[_MAX_SIMILAR_PAIRS:]:
-        console.print(f"The HTML report has {pluralize(len(more), 'more similar pair')}.")
+        console.print(
+            f"The HTML report lists {pluralize(len(more), 'more pair')} of similar submissions."
+        )
     console.print(book.rules)
     words = "; ".join(
         f"{protection}: {method}" for protection, method in book.grades[0].protections.items()
@@ -141,7 +143,9 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
     built = sum(grade.built for grade in grades)
     counted = grades[0].counted.capitalize()
-    console.print(f"{len(grades)} submissions, {built} of them built. {counted} points: {spread}")
+    console.print(
+        f"{len(grades)} submissions, {built} of them built successfully. {counted} points: {spread}"
+    )
 
 
 def _points(grade: "ProgramGrade") -> str:

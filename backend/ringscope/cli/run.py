@@ -77,7 +77,10 @@ class JudgedRun(msgspec.Struct, frozen=True):
     "--recording/--no-recording",
     "recorded",
     default=True,
-    help="Write events.jsonl (the default), or skip it. Large clusters run much faster without it.",
+    help=(
+        "Choose whether to write events.jsonl (default: write it). Large clusters run much faster "
+        "without this file."
+    ),
 )
 @click.option(
     "--properties",
@@ -238,9 +241,9 @@ def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
     of_properties = _worst_property_outcome(runs)
     if overall != of_properties:
         click.echo(
-            "With --properties, the exit code depends only on the properties. Their verdict is "
-            f"{of_properties}. The overall verdict, which includes the course's test, is "
-            f"{overall}."
+            "With --properties, the exit code depends only on the verdict for the properties "
+            f"({of_properties}). It does not depend on the overall verdict ({overall}), which "
+            "includes the course's test."
         )
 
 
@@ -325,7 +328,8 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
         if not lost and (undecided := sum(prop.standing == "open" for prop in checked)):
             colour, detail = (
                 "yellow",
-                f"none, but the property is still undecided at the end of {undecided} of the runs",
+                f"no violation, but the property is still undecided at the end of {undecided} of "
+                "the runs",
             )
         if others := len(column) - len(checked):
             detail = f"{detail or 'none'} (not checked in {others} of the runs)"
@@ -345,7 +349,9 @@ def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
         click.echo(f"Worst seed: {worst.seed} violates {', '.join(prop.name for prop in found)}")
         click.echo(found[0].text)
     else:
-        click.echo(f"Worst seed: {worst.seed}, whose run ends with undecided properties")
+        click.echo(
+            f"Worst seed: {worst.seed}. Some properties are still undecided at the end of its run."
+        )
         click.echo(worst.verdict.summary)
     click.echo(f"See it again: {replace(name, seed=worst.seed).command('run', '--properties')}")
 
@@ -470,8 +476,8 @@ def first_difference(left: Path, right: Path) -> str | None:
             if first != second:
                 event = _event(first or second) if name == "events.jsonl" else ""
                 return (
-                    f"{name} differs first on line {number}{event}: "
-                    f"{_shown(first)} in one run, {_shown(second)} in the other"
+                    f"the first difference in {name} is on line {number}{event}: {_shown(first)} "
+                    f"in one run, {_shown(second)} in the other"
                 )
     return None
 

@@ -31,8 +31,8 @@ from ringscope.testcases import shipped
     "--port",
     type=click.IntRange(0, 65535),
     help=(
-        "Listen on this port. Use 0 for any free port. Default: 5000. If 5000 is in use, and "
-        "there is no token or public URL, the next free port is used."
+        "Listen on this port. Use 0 for any free port. Default: 5000. If 5000 is in use, the "
+        "server takes the next free port, unless you set a token or a public URL."
     ),
 )
 @click.option(

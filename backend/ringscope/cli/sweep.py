@@ -125,7 +125,7 @@ def _parse_vary(text: str, settings: Mapping[str, "Setting"]) -> tuple[str, list
     """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
     from ringscope.scenario.settings import OTHER_NAMES, word_of
 
-    usage = f"--vary needs a key and its values, as in FANOUT=1,2,3, found {text!r}"
+    usage = f"--vary needs a name and its values, as in FANOUT=1,2,3, but you gave {text!r}"
     name, _, listed = text.replace(":", "=", "=" not in text).partition("=")
     try:
         name = read_choice(name, [*settings, *OTHER_NAMES])

@@ -31,21 +31,21 @@ def _load_run(name: "RunName") -> "RunInputs":
     "--suspect",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Explain why the peer given by --by suspected this peer.",
+    help="Explain why PEER was suspected. Use --by to say which peer suspected it.",
 )
 @click.option(
     "--removed",
     metavar="PEER",
     type=click.IntRange(1),
-    help="Explain why the peer given by --by removed this peer.",
+    help="Explain why PEER was removed. Use --by to say which peer removed it.",
 )
 @click.option(
     "--listed",
     metavar="PEER",
     type=click.IntRange(1),
     help=(
-        "Explain why the peer given by --by has (or does not have) this peer in its member list "
-        "at the end."
+        "Explain why PEER is (or is not) in another peer's member list at the end. Use --by to "
+        "choose that other peer."
     ),
 )
 @click.option(
@@ -138,7 +138,8 @@ def why(
     queries: list[Query] = []
     if (suspect or removed or listed) and not by:
         raise click.UsageError(
-            "--suspect, --removed and --listed also need the observing peer; add for example --by 7"
+            "--suspect, --removed and --listed also need --by, the peer whose member list you ask "
+            "about; add for example --by 7"
         )
     # Import only the modules that are needed, because importing all takes as long as a short run.
     if (suspect or removed) and by:
@@ -170,12 +171,12 @@ def why(
         queries.append(WhyProperty(violated.lower()))
     if not (queries or failed or check):
         raise click.UsageError(
-            "choose what to explain: --suspect, --removed or --listed PEER --by PEER, --operation "
-            "NUMBER, --message ID, --violated NAME, --key KEY, --check ID, --incident TICK or "
-            "--failed"
+            "choose what to explain: --operation NUMBER, --message ID, --violated NAME, --key "
+            "KEY, --check ID, --incident TICK or --failed; or use --by PEER with --suspect PEER, "
+            "--removed PEER or --listed PEER"
         )
     if not (suspect or removed or listed):
-        reason = "it only applies to --suspect, --removed and --listed"
+        reason = "this option only applies to --suspect, --removed and --listed"
         _warn_of_ignored_options(reason, "by")
     inputs = _load_run(name)
     rerun = inputs.rerun()
@@ -230,7 +231,7 @@ def _check_ignored_before(answers: Iterable[object], before: int) -> None:
         last_tick = max([answer.tick or 0, *(step.tick for step in answer.steps)])
         if last_tick >= before:
             refuse_options(
-                f"{reason}, and the answer to this question includes tick {last_tick}", "before"
+                f"{reason}, and this explanation needs to show tick {last_tick}", "before"
             )
     _warn_of_ignored_options(reason, "before")
 
@@ -323,7 +324,7 @@ def _pieces(inputs: "RunInputs", form: str, first: int, to: int | None) -> Itera
     last = until if to is None else min(to, until)
     if first > last:
         raise BadInput(
-            f"{inputs.name} has {until} ticks, and there are no ticks from {first} to "
-            f"{to or last}; change --from or --to"
+            f"{inputs.name} has {until} ticks, so the range from {first} to {to or last} contains "
+            "none of its ticks; change --from or --to"
         )
     yield from FORMATS[form].write(inputs.rerun(checkpoints=False), range(first, last))

@@ -113,7 +113,8 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     def legend(self) -> list[str]:
         """Return a footnote saying that "?" marks an unusual event, or [] if none is marked."""
         legend = (
-            "A step marked with ? is unusual, so look there first. The bug may still be elsewhere."
+            "A step marked with ? is unusual, so look there first. But the bug may be in another "
+            "place."
         )
         return [legend] if any(step.suspect for step in self.steps) else []
 

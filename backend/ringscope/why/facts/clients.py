@@ -31,13 +31,13 @@ class ClientAsked(Fact, frozen=True):
     @property
     def text(self) -> str:
         peer, size = peer_list(self.peers), len(self.replicas)
-        replicas = f"{verb(size, 'the only replica', 'the replicas')}, {peer_list(self.replicas)}"
+        replicas = f"{verb(size, 'the only replica', 'the replicas')} ({peer_list(self.replicas)})"
         if self.request:
             return f"A client sent “{self.request}” to {peer}."
         if not self.round:
             return f"A client asked {peer} to {self.operation} {self.key}."
         did = (
-            f"In the query round, {peer} asked {replicas}, for "
+            f"In the query round, {peer} asked {replicas} for "
             f"{verb(size, 'its copy', 'their copies')}"
         )
         if self.round == "write":
@@ -74,12 +74,12 @@ class ClientGot(Fact, frozen=True):
                 if self.logged == "fail"
                 else "no clear result"
             )
-            return f"The log has {what}, so the operation counts as timed out."
+            return f"The log has {what}. So the operation counts as timed out."
         return {
             "success": "The client was told that the operation had succeeded.",
             "failure": "The client was told that the operation had failed.",
             "timeout": "The client got no result, so the operation counts as timed out.",
-            "lost": "The client would never get an answer.",
+            "lost": "The client got no answer, and will never get one.",
         }[self.outcome]
 
 
@@ -115,7 +115,7 @@ class WrongResult(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{self.who} {self.deed} at tick {self.tick}, which is wrong: {self.reason}"
+        return f"{self.who} {self.deed} at tick {self.tick}. This answer is wrong: {self.reason}"
 
 
 class CoordinatorLost(Fact, frozen=True):
@@ -125,7 +125,7 @@ class CoordinatorLost(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        return f"{self.who}, which had received the client's request, stopped at tick {self.tick}."
+        return f"{self.who} had received the client's request, but stopped at tick {self.tick}."
 
 
 class NeverWritten(Fact, frozen=True):

@@ -41,7 +41,7 @@ Oddity: TypeAlias = Literal["restart", "forgets", "copy", "stale", "lowers"]
 _ODDITIES: dict[Oddity, str] = {
     "restart": "the peer restarts",
     "forgets": "the peer restarts with less data than it had before",
-    "copy": "the peer reacts to a message that it has received before",
+    "copy": "the peer reacts to a message that it had already received once",
     "stale": "the peer reacts to a message whose {field} is lower than the peer's own {field}",
     "lowers": "the peer decreases {place}",
 }
@@ -231,7 +231,9 @@ class HandlerRan(Fact, frozen=True):
         said = LongValues()
         trigger, sent_at = self.trigger.clause_in(said), self.trigger.sent
         if sent_at is not None:
-            trigger += f", sent {pluralize(self.tick - sent_at, 'tick')} earlier at tick {sent_at}"
+            trigger += (
+                f" (sent at tick {sent_at}, {pluralize(self.tick - sent_at, 'tick')} earlier)"
+            )
         if kept := [f"{name} = {said.value(value)}" for name, value in self.kept]:
             trigger += f", with {join_words(kept)}"
         did = [*_change_clauses(self.changes, self.trigger.is_restart, said)]
@@ -383,7 +385,9 @@ class PeerWaits(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        timers = "has no timer set, so only a message or a client can wake it"
+        timers = (
+            "has no timer set, so its code runs only when a message or a client's request arrives"
+        )
         if self.timers:
             named = join_words((timer for timer in self.timers if timer != "tick"), NAMED)
             clauses = [f"has a timer set for {named}"] if named else []

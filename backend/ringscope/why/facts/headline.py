@@ -51,7 +51,7 @@ _DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut
 _VIOLATIONS = {
     "lost-write": "a confirmed write of {key} was lost",
     "misplaced": "{key} is not stored at its replicas",
-    "different-lists": "the member lists never became equal",
+    "different-lists": "the peers never all had the same member list",
     "no-group": "the peers never formed a group",
 }
 
@@ -136,9 +136,9 @@ class Headline(NamedTuple):
         lines = len({fact.line for fact in self._incidents})
         if self.takes_all and lines > 1 and not is_one_peer:
             text += (
-                " (both causes were needed)"
+                " (the problem needs both causes)"
                 if lines == 2
-                else f" (all {number_word(lines)} causes were needed)"
+                else f" (the problem needs all {number_word(lines)} causes)"
             )
         return text
 

@@ -128,10 +128,11 @@ class LineApplied(Fact, frozen=True):
     @property
     def text(self) -> str:
         if not self.is_operation:
-            return f"This run includes the line {self.line}."
+            return f"This run includes the scenario line {self.line}."
         return (
-            f"A client sent an extra operation ({self.line}). It adds lines to the log, and the "
-            "grader counts them. It may also change which peers receive the test's operations."
+            f"A client sent an extra operation ({self.line}). This operation adds lines to the "
+            "log, and the grader counts those lines. The extra operation may also change which "
+            "peers receive the test's own operations."
         )
 
 
@@ -165,7 +166,7 @@ class IncidentOrigin(Fact, frozen=True):
         if self.by == "code":
             return "An error in the peers' code caused this."
         if self.by == "settings":
-            return "The scenario's settings cause this event. The scenario has no AT line for it."
+            return "This event comes from the scenario's settings, not from an AT line."
         origins = {
             "you {}": [self.deeds.get(line, f"injected {line}") for line in self.injected],
             "the scenario has {}": self.written,

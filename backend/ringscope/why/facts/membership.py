@@ -75,13 +75,14 @@ class NoHeartbeat(Fact, frozen=True):
                 f"{observer}"
             ),
             "far": (
-                f"no {newer} reached the peers that could have forwarded it to {observer}: {fates}"
+                f"some peers could have forwarded a {newer} to {observer}, but no such heartbeat "
+                f"reached them: {fates}"
             ),
             "all-shun": f"all {shun}",
             "most-shun": f"most {shun}",
             "chance": (
-                f"{peer_list(self.knowing, NAMED)} had a {newer}, but gossip goes to random "
-                f"peers, and {observer} was not chosen (FANOUT: {self.fanout})"
+                f"{peer_list(self.knowing, NAMED)} had a {newer}. But gossip goes to randomly "
+                f"chosen peers (FANOUT: {self.fanout}), and {observer} was not chosen"
             ),
         }
         return f"{capitalize(text[self.why])}."
@@ -200,7 +201,8 @@ class LastNews(Fact, frozen=True):
             )
         on = f", when it handled a message from peer {self.sender}" if self.sender else ""
         return (
-            f"{self.who} last set members[{self.member}] at tick {self.tick}, to {self.entry}{on}."
+            f"{self.who} set members[{self.member}] to {self.entry} at tick {self.tick}{on}. This "
+            "was its last update of that entry."
         )
 
 
@@ -256,22 +258,26 @@ class ListState(Fact, frozen=True):
 
     @property
     def text(self) -> str:
-        member = f"peer {self.member}, which is {'up' if self.is_up else 'down'}"
+        member = f"peer {self.member}"
+        state = f"Peer {self.member} is {'up' if self.is_up else 'down'}."
         if self.since is None:
             since = f"Since its start at tick {self.started}"
-            return f"{since}, {peer_list(self.peers)} has not added {member}."
+            return f"{since}, {peer_list(self.peers)} has not added {member}. {state}"
         did, before = ("added", "removed") if self.is_listed else ("removed", "added")
         if self.undid is not None:
             return (
-                f"{self.who} {before} {member}, at tick {self.undid}, but {did} it again at tick "
-                f"{self.since}."
+                f"{self.who} {before} {member} at tick {self.undid}, but {did} it again at tick "
+                f"{self.since}. {state}"
             )
         if self.is_listed and not self.is_up:
             return (
-                f"{self.who} still lists {member}. Peer {self.member} has been in this member "
-                f"list since tick {self.since}."
+                f"{self.who} still lists {member}, which is down. Peer {self.member} has been in "
+                f"this member list since tick {self.since}."
             )
-        return f"{self.who} {did} {member}, at tick {self.since}, and has not {before} it since."
+        return (
+            f"{self.who} {did} {member} at tick {self.since}, and has not {before} it since then. "
+            f"{state}"
+        )
 
 
 class ListSeen(Fact, frozen=True):

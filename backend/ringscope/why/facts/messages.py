@@ -22,10 +22,13 @@ ListUpdate: TypeAlias = Literal["newer", "added", "trusted", "removed"]
 _MEMBERS_NAMED = 12
 _CONTENTS = {
     "settle": (
-        "a query for its copy of {key}, because operation {number} left a contested copy (a copy "
-        "that does not count until it is repaired)"
+        "a query for the receiver's copy of {key}. The reason is that operation {number} left a "
+        "contested copy. A contested copy does not count until it is repaired"
     ),
-    "query": "a query for its copy of {key}, because operation {number} needs to {kind} the key",
+    "query": (
+        "a query for the receiver's copy of {key}, because operation {number} needs to {kind} the "
+        "key"
+    ),
     "repair": "the newest copy of {key} ({copy}), to repair the replicas",
     "write": "the new copy of {key} ({copy}), in the write round of operation {number}",
     "reply": "its reply to operation {number} on {key}: {copy}",
@@ -36,28 +39,27 @@ _CONTENTS = {
     "hand-over-request": "a request to hand over a range of the ring",
     "hand-over": "a range of the ring, with its copies of {key}",
     "term": (
-        "its term (a term is the tick of the group's latest decision to continue without a "
-        "missing peer)"
+        "its term. The term is the tick at which the group last decided to continue without a "
+        "missing peer"
     ),
     "relay": "a hand-over message that travels through a third peer",
-    "leave-transfer": "copies of {key}, before it leaves",
+    "leave-transfer": "copies of {key}, to hand them over before it leaves the group",
     "leave-reply": "its confirmation that it has taken over {key}",
 }
 _REACTIONS: dict[Reaction, str] = {
     "nothing": "The message changed nothing when it arrived at tick {tick}.",
     "began-writing": "{who} had a quorum of replies, and began the write round.",
     "handed-over": (
-        "{who} handed over the part of the ring where its member list agrees with the other "
-        "peer's list."
+        "{who} handed over the part of the ring for which the two peers' member lists agree."
     ),
     "lists-differ": "{who} did not reply, because the two peers' member lists do not agree yet.",
-    "still-waits": "{who} still waited for a hand-over of that range.",
-    "waits-no-more": "{who} no longer waited for a hand-over of that range.",
+    "still-waits": "{who} was still waiting for a hand-over of that range of the ring.",
+    "waits-no-more": "{who} was no longer waiting for a hand-over of that range of the ring.",
     "passed-on": "{who} passed the message on to peer {other}.",
     "unwrapped": "{who} handled the message as if peer {other} had sent it directly.",
     "refused-leaving": "{who} refused the copies, because it was also leaving.",
     "later-term": "{who} replied only with its own term, which is later than the sender's term.",
-    "in-term": "{who} was in term {other} afterwards.",
+    "in-term": "{who} was in term {other} after it handled the message.",
     "replied": "{who} replied.",
     "goodbye-waits": "{who} still had to wait before it could send its goodbye message.",
     "goodbye-free": "{who} no longer had to wait to send its goodbye message.",

@@ -19,7 +19,9 @@ NextRound: TypeAlias = Literal[
 REJECTIONS: dict[Rejection, str] = {
     "newer-copy": "kept a newer copy",
     "newer-query": "rejected the copy, because it had already received the query of a newer write",
-    "replica-gone": "rejected the copy, because a replica that had agreed to the write was gone",
+    "replica-gone": (
+        "rejected the copy, because another replica had agreed to the write but was now gone"
+    ),
 }
 
 
@@ -34,28 +36,28 @@ class RoundBegan(Fact, frozen=True):
     @property
     def text(self) -> str:
         peer, name = peer_list(self.peers), "query" if self.round == "query" else "write"
-        again = f"so {peer} began the {name} round again"
+        again = f"So {peer} began the {name} round again"
         unconfirmed = (
             f"No quorum had confirmed the newest copy. To repair that copy, {peer} began the "
             f"{name} round again."
         )
         if self.round == "repair":
-            sent = f"so {peer} sent this copy to all replicas"
-            unconfirmed = f"Write round: no quorum had confirmed the newest copy, {sent}."
+            sent = f"So {peer} sent this copy to all replicas"
+            unconfirmed = f"Write round: no quorum had confirmed the newest copy. {sent}."
         return {
-            "replicas": f"The replicas had changed to {peer_list(self.replicas)}, {again}.",
+            "replicas": f"The key's replicas had changed to {peer_list(self.replicas)}. {again}.",
             "allowed": (
                 f"Write round: the replicas' replies showed that the write was allowed, so {peer} "
                 "sent the new copy to all replicas."
             ),
             "unconfirmed": unconfirmed,
-            "declined": f"A replica rejected the repair, {again}.",
+            "declined": f"A replica rejected the repair. {again}.",
             "newer-write": (
-                f"A replica knew of a write that was newer than this operation, {again}."
+                f"A replica already knew of a write that was newer than this operation. {again}."
             ),
             "too-few-promises": (
-                "The replies showed that the write was allowed. But too few replicas had "
-                f"reserved the key for this write, {again}."
+                "The replies showed that the write was allowed, but too few replicas had "
+                f"reserved the key for this write. {again}."
             ),
         }[self.reason]
 
@@ -168,10 +170,10 @@ def _no_reply_clause(reason: NoReplyReason, was: str) -> str:
         "not-replica": (
             f"according to the replica's member list, the key belongs to {peer_list(reason.named)}"
         ),
-        "incomplete": "the replica might still have been missing a copy of the key",
+        "incomplete": "a copy of the key might not have reached the replica yet",
         "outage": (
-            f"{was} waiting for {peer_set(reason.named)}, which may have served clients and so "
-            "may have newer copies"
+            f"{was} waiting for {peer_set(reason.named)}, which may have newer copies from "
+            "earlier client requests"
         ),
         "group": f"{was} waiting for contact with the group that holds the keys",
     }.get(reason.why, "")
@@ -249,7 +251,7 @@ class RoundTally(Fact, frozen=True):
             "repair": "confirmed the newest copy",
         }[self.round]
         if self.has_discarded:
-            did, in_time = "gave a reply that counted", ""
+            did, in_time = "gave a reply that counted towards the quorum", ""
         name = "query" if self.round == "query" else "write"
         yet = "but" if replied == replicas < self.quorum else "and"
         return f"in the {name} round, {share} {did}{in_time}, {yet} the quorum is {self.quorum}"
@@ -421,8 +423,8 @@ class WriteStored(Fact, frozen=True):
         text += f"{peer_list(self.peers)}."
         if self.quorums:
             text += (
-                f" Two quorums of sizes {join_words(self.quorums)} do not always have a replica "
-                "in common."
+                f" The quorum sizes are {join_words(self.quorums)}, so the two quorums do not "
+                "always have a replica in common."
             )
         return text
 
@@ -499,10 +501,10 @@ class HoldersUnlisted(Fact, frozen=True):
         disks = verb(len(self.down), " on its disk", " on their disks")
         where = disks if self.down == self.holders else ""
         return (
-            f"{self.who} had continued without {peer_set(self.holders)}, but only "
-            f"{peer_set(self.holders)} had {name_copy(self.value)}{where}. The store does not "
-            "wait for peers that it considers dead. If it waited, the last surviving peer could "
-            "never serve clients again."
+            f"Only {peer_set(self.holders)} had {name_copy(self.value)}{where}. But "
+            f"{peer_list(self.peers)} had continued without {peer_set(self.holders)}, because the "
+            "store does not wait for peers that it considers dead. If the store waited, the last "
+            "surviving peer could never serve clients again."
         )
 
 
@@ -562,8 +564,8 @@ class CopyRepaired(Fact, frozen=True):
         ends = {"failure": ", refused", "timeout": ", timed out"}
         end = ends.get(self.promised_outcome or "", "")
         return (
-            f"{text} The key was reserved for operation {self.promised_to} ({self.promised_kind} "
-            f"{self.key}{end}), so the repair had to override that reservation."
+            f"{text} Operation {self.promised_to} ({self.promised_kind} {self.key}{end}) had "
+            "reserved the key. So the repair had to override that reservation."
         )
 
 

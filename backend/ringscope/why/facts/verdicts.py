@@ -68,9 +68,9 @@ class CheckJudged(Fact, frozen=True):
     @property
     def text(self) -> str:
         lost = f" That cost {pluralize(self.lost, 'point')}." if self.lost else ""
-        plain = f"The check needs this {self.needed} to succeed."
+        plain = f"The check passes only if this {self.needed} succeeds."
         if self.has_to_fail:
-            plain = f"The {self.needed} succeeded, but the test needs it to fail."
+            plain = f"The {self.needed} succeeded, but the test expects it to fail."
         return (plain if self.needed else self.reason) + lost
 
 
@@ -131,9 +131,15 @@ class CheckOutgrown(Fact, frozen=True):
             )
         if self.how == "count":
             logged = pluralize(len(self.peers), "replica")
-            return f"{logged} logged the {self.operation}, while the test expects {self.usual}"
+            return (
+                f"{logged} logged the {self.operation}, while the test expects "
+                f"{pluralize(self.usual, 'replica')} to log it"
+            )
         if self.how:
-            return f"the logged {self.how} are correct, but the test expects different ones"
+            return (
+                f"the test expects different {self.how} in the log, although the logged "
+                f"{self.how} are correct"
+            )
         return OTHER_LINES
 
     @property
