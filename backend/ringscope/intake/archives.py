@@ -158,7 +158,7 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
         )
     modified = file.path.stat().st_mtime_ns if isinstance(file, DiskFile) else 0
     archive = _Archive(file, (modified, file.size), allowance.limits)
-    with _report_damage_as(f"it cannot be read as {format_name} file"):
+    with _report_damage_as(f"this file cannot be read as {format_name} file"):
         entries = _as_zip(archive).filelist
         allowance.take(len(entries), sum(entry.file_size for entry in entries))
         names, encoding = _decode_names(entries)
@@ -290,7 +290,7 @@ class _ClosedBetweenReads(RawIOBase):
         if whence != SEEK_SET:
             offset += self._position if whence == SEEK_CUR else self._file.size
         if offset < 0:
-            raise OSError("it is too short")
+            raise OSError("the file is too short")
         self._position = offset
         return offset
 

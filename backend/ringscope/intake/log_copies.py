@@ -67,8 +67,8 @@ def restore_log(text: str) -> NotedText:
         return NotedText(log, (describe_removal(removed),))
     if _FRAMEWORK_WORDS.search(text) and not _INTACT.search(text):
         note = (
-            "has no line in the log format of the course's program; if you copied this text from "
-            "a log, use the original dbg.log instead"
+            "has no line in the format that the course's program writes; if you copied this text "
+            "from a log, use the original dbg.log instead"
         )
         return NotedText(text, (note,))
     return NotedText(text)

@@ -211,7 +211,7 @@ def _add_folder(tree: FileTree, root: Path, only: Collection[str]) -> None:
         tree.folders.update((here / name).as_posix() for name in subfolders)
         for name in filter(lambda name: Path(folder, name).is_symlink(), subfolders):
             tree.problems[(here / name).as_posix()] = (
-                "it is a link, and Ringscope does not follow links to folders"
+                "this path is a symbolic link to a folder, and Ringscope does not follow such links"
             )
         for name in sorted(name for name in names if not is_hidden(name)):
             path = Path(folder, name)

@@ -137,8 +137,8 @@ def claims_of(
                 function, codes, _PASSING_RESULTS if kind == "invariant" else (True,)
             ):
                 fixes[kind].append(
-                    f"{name} can never be false; make it return False when the condition "
-                    "does not hold"
+                    f"{name} can never be false, so it checks nothing; make it return False when "
+                    "the condition does not hold"
                 )
     for name, function in module_globals.items():
         kind = _kind_by_prefix(name)

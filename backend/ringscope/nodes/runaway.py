@@ -165,8 +165,8 @@ def _describe_trigger(deeds: Sequence[ExcessOutput], noun: str) -> str:
         f"{usual:,}" if round(count / len(calls)) == usual else f"about {count / len(calls):,.1f}"
     )
     return (
-        f"The line ran while the peers handled {len(calls):,} incoming {handled}. New {noun} per "
-        f"incoming message: {each}."
+        f"The line ran while the peers handled {len(calls):,} incoming {handled}. The number of "
+        f"new {noun} for each incoming message was {each}."
     )
 
 

@@ -590,7 +590,10 @@ class NodeRunner:
         if not callable(method):
             advice = "pass the same method as to after(), as in self.cancel(self.retry)"
         elif function and not _accepts_argument_count(function, 1 + len(arguments)):
-            advice = f"pass the same arguments for {function.__name__} to cancel() as to after()"
+            advice = (
+                "give cancel() the same arguments that you gave to after() for the method "
+                f"{function.__name__}"
+            )
         elif self._has_timer_with_changed_arguments(method, arguments):
             # Only in this case does the intended timer still fire, so it is an error.
             advice = (

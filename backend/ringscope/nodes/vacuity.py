@@ -299,7 +299,10 @@ def _find_proxy_class(cls: type) -> type[_ObjectProxy] | None:
     """
     if issubclass(cls, Node):
         # `_ReadSet.record` catches this and counts the invariant as exercised.
-        raise TypeError("cannot record reads through a reference to a live node")
+        raise TypeError(
+            "this value is a node, so Ringscope cannot record which of its attributes the "
+            "invariant reads"
+        )
     if cls in _DICT_TYPES:
         return _DictProxy
     is_record = is_own(cls.__module__) and not issubclass(cls, Enum | Sized | Number | type)

@@ -68,8 +68,8 @@ def serve(
     prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
     if public_url and (hub or not port):
         raise ValueError(
-            "the argument public_url= points to one specific port, so also pass port=, and do not "
-            "pass hub="
+            "if you pass public_url=, you must also pass port= (the port that this URL leads to), "
+            "and you must not pass hub="
         )
     if _server is not None and _server.is_running() and not (hub or port):
         port, public_url = _server.port, _server.public_url

@@ -159,7 +159,8 @@ def _warn_of_unusual_seeds(seeds: Sequence[int]) -> None:
         warn("there are no seeds, so nothing is run and the table is empty")
     elif outside := [seed for seed in seeds if not 0 <= seed <= MAX_SEED]:
         warn(
-            "seed %d is outside the range 0 to %d, so rs.run cannot repeat its run",
+            "seed %d is outside the range 0 to %d, so you cannot repeat the run for this seed "
+            "with rs.run",
             outside[0],
             MAX_SEED,
         )

@@ -85,8 +85,8 @@ class IdleWords(NamedTuple):
             return f"{offered.name} has no {kind} handler, so {kind.upper()} lines have no effect"
         if isinstance(action, FailReplicas) and action.count > replicas:
             return (
-                f"a key has only {replicas} replicas (REPLICAS), so fewer than {action.count} "
-                "peers crash"
+                f"a key has only {replicas} replicas (the setting REPLICAS), so this line crashes "
+                f"fewer than {action.count} peers"
             )
         if not isinstance(action, Read | Delete) or not action.value:
             return ""

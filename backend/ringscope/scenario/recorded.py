@@ -102,5 +102,5 @@ def load_run(path: Path | str, node: "NodeSource | NodeCode | None" = None) -> S
             raise
         advice = f"use `ringscope {_OTHER_COMMANDS[kind]}`"
         raise ScenarioError(
-            f"{source}: it is {KIND_NAMES[kind]}, not a scenario; {advice}"
+            f"{source}: this is {KIND_NAMES[kind]}, not a scenario; {advice}"
         ) from None

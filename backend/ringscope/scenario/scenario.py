@@ -476,8 +476,8 @@ def read_conf(path: Path) -> str:
     except (OSError, ValueError) as error:
         if os.path.isdir(path):  # Windows only reports that access is denied.
             raise ScenarioError(
-                f"{path}: is a directory without MP1Node.cpp; specify a .conf file in this "
-                "directory"
+                f"{path}: is a directory, and does not contain MP1Node.cpp; to run a scenario "
+                "from this directory, specify its .conf file"
             ) from None
         reason = getattr(error, "strerror", None) or str(error)
         raise ScenarioError(
@@ -544,8 +544,9 @@ def _node_settings(
         )
     if scenario.has_course_schedule and not offered.has_course_points:
         raise ScenarioError(
-            f"{code.name} has its own timing, so the course's scenarios and points do not apply; "
-            "run the file without a scenario, or with a scenario that consists of AT lines"
+            f"{code.name} has its own timing, so it cannot run the course's scenarios or earn "
+            "their points; run it without a scenario, or with a scenario that lists its actions "
+            "in AT lines"
         )
     fixed = dict(offered.fixed_settings)
     if any(getattr(scenario, SETTINGS[key].field) != value for key, value in fixed.items()):

@@ -117,7 +117,11 @@ class ScenarioSettings:
 
     peers: int = setting(0, _whole(1, MAX_PEERS), "10", "Number of peers.", "MAX_NNB")
     single_failure: bool | None = setting(
-        None, read_flag, "1", "Crashes one random peer (1) or half of the group (0) at tick 100."
+        None,
+        read_flag,
+        "1",
+        "Which peers crash at tick 100: the value 1 crashes one random peer, and 0 crashes "
+        "half of the group.",
     )
     drop_messages: bool = setting(
         False,

@@ -226,8 +226,8 @@ class _Speller:
             return plain
         if re.match(rf";\s*({_NAME}\s*[:=]|AT\s+\d)", rest):
             raise ScenarioError(
-                f"it is unclear whether {shown(rest)} is a comment; begin it with # if it is a "
-                "comment, or else move it to a new line"
+                f"it is unclear whether {shown(rest)} is a comment; if it is, begin it with #, "
+                "and if it is not, move it to a new line"
             )
         if rest.startswith("#") or _NO_CONTENT.match(rest):
             blank = "" if plain[-1].isspace() else " "

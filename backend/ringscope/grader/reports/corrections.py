@@ -95,8 +95,8 @@ def read_corrections(path: Path) -> list[Correction]:
         if is_split and re.fullmatch(r"\d+,\d\d?", joined := ",".join(cells[start : start + 2])):
             if _is_valid_as_written(cells, columns):
                 logging.getLogger("ringscope.intake").warning(
-                    "%s, line %d: %s is read as %s points and the reason %s; if you mean a "
-                    "fraction, use a decimal point",
+                    "%s, line %d: %s is read as two columns: %s points, and the reason %s. If you "
+                    "mean one number, write a decimal point instead of the comma",
                     path.name, line, joined, *cells[start : start + 2],
                 )  # fmt: skip
             else:

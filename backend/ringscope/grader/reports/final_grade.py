@@ -70,8 +70,8 @@ class FinalGrade(NamedTuple):
             graded = replace(graded, verdict=verdict, problem=None, notes=notes)
         elif section.total > self.points:
             note = (
-                f"The grading scripts of this edition give {section.total} points, but the "
-                f"maximum is {full_marks}."
+                f"This edition of the course's grading scripts gives {section.total} points, but "
+                f"the grade is limited to the maximum of {full_marks} points."
             )
             graded = replace(graded, notes=(*graded.notes, note))
         rubric = "strict" if graded.strict and not graded.official else "official"

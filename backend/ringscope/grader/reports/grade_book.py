@@ -143,8 +143,8 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         ]
         if without_mp1 and not self.has_staff_mp1:
             remarks.append(
-                f"Stores without an MP1: {'; '.join(without_mp1)}. To grade them with your own "
-                "MP1, pass it with --staff-mp1."
+                f"These submissions have a store (MP2), but no MP1: {'; '.join(without_mp1)}. To "
+                "grade them with your own MP1, pass it with --staff-mp1."
             )
         return remarks + self.sheet.remarks
 
@@ -270,7 +270,9 @@ def _student_of(grade: ProgramGrade) -> Student:
 def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
     verdict = None
     if not grade.passed and all(check.passed for check in grade.checks):
-        reason = "The run that counts has full marks, but another run has lost points."
+        reason = (
+            "The run that is used for the grade has full marks, but another run has lost points."
+        )
         verdict = Check("runs", "Every run passes", 0, 0, passed=False, reason=reason)
     return GradedLogSet(
         grade.name,

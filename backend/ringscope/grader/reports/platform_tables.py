@@ -46,8 +46,8 @@ _ID = re.compile(r"\s*\((\d+)\)$")
 _MAX_BONUS_FACTOR = 2
 _Grades = Mapping[Assignment | None, FinalGrade]
 _MOODLE_GROUPS_NOTE = (
-    "Ringscope cannot tell Moodle's group ids from its participant ids. If students submitted in "
-    "groups, grade again, and use Moodle's grading worksheet as the roster."
+    "Ringscope cannot tell whether a Moodle id belongs to a group or to one student. If students "
+    "submitted in groups, grade again, and use Moodle's grading worksheet as the roster."
 )
 
 
@@ -156,8 +156,8 @@ def check_importable(people: Iterable[Member], form: str, roster: Roster | None 
         return
     platform = IMPORTERS[form]
     advice = (
-        f"grade a download from {platform} that is not anonymous, or use the grades exported from "
-        f"{platform} as the roster"
+        f"download the submissions from {platform} with the students' names and grade them again, "
+        f"or use the grades exported from {platform} as the roster"
     )
     if roster and roster.platform == platform:
         advice = (
@@ -215,7 +215,7 @@ def _chosen_column(asked: str, roster: Roster) -> str | None:
     if asked.casefold() == NEW_COLUMN:
         return None
     raise IntakeError(
-        f"{asked!r} does not match exactly one column of the roster; the columns are "
+        f"{asked!r} matches no column of the roster, or several columns; the columns are "
         f"{'; '.join(roster.maxima)}"
     )
 
@@ -284,9 +284,9 @@ class _Export:
         is_meant = sheet.choices.assignments or not most or self._maximum(title) == total
         if len(sheet.assignments) > 1 and not is_meant:
             raise IntakeError(
-                f"the submissions include both MP1 and MP2, worth {total} points together, but "
-                f"the worksheet's maximum is {most}; specify the worksheet's assignment with "
-                "--kind"
+                f"the submissions include both MP1 and MP2, which are worth {total} points "
+                f"together, but the worksheet's maximum is {most}; use --kind to specify which "
+                "assignment the worksheet is for"
             )
         return dict.fromkeys(sheet.assignments, title)
 
@@ -331,8 +331,8 @@ class _Export:
         maximum = self._maxima.get(self._titles[0], inf)
         if self._form == "moodle" and float(cells[0]) > maximum:
             return (
-                f"Moodle skips grades above its maximum of {maximum}; change their correction to "
-                "full marks"
+                f"Moodle does not import grades above its maximum of {maximum}; lower the "
+                "corrected grades of these students to full marks"
             )
         # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
         before = [self._existing_grade(who, title) for title in self._titles]
@@ -365,7 +365,7 @@ class _Export:
         cell = str(round_points(total * platform_max / our_max))
         if is_corrected and platform_max != our_max:
             self._scaled.append(
-                f"{who.name} gets {cell} of {platform_max} for {total} of {our_max}"
+                f"{who.name}'s {total} of {our_max} points become {cell} of {platform_max}"
             )
         if total > our_max * _MAX_BONUS_FACTOR:
             self._warnings.append(
@@ -434,9 +434,9 @@ class _Export:
         ):
             return []
         return [
-            f"The table for {self._platform} contains the assignment that most students "
-            "submitted, but some students submitted only the other assignment. Confirm or change "
-            "the choice with --kind."
+            f"The table for {self._platform} contains only the assignment that most students "
+            "submitted. Some students submitted only the other assignment. Use --kind to specify "
+            "which assignment the table should contain."
         ]
 
     def _remarks_on_columns(self) -> Iterator[str]:
@@ -503,7 +503,10 @@ class _Export:
                 f"{'; '.join(excused)}."
             )
         for reason, names in self._left_out.items():
-            yield f"Not in the table for {self._platform}: {'; '.join(names)}, since {reason}."
+            yield (
+                f"These students are not in the table for {self._platform}: {'; '.join(names)}. "
+                f"The reason is that {reason}."
+            )
 
 
 def _is_excused(grade: str | None) -> bool:

@@ -115,9 +115,9 @@ class CppCode(NodeCode):
         """
         if self._takes_members() == [[False]]:
             raise ScenarioError(
-                f"{self.name} cannot run with a built-in membership protocol, because that needs "
-                "the template's fields `addr`, `inGroup` and `memberList` in `Member`; restore "
-                "these fields, or run the solution with its own MP1"
+                f"{self.name} cannot run with a built-in membership protocol. Such a protocol "
+                "needs the fields `addr`, `inGroup` and `memberList` in the class `Member`. "
+                "Restore these fields from the template, or run the solution with its own MP1"
             )
 
     def built(self) -> Built:

@@ -25,8 +25,8 @@ _POINTER = "takes the size of a pointer, not the size of the data that it points
 #: These warnings are always shown.
 _HAZARDS = {
     "return-type": (
-        "ends a function without `return`; if `make` builds the program with g++ 13 or clang, it "
-        "crashes here"
+        "ends a function without `return`; the program crashes here if `make` builds it with g++ "
+        "13 or clang"
     ),
     "uninitialized": "uses a variable that was never set",
     "return-local-addr": _LOCAL,

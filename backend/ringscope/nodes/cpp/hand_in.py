@@ -114,7 +114,8 @@ def lost_parts(sources: NodeSources) -> Iterator[Diagnostic]:
                     yield Diagnostic(
                         path, text.count("\n", 0, found.end()) + 1, "hand-in",
                         f"{name} is declared in your {basename(header)}, but probably not in the "
-                        f"course's version. Declare it in a file that is submitted: {_SUBMITS}.",
+                        "course's version of that file. Declare it in a file that is submitted: "
+                        f"{_SUBMITS}.",
                     )  # fmt: skip
                     break
 

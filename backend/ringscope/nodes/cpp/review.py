@@ -69,14 +69,14 @@ def review(sources: NodeSources, built: Built) -> Review:
     if errors and not _errors(sources, has_stdint=True):
         # The verdict must not depend on the library of this machine.
         advice = (
-            "`make` fails on this machine, because only older libraries include <stdint.h> "
-            "automatically."
+            "`make` fails on this machine, because the code needs #include <stdint.h>. Only older "
+            "C++ libraries include this header automatically."
         )
         errors, hand_in = [], [*hand_in, *_as_hand_in(errors, advice)]
     elif not errors and (handed_in := with_course_includes(sources)) != sources:
         advice = (
-            "This code needs an #include that you added to the course's files; add the #include "
-            "to your own files."
+            "This code needs an #include that you added to one of the course's files, but that "
+            "file is not submitted. Add the #include to your own files."
         )
         hand_in += _as_hand_in(_errors(handed_in), advice)
     errors += _unbuilt_store(sources)
@@ -98,8 +98,8 @@ def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:
     for path, text in sources.modules.items():
         if has_store and basename(path) in BUILD_FILES and is_for_mp1(text):
             advice = (
-                f"This file does not build {CPP_STORE}; replace it with the one from the MP2 "
-                "template."
+                f"This file does not build {CPP_STORE}. Replace this file with the version from "
+                "the MP2 template."
             )
             yield Diagnostic(path, 1, "error", advice)
 

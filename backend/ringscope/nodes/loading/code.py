@@ -128,8 +128,9 @@ class NodeCode:
         self.invariants, self.eventualities = claims.invariants, claims.eventualities
         self.flawed_claims, self.liveness_forms = claims.flawed, claims.forms
         notes += (
-            f"{self.name}: the function {helper} is not checked, because other code in the class "
-            "calls it; move the shared code into a function with another name"
+            f"{self.name}: Ringscope does not check the condition {helper}, because other code in "
+            "the class calls this function; move the code that both need into a helper function "
+            "with a different name"
             for helper in claims.helpers
         )
         notes += (f"{self.name}: t{fix[1:-1]}" for fix in claims.flawed.values())

@@ -132,9 +132,9 @@ def find_node(reference: str) -> NodeCode:
                     if _may_have_other_files(path) and load_node(path).reference == reference:
                         return LOADED[reference]
     raise ScenarioError(
-        f"the code of the node {reference} was not found, and a scenario never contains code. "
-        f"Pass the node's file or C++ folder: add `--node {name}.py` to the command, or start the "
-        f"server with `ringscope serve {name}.py`"
+        f"the code of the node {reference} was not found. A scenario contains only the name of a "
+        f"node, not its code. Pass the node's file or C++ folder: add `--node {name}.py` to the "
+        f"command, or start the server with `ringscope serve {name}.py`"
     )
 
 

@@ -52,7 +52,9 @@ class NodeSources(msgspec.Struct, frozen=True, omit_defaults=True):
                 return found
         except msgspec.DecodeError:
             pass
-        raise ScenarioError(f"{file}: this copy of a node is damaged; use the original file")
+        raise ScenarioError(
+            f"{file}: this saved copy of a node's code is damaged; use the node's original file"
+        )
 
     @property
     def is_one_file(self) -> bool:

@@ -78,8 +78,8 @@ class ProgramCode(NodeCode):
         self.settings = settings = settings_of(sources.main, declared := own_members(cls, Node))
         if not all(name in sources.folders for name in settings.folders):
             raise ScenarioError(
-                f"{sources.main}: this copy does not include the program's files; use the "
-                "original file"
+                f"{sources.main}: this is a copy of the Program class without the program's "
+                "files; use the original file that defines the class"
             )
         super().__init__(reference, _with_clients(cls), sources, scenario)
         del LOADED[reference]  # It is registered again once the trial has succeeded.
@@ -122,7 +122,7 @@ class ProgramCode(NodeCode):
     def _check_operations(self, declared: dict[str, Any]) -> None:
         for kind in self.operations:
             if not isinstance(self.workload, DeclaredWorkload):
-                fix = 'specify the workload that this method belongs to, as in workload = "lin-kv"'
+                fix = 'specify which workload has this operation, as in workload = "lin-kv"'
                 raise ScenarioError(f"{self.files.main}: the class has a method {kind}; {fix}")
             names = ["self", *self.workload.parameters(kind)]
             try:
@@ -261,7 +261,8 @@ class ProgramCode(NodeCode):
         name, pace = self.name, self.pace
         if self.settings.tick_ms is None and pace.tick_ms == SHORT_TICK:
             yield (
-                f"{name}: the program's timeouts need a fast network, so a tick is {SHORT_TICK} ms"
+                f"{name}: a tick is set to {SHORT_TICK} ms, because the program's timeouts only "
+                "work if messages arrive quickly"
             )
         if self.settings.member_list and not pace.member_list:
             if pace.refusal:  # More likely, the program hit a limit of Ringscope and hid the error.
@@ -276,14 +277,16 @@ class ProgramCode(NodeCode):
         elif pace.needs_kill:
             assumed = replace(self.assumptions, power_cuts=False)
             yield (
-                f"{name}: in a trial run, the program noticed a killed peer, but did not notice a "
-                "peer that lost power. If the program only has to notice killed peers, use KILL "
-                f"to crash peers, and write assumes = {assumed!r}"
+                f"{name}: in a trial run, the program detected a crash when a peer's process was "
+                "killed, but not when a peer's machine lost power. If the program only has to "
+                "detect killed processes, use KILL to crash peers, and write assumes = "
+                f"{assumed!r}"
             )
         elif self.judges_lists and pace.settled and not (pace.detected or self.detects_within):
             yield (
                 f"{name}: in a trial run, a crashed peer stayed in the member list; specify how "
-                "many seconds its removal may take, as in detects_within = 5, 10"
+                "many seconds the program may take to remove a crashed peer, as in "
+                "detects_within = 5, 10"
             )
         if pace.error:
             yield (

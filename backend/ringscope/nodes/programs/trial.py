@@ -317,7 +317,7 @@ class _Trial:
         for kind, mistake in self._mistakes.items():
             if kind in self._unanswered() and not self._error:
                 raise ScenarioError(
-                    f"{mistake}; no {kind} operation has succeeded, even without faults"
+                    f"{mistake}; no {kind} operation has succeeded, even in a run without faults"
                 )
 
     def _check_start(self) -> None:

@@ -37,8 +37,7 @@ def program_capabilities(code: "NodeCode", membership: str, rules: int) -> Capab
     words = offered.words._replace(
         no_answer="The method that sends the request has not returned",
         no_error=(
-            "The program has caused no violation by raising an exception or by sending too many "
-            "messages."
+            "The program has not caused a violation with an exception, or with too many messages."
         ),
         returns_with_disk="starts again, with its files",
         returns_without_disk="starts again, without the files that it has written",

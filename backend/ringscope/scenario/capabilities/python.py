@@ -139,7 +139,7 @@ def _unread(code: "NodeCode", features: "FeatureUse", membership: str) -> dict[s
         "KEYS": "create" in code.operations,
         "KEEP": features.uses_disk,
     }
-    deadlines = "this setting only changes the deadlines of the properties and of LEAVE"
+    deadlines = "this setting only changes the time limits for the properties and for LEAVE"
     clauses = {
         "T_CLEANUP": deadlines if features.keeps_members else "",
         "KEEP": "never uses self.disk",

@@ -101,7 +101,7 @@ def _limit(error: BaseException) -> str:
     if isinstance(error, AttributeError):
         kinds = [error.obj] if isinstance(error.obj, type(sys)) else type(error.obj).__mro__
         if any(error.name in _LEFT_OUT.get(getattr(kind, "__name__", ""), ()) for kind in kinds):
-            return f"a peer has no {error.name}, which is a limit of Ringscope"
+            return f"a peer cannot use {error.name}, which is a limit of Ringscope"
     return next(
         (cause.args[-1] for cause in _causes(error) if isinstance(cause, UnsupportedError)), ""
     )
@@ -128,7 +128,7 @@ def _describe_missing(error: BaseException) -> str:
         case ImportError(name=str(module)) if RULES.is_faithful:
             for name in _LEFT_OUT.get(module, ()):
                 if repr(name) in str(error):
-                    return f"a peer has no {name}, which is a limit of Ringscope"
+                    return f"a peer cannot use {name}, which is a limit of Ringscope"
         case KeyError() if functions[-1:] == ["_Environ.__getitem__"]:
             return (
                 f"the program needs the environment variable {error.args[0]}; add it to the "

@@ -250,7 +250,11 @@ class Network:
         if not end or end.host in (ANY, LOOPBACK if ip == ANY else ip) or not self.is_faithful:
             return False
         if is_local := self.peer_at(ip) == self.me:
-            observe("localhost", f"Port {port} is bound to {end.host}, so it is not open at {ip}.")
+            observe(
+                "localhost",
+                f"Port {port} is bound to the address {end.host}, so it cannot be reached at the "
+                f"address {ip}.",
+            )
         return is_local
 
     def free_port(self, type: int) -> int:
@@ -360,8 +364,8 @@ class Network:
         if SCHEDULER.until <= since + LONG:
             return since + LONG
         sentence = (
-            f"This peer sent its first packet to peer {peer}, but received no packet from any "
-            f"peer within {LONG} s."
+            f"This peer sent its first packet to peer {peer}. In the next {LONG} s, it received "
+            "no packet from any peer."
         )
         observe("unanswered", sentence, where)
         self.note_packet()

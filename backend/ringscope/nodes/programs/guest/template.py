@@ -92,8 +92,8 @@ def _serve(new_peer: Any, alarm: Any, patience: int) -> NoReturn:
 
 def _on_hang(patience: int, frame: Any) -> None:
     sentence = (
-        f"one tick took {patience} real seconds at this point. Simulated time passes only while a "
-        "program"
+        f"one tick took {patience} seconds of real time, and the program was running this code. "
+        "Simulated time passes only while a program"
     )
     sentence += " waits in a way that Ringscope supports, or runs a `while` loop"
     give_up(sentence, place(frame))

@@ -108,7 +108,8 @@ class Scheduler:
                 return False
         elif task is self.hub:
             raise RuntimeError(
-                "this method must not wait, for example for a lock; read the variables directly"
+                "this method must not block (for example, by waiting for a lock); read the "
+                "program's variables directly"
             )
         else:
             task.loops.clear()
