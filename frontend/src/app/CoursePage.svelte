@@ -127,12 +127,12 @@
         ? "Every peer runs this node in the course's scenarios"
         : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a row
       to open its run. If the check failed, the run also shows why.
-      {#if isCpp}The rows show runs with Ringscope's driver (main program) and one seed. The final points come from the
-        course's own driver.{/if}
+      {#if isCpp}These runs use Ringscope's main program and only one seed. Your final points come from runs with the
+        course's own main program.{/if}
     </p>
     {#if uploaded.length}
       <p class="notice">
-        This is not the course's grade: the course's version of {joinWords(uploaded)} was replaced by an upload.
+        This is not the course's grade, because an upload has replaced the course's version of {joinWords(uploaded)}.
       </p>
     {/if}
     {#if served?.error}

@@ -34,7 +34,8 @@
     const run = known ?? (await startRun({ name: shared.name, text: shared.conf, tick, paused: true, run_id }));
     if (closed) return;
     router.replace(runRoute(run.id, { ...route, tick: tick < run.tick ? tick : null }));
-    if (shared.run_id && shared.run_id !== run.run_id) showToast(OTHER_RULES, "This may not be the shared run", "bad");
+    if (shared.run_id && shared.run_id !== run.run_id)
+      showToast(OTHER_RULES, "This run may differ from the original", "bad");
   }
 
   /** If the server rejected the scenario, explain that it came from the link, because the user did not write it. */

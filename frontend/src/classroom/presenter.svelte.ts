@@ -60,7 +60,7 @@ class Presenter {
       this.isOffline = !status || status >= 500 || type.endsWith(":busy");
       if (this.isOffline) return;
       unsent.shift();
-      showToast(error.message, "The phones were not updated", "bad");
+      showToast(error.message, "Could not send the change to the phones", "bad");
       if (status === 404) this.forget();
     } finally {
       this.isSyncing = false;

@@ -59,7 +59,7 @@
     <DebugHere
       {run}
       options={debugOptionsForTurn(answer.after - 1, peer)}
-      label="Debug its turn at tick {answer.after - 1}"
+      label="Debug this peer at tick {answer.after - 1}"
     />
   {/if}
 </div>

@@ -171,8 +171,8 @@
     </form>
   {/if}
   <p class="quiet help">
-    <kbd>Ctrl+Space</kbd> completes a word. <kbd>Alt+Enter</kbd> or ▸ goes to the tick of a line. <kbd>Tab</kbd> leaves the
-    editor.
+    <kbd>Ctrl+Space</kbd> completes a word. <kbd>Alt+Enter</kbd> or ▸ shows the run at the tick that is written in the
+    line. <kbd>Tab</kbd> leaves the editor.
   </p>
 </div>
 

@@ -24,7 +24,7 @@ export const READY_QUESTIONS: readonly ReadyQuestion[] = [
     measures: ["false_suspicions", "suspected"],
   },
   {
-    ask: "Is it worth gossiping to more peers?",
+    ask: "Does it help to gossip to more peers?",
     how: "One peer crashes. Each peer gossips to 1, 2, 3 or 4 other peers per tick.",
     scenario: "singlefailure",
     setting: "FANOUT",

@@ -33,7 +33,9 @@
   /** Return why a fault that needs `fewest` live members cannot be injected at the cursor, or null if it can. */
   const findObstacle = (fewest: number): string | null =>
     run.disabledReason ??
-    (memberCount < fewest ? `This needs ${plural(fewest, "live member")}, but the group has ${memberCount}.` : null);
+    (memberCount < fewest
+      ? `This fault needs at least ${plural(fewest, "live member")}, but the group has ${memberCount}.`
+      : null);
 
   async function toggle(index: number) {
     const clicked = lastingFaults[index]!.active?.ends;

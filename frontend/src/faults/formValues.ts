@@ -98,7 +98,7 @@ export function validateForm(
       const otherSide = fault.fields.find(
         ({ kind, before }) => kind === "peers" && before === OPPOSITE_KEYWORDS[field.before],
       );
-      return entered(otherSide) ? [[field.name, "Enter both sides, or neither"]] : [];
+      return entered(otherSide) ? [[field.name, "Enter peers in both fields, or leave both empty"]] : [];
     }),
   );
 }
@@ -123,7 +123,7 @@ function checkField(
     case "peer":
       return { fits: number >= 1 && number <= size, needed: `A peer from 1 to ${size}` };
     case "newcomer": {
-      const needed = `${size + 1} for a new peer, or the number of a peer that has left`;
+      const needed = `Enter ${size + 1} to add a new peer, or enter the number of a peer that has left`;
       return { fits: number === size + 1 || peers[number - 1]?.state === "left", needed };
     }
     case "peers": {

@@ -118,8 +118,8 @@
     </form>
     {#if corrections.length}
       <p class="quiet small">
-        <button onclick={save}>Download corrections.csv</button> Include this file in the next upload of this class to apply
-        the same corrections again.
+        <button onclick={save}>Download corrections.csv</button> When you upload this class's submissions again, add this
+        file. Ringscope then applies the same corrections.
       </p>
     {/if}
   </div>

@@ -75,12 +75,15 @@
         </dd>
         <dt>One submission</dt>
         <dd>
-          Some of <code>create.log delete.log read.log update.log</code> and
+          One or more of these logs: <code>create.log delete.log read.log update.log</code> and
           <code>singlefailure.log multifailure.log msgdropsinglefailure.log</code>. Ringscope treats a missing log in
           the same way as the course's grader does.
         </dd>
         <dt>A program</dt>
-        <dd>A folder or zip with C++ sources and their Makefile, if this server builds programs.</dd>
+        <dd>
+          A folder or zip file with C++ source files and their Makefile. This works only if the server is set up to
+          build programs.
+        </dd>
         <dt>A class</dt>
         <dd>
           A folder or an archive of submissions, or a download from Canvas, Moodle, Blackboard, Brightspace or

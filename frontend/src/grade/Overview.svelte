@@ -62,7 +62,7 @@
           <strong>{bins.at(-1)!.count} of {plural(totals.length, "submission")}</strong> with full marks, median {median}
           of {max}
         {:else}
-          No submission has points here.
+          No submission has a grade for this assignment.
         {/if}
       </p>
       <button
@@ -97,10 +97,10 @@
   <div class="checks">
     {#if checks.length}
       <Table
-        caption="Checks that cost points, {name}"
+        caption="Checks in which points were lost: {name}"
         quiet
         columns={[
-          { title: "Lost most often", draw: check },
+          { title: "Most often failed", draw: check },
           { title: "Lost by", draw: by, kind: "number" },
           { title: "Points each", kind: "number", text: ({ mean }) => Number(mean.toFixed(1)) },
         ]}

@@ -13,7 +13,7 @@ const TABLE = /^[^/]+\.[ct]sv$/i;
 const DIRECTORY_BYTES = 4 << 20;
 
 export const NO_PROGRAMS =
-  "Ringscope does not build programs here. Run “ringscope grade-program FOLDER” on your own machine (on Windows, use WSL). " +
+  "Ringscope cannot compile your program here. Run “ringscope grade-program FOLDER” on your own machine (on Windows, use WSL). " +
   "Or run “make” and “./Application testcases/NAME.conf”, and drop the resulting dbg.log here.";
 
 export interface Content {

@@ -113,7 +113,7 @@
     {/if}
     {#if failureSearch.assumptions.length}
       <fieldset>
-        <legend>The node makes these assumptions. Clear a checkbox to see what breaks without that assumption.</legend>
+        <legend>The node makes these assumptions. Uncheck an assumption to see what fails when it is not true.</legend>
         {#each failureSearch.assumptions as assumption (assumption.name)}
           <label class="choice">
             <input

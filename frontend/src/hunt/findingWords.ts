@@ -9,7 +9,7 @@ const FAILURES: Readonly<Record<string, string>> = {
   detection: "A crash was noticed too late",
   accuracy: "A live peer was considered dead",
   agreement: "The peers disagree on who is alive",
-  invariant: "A rule of the node was broken",
+  invariant: "An invariant of the node was violated",
   eventually: "A liveness condition of the node was not met",
   convergence: "The copies of a key stay different",
   code: "The node's code raised an error",

@@ -12,7 +12,7 @@
 
 {#if paused && related}
   <p class="banner">
-    <span>You left the lesson “{paused.title}” at this point. You can try anything here.</span>
+    <span>The lesson “{paused.title}” is paused. You can now experiment with its run.</span>
     <a {...link({ name: "learn", lesson: paused.lesson })}><strong>Back to the lesson</strong></a>
   </p>
 {/if}

@@ -66,7 +66,11 @@
       </p>
       <div class="stack commands">
         <CopyField label="Create a starter file" what="first command" text="ringscope new {exercise.node}" />
-        <CopyField label="Serve the file" what="second command" text="ringscope serve {exercise.node}.py" />
+        <CopyField
+          label="Start a server with the file"
+          what="second command"
+          text="ringscope serve {exercise.node}.py"
+        />
       </div>
       <p>
         If the new server has the same address, this page continues automatically. Otherwise, open the new address and

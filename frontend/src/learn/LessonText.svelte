@@ -65,7 +65,7 @@
       <p class="quiet small">
         {draft.stored.text === null
           ? ""
-          : "This text is saved, but not applied yet. When you apply it, it replaces all scenes."}
+          : "This text is saved, but not applied yet. If you apply the text, it replaces all scenes of the lesson."}
       </p>
       <div class="row">
         {#if draft.stored.text !== null}<button onclick={revert}>Revert</button>{/if}

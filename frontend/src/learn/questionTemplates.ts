@@ -47,7 +47,7 @@ export function questionTemplates(steps: readonly LessonStep[], index: number): 
   return [
     ...named("operation").map(outcome),
     ...named("peer").map((peer) =>
-      howSoon(`When will all others have removed peer ${peer}?`, `peer ${peer} removed by all`),
+      howSoon(`When will peer ${peer} be removed by all other peers?`, `peer ${peer} removed by all`),
     ),
     ...named("key").map((key) => howSoon(`When will \`${key}\` have three copies?`, `key ${key} has 3 copies`)),
     template("False alarms", "Will a live peer be removed?", {

@@ -61,7 +61,7 @@
 </script>
 
 {#if pending}
-  <Modal title="This needs the server's token" button="" onclose={() => close(false)}>
+  <Modal title="This action needs the server's token" button="" onclose={() => close(false)}>
     <p>
       {token() ? "That token is wrong." : "Guests cannot do this here."} The token was set when the server was started. The
       person who runs the server has it.

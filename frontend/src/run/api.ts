@@ -132,7 +132,11 @@ export const isNotYours = (answer: Problem): boolean => isOfKind(answer, "not-yo
 /** Return `answer` for display. The server's error about a missing token is replaced by a text for end users. */
 export const userMessage = (answer: Problem): Problem =>
   answer.status === UNAUTHORIZED
-    ? { ...answer, title: "Guests cannot do this", detail: "This needs the server's token, but no token was entered." }
+    ? {
+        ...answer,
+        title: "Guests cannot do this",
+        detail: "This action needs the server's token, but you have not entered a token.",
+      }
     : answer;
 
 /** Create a `Problem` for an error that the page detects itself. `status` is 0 if no HTTP status applies. */

@@ -3,7 +3,7 @@
 const TITLES: Readonly<Record<string, string>> = {
   suspected: "Ticks from a crash to the first suspicion",
   removed: "Ticks from a crash to the last removal",
-  missed: "Crashes not noticed by all",
+  missed: "Crashes not noticed by all peers",
   first_seconds: "Seconds from a crash to the first removal",
   all_seconds: "Seconds from a crash to the last removal",
   false_suspicions: "False suspicions",

@@ -134,7 +134,7 @@ export function explainBlock(
   limits: DetectorLimits,
 ): string {
   const pair = `P${range(observers).slice(1)} about ${range(members)}`;
-  if (age === NOT_LISTED) return `${pair}: at least one of these observers does not list one of these members.`;
+  if (age === NOT_LISTED) return `${pair}: at least one of these members is missing from an observer's member list.`;
   if (limits.node?.lists === "node")
     return `${pair}: ${age > limits.t_fail ? "at least one" : "no"} member is suspected.`;
   const worst = `${pair}: the oldest heartbeat is ${plural(age, "tick")} old`;
@@ -174,11 +174,11 @@ export function describeAbsence(name: string, shown: Snapshot, operations: reado
     return `This key is not shown ${at}. The page shows only ${listed} of ${plural(shown.key_count, "key")}.`;
   if (shown.unknown.includes("keys")) return `No peer had confirmed this key ${at}.`;
   if (confirmedKeys(operations).has(name))
-    return `Missing: ${at} no running peer has a copy, although a client was told that the key was stored.`;
+    return `Missing: no running peer has a copy ${at}, although a client was told that the key was stored.`;
   const deleted = operations.some(
     (operation) => operation.key === name && meaningOf(operation).deletes && operation.outcome === "success",
   );
-  return deleted ? `Deleted: ${at} no running peer has a copy.` : `Not stored ${at}.`;
+  return deleted ? `Deleted: no running peer has a copy ${at}.` : `Not stored ${at}.`;
 }
 
 /** Describe a message by its kind, its addresses and its delivery outcome (`fate`), such as `LOST`. */

@@ -840,7 +840,11 @@ export class Run extends Cursor {
       // `onRejected`, because a toast stays visible after the branch has opened.
       if (requested.line && String(requested.line) !== String(this.opening.line))
         this.showRejection(
-          problem(CONFLICT, "Not done", `Ringscope was still opening a branch. Try “${requested.line}” again.`),
+          problem(
+            CONFLICT,
+            "Not done",
+            `The action “${requested.line}” was not added, because Ringscope was still opening a branch. Try again.`,
+          ),
         );
       return null;
     }

@@ -178,7 +178,11 @@ export class SavedSource implements RunSource {
     const snapshot = restoreSnapshots(pictures).find((candidate) => candidate.tick === tick);
     if (!snapshot)
       throw new ApiError(
-        problem(404, "Not saved", "For this run, the file contains only the ticks that the explanation shows."),
+        problem(
+          404,
+          "Not saved",
+          "This tick was not saved. The saved file contains only the ticks that are shown in the explanation.",
+        ),
       );
     return { snapshot, history };
   }

@@ -108,7 +108,7 @@
   <div class="row tools">
     <h2 class="mono one-line" title="{name}.py">{name}.py</h2>
     <button class="primary" title="Ctrl+S" onclick={play}>Save and {nodeOnPage.exercise ? "check" : "run"}</button>
-    <button title="Save your node, run the course's scenarios with it, and grade them" onclick={grade}>
+    <button title="Save your node, run the course's scenarios with it, and grade the runs" onclick={grade}>
       Grade my node
     </button>
     <FindFailure {name} text={searched?.text ?? ""} prepare={prepareSearch} />

@@ -25,16 +25,17 @@
   <h1>Write your own node</h1>
   {#if node && drafts.has(node)}
     <p>
-      Press <strong>Save and run</strong>, and every peer runs <code>{node}.py</code> here. Each time you save again, the
-      page shows the same tick with the new code.
+      Press <strong>Save and run</strong> to start a run in which every peer uses <code>{node}.py</code>. Each time you
+      save again, the page shows the same tick with the new code.
     </p>
   {:else}
     {#if node}<p class="notice bad">
         {node}.py is not saved in this browser. To send a node to someone, run it and press Share.
       </p>{/if}
     <p>
-      A node is a Python class that every peer runs. It stays in this browser. <a {...link(LESSONS)}>Three lessons</a> show
-      you how to write a node, step by step.
+      A node is a Python class that every peer runs. Your code is stored only in this browser. <a {...link(LESSONS)}>
+        Three lessons
+      </a> show you how to write a node, step by step.
     </p>
     {#each drafts.keys() as name (name)}
       <p class="row">

@@ -34,7 +34,7 @@ export function writeDraft(name: string, source: string): void {
     if (!hasWarned)
       showToast(
         "The browser's storage is full. Download the file to keep it.",
-        "Your changes last only until you reload",
+        "Your changes will be lost if you reload the page",
         "bad",
       );
     hasWarned = true;

@@ -14,7 +14,7 @@ import workerUrl from "./worker?worker&url";
 const MAX_SILENCE_SECONDS = 5;
 const STOPPED = "The engine was stopped.";
 const UNSUPPORTED =
-  "This browser can show the built-in scenarios, but cannot run the engine. The engine needs Chrome or Edge 137, Firefox 153 or Safari 27.";
+  "This browser can show the built-in scenarios, but it cannot run the simulation engine. The engine needs at least Chrome 137, Edge 137, Firefox 153 or Safari 27.";
 
 class Engine {
   state: "loading" | "starting" | "ready" | "failed" = $state("loading");
@@ -108,7 +108,7 @@ class Engine {
       if (this.isJournalUsable)
         showToast(
           "The browser's storage is full or blocked. Use Share to keep a run.",
-          "New runs last only until you reload",
+          "New runs will be lost if you reload the page",
           "bad",
         );
       this.isJournalUsable = false;

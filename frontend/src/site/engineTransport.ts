@@ -6,7 +6,7 @@ import { engine } from "./engine.svelte";
 import { openDemos, preparedAnswer, preparedFrame } from "./prepared";
 
 const NOT_HERE =
-  "This browser does not have this run. Runs stay in the browser that created them. Press Share in that browser to get a link that works everywhere.";
+  "This run is not stored in your browser. A run is stored only in the browser that created it. To get a link that works everywhere, open the run there and press Share.";
 const explainUnknownRun = (answer: unknown): unknown =>
   isProblem(answer) && answer.type.endsWith(":unknown-run") ? { ...answer, detail: NOT_HERE } : answer;
 

@@ -46,18 +46,21 @@
       "Ring",
       "The circle of consistent hashing: peers and keys are hashed to positions, and a key belongs to the next peers clockwise.",
     ],
-    ["Replica set", "The first three peers clockwise from a key: primary, secondary, tertiary."],
+    [
+      "Replica set",
+      "The first three peers clockwise from a key. They are called the primary, secondary and tertiary replica.",
+    ],
     ["Coordinator", "The peer that receives a client operation, queries the replicas and answers the client."],
     ["Quorum", "How many replicas must answer before an operation can end: by default, two of three."],
     [
       "Round",
-      "The coordinator sends a message to all replicas, and they reply. An operation has a query round, and may then have a write round that sends the new copy.",
+      "In one round, the coordinator sends a message to all replicas, and they reply. The first round of an operation asks for their copies. A second round may send them the new copy.",
     ],
     [
       "Stabilisation",
       "After peers crash, join or leave, the peers move copies until each replica set has the newest copies. This is also called anti-entropy.",
     ],
-    ["Stale copy", "A copy with an older version than the newest copy on a live peer."],
+    ["Stale copy", "An old copy of a key: a live peer has a newer version."],
     ["Check", "One test of the course's grader. It passes or fails at a certain tick, and earns points if it passes."],
     [
       "Guarantee",

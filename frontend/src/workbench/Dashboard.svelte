@@ -92,7 +92,8 @@
       {#if run.isReplay && run.info}
         <p class="banner small" data-banner="replay">
           <span>
-            <strong>Replay of a log: {run.info.name}</strong> It shows only what the log contains, and is read-only.
+            <strong>Replay of a log: {run.info.name}</strong> A replay shows only what the log contains. You cannot change
+            it.
           </span>
           {#if run.info.grading}
             <a {...link({ ...gradeRoute(run.info.grading), submission: run.submission })}>Back to its grade</a>

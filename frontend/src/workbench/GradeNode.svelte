@@ -8,7 +8,7 @@
 
 {#if run.node?.can_be_graded}<button
     type="button"
-    title="Run the course's scenarios with {run.node!.source}, and grade them"
+    title="Run the course's scenarios with {run.node!.source}, and grade the runs"
     onclick={() => router.go({ name: "course", node: run.node!.reference })}
   >
     Grade my node

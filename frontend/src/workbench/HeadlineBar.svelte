@@ -31,7 +31,7 @@
   );
   const lines = $derived([
     ...brokenFiles.map(({ file }): Headline => ({
-      text: `${file} cannot be loaded, so this run uses an earlier version.`,
+      text: `${file} cannot be loaded, so this run uses an earlier version of the file.`,
       tone: "doubtful",
     })),
     ...withVerdict(verdict, run.status),

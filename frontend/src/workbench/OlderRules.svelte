@@ -20,7 +20,7 @@
 {#if info.origin === "run" && info.rules < info.newest_rules}
   <button
     class="bare small older-rules"
-    title="Compare with the same run under the newest version of the simulator's rules"
+    title="Repeat this run with the simulator's newest rules, and compare the two runs"
     disabled={scenarioLoader.busy}
     onclick={compare}
   >

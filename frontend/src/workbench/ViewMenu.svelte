@@ -27,7 +27,7 @@
     const file = imageName({ run: name, seed, tick, view: picture === "timeline" ? picture : view.name });
     const caption = `${name}, seed ${seed}, tick ${tick}${picture === "view" && view.caption ? `. ${view.caption}` : ""}`;
     try {
-      if (!element) throw new Error("A table cannot be saved as an image. Close the table to show the diagram first.");
+      if (!element) throw new Error("A table cannot be saved as an image. Close the table, and then save the diagram.");
       await saveImage(element, format, file, caption);
       showToast(`${file}.${format}`, "Saved");
     } catch (error) {

@@ -59,7 +59,10 @@ const PEER_MARKS: Readonly<Record<string, Words>> = {
   waiting: ["no answer", "This replica has not sent an answer."],
   rank: ["replica 1, 2, 3", "The replicas of the selected key, in clockwise order. Replica 1 is the primary."],
   differs: ["differs", "This peer has a different state in the other run."],
-  initial: ["attribute", "The first letter of an attribute's value. This value also sets the peer's colour."],
+  initial: [
+    "attribute",
+    "The letter on a peer is the first letter of an attribute's value. The peer's colour also depends on this value.",
+  ],
 };
 
 const SHAPES = {
@@ -75,11 +78,11 @@ const SHAPES = {
   repair: ["repair", "A copy is on its way to a replica that lacks it."],
   seats: [
     "quorum",
-    "A filled circle is a replica that has answered yes. An empty circle is an answer that is still needed.",
+    "A filled circle is a replica that has answered yes. Each empty circle means that one more yes is needed.",
   ],
   keys: ["keys", "Each short line is one key, at its position on the ring. Click a line to follow that key."],
   lacking: ["key lacks a copy", "A replica of this key has no copy, or has an old copy."],
-  positions: ["virtual node", "One of the several positions that a peer has on the ring."],
+  positions: ["virtual node", "Each peer has several positions on the ring. This mark is one of them."],
   path: ["message", "A message involved in the event shown. The numbers give the order of the hops."],
   pointers: [
     "pointer",
@@ -100,10 +103,10 @@ const ROLES: Readonly<Partial<Record<MessageRole, string>>> = {
 };
 
 const FAULTS: Readonly<Partial<Record<FaultImpact, Words>>> = {
-  cuts: ["cut link", "No message passes this link. An arrow means that only one direction is cut."],
+  cuts: ["cut link", "This link is cut, so no message gets through. An arrow means that only one direction is cut."],
   loses: ["message loss", "Some messages are lost."],
   holds: ["delay", "Messages take longer than one tick."],
-  alters: ["duplicates or reordering", "Messages arrive twice, or in a different order."],
+  alters: ["duplicates or reordering", "Messages arrive twice, or not in the order in which they were sent."],
   skews: ["wrong clock", "The clock of this peer is wrong by the number of ticks shown."],
   crashes: ["future crashes", "An active fault will crash peers later."],
 };
@@ -175,8 +178,10 @@ export function peerEntries(appearances: readonly PeerAppearance[], isLocalView:
     ),
     ...[...paces].map((pace) =>
       pace
-        ? peerEntry("slow", ["slow", "This peer takes a turn only every few ticks."], { pace })
-        : peerEntry("paused", ["paused", "This peer takes no turns, and its messages wait."], { pace }),
+        ? peerEntry("slow", ["slow", "This peer runs its code only once every few ticks."], { pace })
+        : peerEntry("paused", ["paused", "This peer does not run its code. Messages for it wait until it continues."], {
+            pace,
+          }),
     ),
   ];
 }

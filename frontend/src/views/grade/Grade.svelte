@@ -32,7 +32,7 @@
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
     if (grade && grade === run.keptGrade) return `Final grade at tick ${grade.tick - 1}; later ticks do not count`;
-    if (run.inPast && run.isAtFailedCheck) return `Includes later ticks, up to tick ${grade!.tick - 1}`;
+    if (run.inPast && run.isAtFailedCheck) return `As of tick ${grade!.tick - 1}, which is after the tick shown`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return score?.open ? "So far" : "Final";
   });

@@ -105,7 +105,7 @@
       <p><strong>No operations yet.</strong></p>
       <p class="quiet">
         {run.isSimulated
-          ? "Wait for the scenario's operations, or send one under Events."
+          ? "Wait until the scenario sends an operation, or send one yourself in the Events panel."
           : "There are no operations in this run."}
       </p>
     </div>

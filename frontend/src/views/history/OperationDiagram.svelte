@@ -251,7 +251,7 @@
       {#if !run.node?.workload}<span
           data-picture-text
           style:top="{copyRowTop + 6 * em}px"
-          title="The value that a single copy would have if the operations ran in the numbered order"
+          title="Imagine that the key has only one copy, and that the operations run in the order of their numbers. This row shows the value of that copy."
         >
           one copy
         </span>{/if}

@@ -98,8 +98,8 @@
   <div class="tables" role="region" aria-label="Membership as a table" tabindex="0">
     {#if block > 1}
       <p>
-        With {shown.peers.length} peers, only a matrix that groups the peers into blocks is available. The table in the Ring
-        view shows how many peers list and suspect each peer.
+        This run has {shown.peers.length} peers, which is too many for this table. The matrix shows them in groups. For each
+        peer, the table in the Ring view shows how many peers list it and how many suspect it.
       </p>
     {:else}
       <Table

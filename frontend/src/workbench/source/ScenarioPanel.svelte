@@ -102,7 +102,7 @@
     </label>
     <button class="primary" type="submit" disabled={scenarioLoader.busy}>Start</button>
   </div>
-  <ChooseFiles text="Load a .conf" label="Choose a file for another run" many onchoose={fileOpener.open} />
+  <ChooseFiles text="Load a .conf" label="Choose a file to start another run" many onchoose={fileOpener.open} />
 </form>
 <p class="small"><a href={fileOf(info.id, "dbg.log")} target="_blank">dbg.log</a> of this run</p>
 

@@ -104,7 +104,7 @@
         <label>
           Jump to
           <select
-            title="Each of the keys 1 to 7 jumps forward to one kind of event. Hold Shift to jump back."
+            title="Press a number from 1 to 7 to jump to the next event. Each number stands for one kind of event. Hold Shift to jump back."
             bind:value={run.jumpTo as MarkKind}
           >
             {#each kinds as [kind, name] (kind)}<option value={kind}>{name}</option>{/each}
@@ -149,7 +149,7 @@
         The run paused at the failure. Press Play to continue.
       {:else if run.inPast}
         {#if !run.disabledReason && !run.playing}<span data-banner="past">
-            This is a past tick. An action here creates a branch.
+            This tick is in the past. An action here creates a branch.
           </span>{/if}
         {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
       {:else if run.isOver}
