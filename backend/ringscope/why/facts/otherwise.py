@@ -12,7 +12,9 @@ _FEW = 4
 
 def _without(lines: Sequence[str], deeds: Deeds) -> str:
     written, done = written_and_done(lines, deeds)
-    not_done = f"you had not {done},"
+    # "Not" is repeated, because in "you had not A and B" it could apply to A alone.
+    added = [deeds[line] for line in lines if line in deeds]
+    not_done = f"you had not {' and had not '.join(added) if len(added) == 2 else done},"
     if not written:
         return f"If {not_done}"
     return f"Without {written}," + (f" and if {not_done}" if done else "")
@@ -153,7 +155,9 @@ class MaybeLuck(Fact, frozen=True):
         lines, more = " or without ".join(self.lines[:_FEW]), len(self.lines) - _FEW
         others = f", or without any one of {more} other lines" if more > 0 else ""
         also = "also " if self.has_roots else ""
-        return f"The result is {also}better without {lines}{others}, but that may be a coincidence."
+        return (
+            f"The problem {also}disappears without {lines}{others}. But that may be a coincidence."
+        )
 
 
 class WithMoreTime(Fact, frozen=True):
@@ -185,7 +189,10 @@ class WithDisks(Fact, frozen=True):
     @property
     def text(self) -> str:
         lines, done = join_words(self.lines, NAMED), OUTCOME_WORDS[self.outcome].participle
-        return f"With KEEP added to {lines}, the operation would have {done} at tick {self.tick}."
+        return (
+            f"If you add KEEP to {lines}, the disks are kept. The operation would then have "
+            f"{done} at tick {self.tick}."
+        )
 
 
 class StillInForce(Fact, frozen=True):
@@ -198,7 +205,7 @@ class StillInForce(Fact, frozen=True):
     def text(self) -> str:
         were = verb(len(self.lines), "was", "were")
         return (
-            f"Of the faults that caused the timeout, only {join_words(self.lines, NAMED)} {were} "
+            f"Several faults caused the timeout, but only {join_words(self.lines, NAMED)} {were} "
             "still active."
         )
 
