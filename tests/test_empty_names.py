@@ -37,7 +37,7 @@ def in_folder_of_solution(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> No
 def test_command_refuses_an_empty_last_argument(command: str) -> None:
     result = CliRunner().invoke(main, [*command.split(), ""])
     assert (result.exit_code, result.stdout) == (2, "")
-    assert "it is empty; give it a value, or leave it out" in result.stderr
+    assert "the value is empty; give a value, or leave out this argument" in result.stderr
 
 
 @pytest.mark.parametrize("function", ["load", "run", "grade", "hunt"])

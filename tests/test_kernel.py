@@ -115,7 +115,7 @@ def test_kernel_is_compiled_even_if_caching_fails(result: Result, trouble: str) 
 
 @pytest.mark.slow
 def test_first_compilation_prints_a_notice_and_shows_progress_at_a_terminal(result: Result) -> None:
-    notice = "Compiling kernels, for the first run only. This may take a minute."
+    notice = "Compiling the simulation, for the first run only. This may take a minute."
     assert result(TOLD, step=2, times=2).splitlines() == [notice, "22"]
     shown = [line for line in result(AT_A_TERMINAL, step=1, times=2).splitlines() if line.strip()]
     assert shown == [notice, "kernel 1 of 2", "kernel 2 of 2", "21"]

@@ -167,8 +167,8 @@ def test_make_run_ends_after_its_server_and_without_a_traceback(checkout, ending
 @pytest.mark.parametrize(
     ("notes", "reason"),
     [
-        ("command = python -m venv /mnt/c/ring/.venv", "was made as /mnt/c/ring/.venv"),
-        (r"command = C:\py.exe -m venv --copies C:\a b\.venv", r"was made as C:\a b\.venv"),
+        ("command = python -m venv /mnt/c/ring/.venv", "was created at /mnt/c/ring/.venv"),
+        (r"command = C:\py.exe -m venv --copies C:\a b\.venv", r"was created at C:\a b\.venv"),
         ("command = python -m venv frontend", "in another folder"),
         ("home = /gone", "needs the Python in /gone"),
     ],
@@ -183,7 +183,7 @@ def test_virtual_environment_created_elsewhere_is_refused(checkout, notes, reaso
 
 def test_unknown_argument_is_refused(checkout):
     done = checkout.make("run", "PROT=80", **os.environ)
-    assert (done.returncode, done.stderr.endswith("but not PROT=80.\n")) == (2, True)
+    assert (done.returncode, "does not know PROT=80. Choose from " in done.stderr) == (2, True)
 
 
 @pytest.mark.parametrize(

@@ -42,7 +42,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
     def run(*words: str) -> int:
         done = CliRunner().invoke(main, [*words])
         if done.exit_code == 2:
-            assert re.search("notes: exists already, and Ringscope did not write it", done.output)
+            assert re.search("notes: already exists, and Ringscope did not write it", done.output)
         return done.exit_code
 
     return run
@@ -230,7 +230,7 @@ def test_logs_of_programs_do_not_replace_user_files(shell: Shell) -> None:
     for name in ("Makefile", "MP2Node.cpp", "read.log"):
         Path("ann", name).write_text(NOTES)
     done = CliRunner().invoke(main, ["grade-program", "ann", "--keep", "."])
-    assert (done.exit_code, "read.log: exists already" in done.output) == (2, True)
+    assert (done.exit_code, "read.log: already exists" in done.output) == (2, True)
 
 
 @pytest.mark.slow

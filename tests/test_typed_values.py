@@ -81,7 +81,7 @@ def test_lesson_error_shows_the_line_with_carriage_return_line_endings() -> None
 
 @pytest.mark.parametrize("sign", "[9")
 def test_extremely_long_or_nested_values_are_refused(sign: str) -> None:
-    with pytest.raises(ScenarioError, match="no complete recording"):
+    with pytest.raises(ScenarioError, match="not a complete recording"):
         recorded_run(['{"seed":' + sign * 50_000])
     with pytest.raises(LessonError):
         parse_lesson("seed = " + sign * 50_000, "my")

@@ -62,7 +62,8 @@ def main(folder: Path, site: Path) -> None:
         page.goto(f"{address}?at=runs/{run}")
         links = {"run": shared(page)}
         drop(page, "mine.py", NODE.format(3))
-        page.get_by_role("button", name="Save and play").click()
+        # Releases up to 0.11 call this button "Save and play".
+        page.get_by_role("button", name=re.compile("Save and (run|play)")).click()
         expect(page.locator("[data-peer]")).to_have_count(4)
         links["node"] = shared(page)
         drop(page, "coffee.toml", (folder / "lesson.toml").read_text("utf-8"))

@@ -57,7 +57,7 @@ def assert_is_only_an_attribute(line, handlers):
 
 
 @pytest.mark.slow
-@pytest.mark.filterwarnings("ignore:.*liveness is checked without it")
+@pytest.mark.filterwarnings("ignore:.*the liveness check ignores .* because its value is not")
 @pytest.mark.parametrize("line", LINES)
 def test_old_node_attribute_with_a_newly_reserved_name_has_no_effect(line):
     assert_is_only_an_attribute(line, STORE)
@@ -93,5 +93,7 @@ def test_scenarios_without_store_operations_get_the_current_counter():
         assert parse_scenario(f"MAX_NNB: 3\nNODE: counter\n{lines}\n", "new").workload
     today = find_node("counter").reference
     for rest in "counter\nAT 5 ADD 1", today:
-        with pytest.raises(rs.ScenarioError, match="READ is complete before 'likes'"):
+        with pytest.raises(
+            rs.ScenarioError, match="READ has unexpected extra text, starting at 'likes'"
+        ):
             parse_scenario(f"MAX_NNB: 3\nNODE: {rest}\nAT 9 READ likes\n", "new")

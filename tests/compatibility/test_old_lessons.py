@@ -62,7 +62,7 @@ def test_lesson_waits_for_the_durability_of_release_0_10_and_notes_todays_verdic
     assert (first.tick, second.tick) == (35, 51)
     assert first.text == "Look."
     assert second.text.startswith(f"Look.\n\n{NOTE_PREFIX}")
-    assert "durability is open" in second.text
+    assert "durability is not yet decided" in second.text
 
 
 def test_lesson_command_plays_an_old_lesson_with_a_warning(tmp_path):
@@ -102,7 +102,7 @@ def test_story_caption_about_a_corrected_verdict_gets_todays_verdict():
     caption = "Something has gone wrong. The property durability is violated for `tea`."
     [only] = resolve(lesson_text(step("tick 51", caption, "wrong = true"))).steps
     assert only.text.startswith(f"{caption}\n\n{NOTE_PREFIX}")
-    assert "durability is open" in only.text
+    assert "durability is not yet decided" in only.text
 
 
 def test_story_caption_that_is_still_right_is_unchanged():

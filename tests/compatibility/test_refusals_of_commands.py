@@ -259,4 +259,4 @@ def test_very_high_correction_is_written_with_a_warning():
 def test_number_as_the_reason_of_a_correction_is_not_taken_for_decimals(table, caplog):
     Path("corrections.csv").write_text(table)
     assert read_corrections(Path("corrections.csv")) == [Correction("ann", 80, "12", "mp2")]
-    assert "is read as 80 points and the reason 12" in caplog.text
+    assert "is read as two columns: 80 points, and the reason 12" in caplog.text

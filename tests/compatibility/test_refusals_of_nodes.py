@@ -51,7 +51,7 @@ def passes(played, **settings):
 def test_cancel_of_none_gets_one_warning_under_all_rules(rules, caplog):
     code = from_source(f"phases_{rules}", PHASES)
     assert passes(scenario_of(code), **({"rules": rules} if rules else {}))
-    assert caplog.text.count(".py:9: this cancels nothing") == 1
+    assert caplog.text.count(".py:9: this call does not cancel any timer") == 1
 
 
 def test_run_command_passes_a_node_that_cancels_none(tmp_path, monkeypatch):
@@ -64,14 +64,17 @@ def test_run_command_passes_a_node_that_cancels_none(tmp_path, monkeypatch):
 @pytest.mark.parametrize(
     ("call", "advice"),
     [
-        ("self.cancel(self.after(5, self.ring, 1))", "name the method as in after"),
-        ("self.cancel('ring', 1)", "name the method as in after"),
-        ("self.cancel(self.ring)", "give cancel the same arguments for ring as after"),
+        ("self.cancel(self.after(5, self.ring, 1))", "pass the same method as to after()"),
+        ("self.cancel('ring', 1)", "pass the same method as to after()"),
+        (
+            "self.cancel(self.ring)",
+            "give cancel() the same arguments that you gave to after() for the method ring",
+        ),
     ],
 )
 def test_a_cancel_that_names_no_timer_gets_a_warning(call, advice, caplog):
     assert passes(scenario(f"def start(self): {call}{RING}"))
-    assert f"mine.py:3: this cancels nothing; {advice}" in caplog.text
+    assert f"mine.py:3: this call does not cancel any timer; {advice}" in caplog.text
 
 
 @pytest.mark.parametrize("script", ["def script(self): yield", "async def script(self): await"])
@@ -99,7 +102,7 @@ def test_a_handler_may_return_a_generator_that_the_node_runs_later(script, caplo
 )
 def test_a_dropped_generator_that_loses_no_work_gets_a_warning(timer, caplog):
     assert passes(scenario(f"def start(self): self.after(2, self.wait)\n{timer}"))
-    assert "must return at once" in caplog.text
+    assert "must return immediately" in caplog.text
 
 
 # --- claims and data ------------------------------------------------------------------------------
@@ -163,7 +166,7 @@ def with_workload(methods, line="ADD 1"):
 )
 def test_a_generator_in_a_workload_that_no_verdict_needs_gets_a_warning(methods, caplog):
     assert passes(with_workload(methods))
-    assert "must return at once" in caplog.text
+    assert "must return immediately" in caplog.text
 
 
 def test_argument_outside_its_literal_type_gets_a_warning(caplog):
@@ -230,7 +233,7 @@ def test_a_systematic_search_takes_the_numbers_of_release_0_10(fault, given):
 
 
 def test_exhaustive_search_still_refuses_a_pause_of_zero_ticks():
-    with pytest.raises(rs.ScenarioError, match="lasting must be a whole number from 1 up"):
+    with pytest.raises(rs.ScenarioError, match="`lasting` must be a whole number of at least 1"):
         ExhaustiveSchedules(SMALL, "PAUSE", lasting=0)
 
 

@@ -212,13 +212,16 @@ def test_program_that_only_swallows_an_unsupported_call_gets_no_verdict(
     file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
     monkeypatch.chdir(file.parent)
     done = CliRunner().invoke(main, command)
-    assert (done.exit_code, "a peer has no sendmsg" in " ".join(done.output.split())) == (2, True)
+    assert (done.exit_code, "a peer cannot use sendmsg" in " ".join(done.output.split())) == (
+        2,
+        True,
+    )
 
 
 def test_program_that_only_swallows_an_unsupported_call_runs_under_rules_9(write, caplog):
     file = write("try: socket.socket().sendmsg([])\nexcept Exception: input()", peers=2)
     assert rs.run(file, rules=9).properties.kept.all()
-    assert "a peer has no sendmsg" in caplog.text
+    assert "a peer cannot use sendmsg" in caplog.text
 
 
 @pytest.mark.parametrize("name", ["detects_within", "detect_within"])

@@ -165,7 +165,7 @@ def test_allow_list_may_contain_spaces():
 def test_finding_names_the_required_fault_whether_declared_or_allowed(name):
     [found] = rs.hunt(assuming(replace(RELIABLE, **{name: True})), schedules=40)
     assert found.needs[0] == name
-    assert found.advice[0].startswith("This run needs")
+    assert found.advice[0].startswith("This violation needs")
     [lesson] = rs.hunt(assuming(RELIABLE), allow=name, schedules=40)
     assert lesson.needs[0] == name
     assert not verdicts(rs.load(lesson.conf))["invariant"].kept
@@ -200,7 +200,7 @@ def test_finding_for_a_slow_protocol_suggests_a_longer_operation_timeout():
     [
         ({"faults": ["loss"]}, "--allow loss"),
         ({"faults": ["crash"]}, "--allow crashes"),
-        ({"allow": "skew"}, "choose among loss, duplication, reordering, crashes"),
+        ({"allow": "skew"}, "choose from loss, duplication, reordering, crashes"),
     ],
 )
 def test_a_search_that_contradicts_the_assumptions_is_refused(options, said):

@@ -207,7 +207,7 @@ def test_store_is_not_blamed_when_all_its_peers_reboot_in_turn(edits):
     lines = f"TICKS: 80\\nAT 5 WRITE x 1{reboots}\\nAT 60 READ x"
     scenario = load("three_copies", {"TICKS: 150": lines, **edits})
     assert first_violation(scenario, 1) is None
-    assert "By tick 30, more peers" in first_violation(scenario, 1, ["consistency"]).excuse
+    assert "By tick 30, too many peers" in first_violation(scenario, 1, ["consistency"]).excuse
 
 
 @pytest.mark.slow
@@ -255,7 +255,10 @@ def test_search_refuses_a_reliable_peer_that_is_not_in_the_group():
 
 @pytest.mark.parametrize("value", [True, 1, "1", [0], [1.0], None])
 def test_reliable_has_to_be_a_list_of_peers(value):
-    with pytest.raises(ValueError, match=r"such as \[1\] \(for channels, write loss=False\)"):
+    with pytest.raises(
+        ValueError,
+        match=r"such as \[1\] \(for a network that loses no messages, write loss=False\)",
+    ):
         rs.Assumptions(reliable=value)
 
 
@@ -272,7 +275,7 @@ def test_search_that_has_checked_nothing_does_not_pass(hunt_in_shell):
     result = hunt_in_shell("mute", "--schedules", "16")
     assert result.exit_code == 1
     assert "consistency: checked in 0 of 16 schedules" in result.stdout
-    assert "No client has got an answer about a key that was written" in result.stdout
+    assert "No client has received an answer about a key that was written" in result.stdout
     assert result.stdout.endswith("Not passed: consistency was not checked in any schedule.\n")
 
 
@@ -294,7 +297,10 @@ def test_search_around_a_scenario_outside_the_assumptions_does_not_pass():
 def test_search_warns_if_liveness_was_never_checked_with_a_peer_down(hunt_in_shell):
     result = hunt_in_shell("elects_once", "--schedules", "16", edits={"tolerates = 1": ""})
     assert result.exit_code == 0
-    assert "(0 with a peer down). If it has to hold while a peer is down, declare" in result.stdout
+    assert (
+        "(0 with a peer down). If this property has to hold while a peer is down, declare"
+        in result.stdout
+    )
     assert "Tried" not in result.stdout
 
 
@@ -302,7 +308,10 @@ def test_search_warns_if_liveness_was_never_checked_with_a_peer_down(hunt_in_she
 def test_search_warns_if_an_eventually_condition_becomes_false_again(hunt_in_shell):
     result = hunt_in_shell("duel", "--schedules", "8", edits={"eventually_always": "eventually"})
     assert result.exit_code == 0
-    assert "a condition became false again without a fault. If it has to stay" in result.stdout
+    assert (
+        "a liveness condition became true and then false again, without a fault. If the condition "
+        "must stay" in result.stdout
+    )
 
 
 @pytest.mark.slow

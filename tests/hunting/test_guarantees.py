@@ -132,7 +132,7 @@ def test_finding_explains_the_wrong_answer_and_not_another_answer_of_the_same_ti
 def test_library_hunt_uses_the_given_rules_version() -> None:
     [found] = rs.hunt(rules=6, first=17, schedules=1)
     assert "RULES: 6\n" in found.conf
-    with pytest.raises(ValueError, match="a plan has the rules of its scenario"):
+    with pytest.raises(ValueError, match="the argument rules= cannot be used with a plan"):
         rs.hunt(RandomSchedules(RULES_6), rules=6)
 
 

@@ -153,16 +153,16 @@ def test_empty_list_of_fault_classes_selects_the_defaults() -> None:
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        ({"promise": ["durabilty"]}, "no property 'durabilty'; there are replicas"),
-        ({"promise": [1]}, "promise takes a name or a list of names, found 1"),
-        ({"faults": ["loss", "storm"]}, "no class of faults 'storm'"),
-        ({"allow": "loss"}, "no assumption 'loss' to drop"),
-        ({"operations": "5"}, "operations must be a whole number from 0 up, found '5'"),
-        ({"first": 1.5}, "first must be a whole number from 0 up"),
-        ({"findings": -1}, "findings must be"),
-        ({"schedules": 0}, "schedules must be a whole number from 1 up, found 0"),
+        ({"promise": ["durabilty"]}, "no property 'durabilty'; the properties are replicas"),
+        ({"promise": [1]}, "`promise` must be a name or a list of names, found 1"),
+        ({"faults": ["loss", "storm"]}, "no fault class 'storm'"),
+        ({"allow": "loss"}, "no assumption 'loss' to switch off"),
+        ({"operations": "5"}, "`operations` must be a whole number of at least 0, found '5'"),
+        ({"first": 1.5}, "`first` must be a whole number of at least 0"),
+        ({"findings": -1}, "`findings` must be"),
+        ({"schedules": 0}, "`schedules` must be a whole number of at least 1, found 0"),
         ({"schedules": "20"}, "found '20'"),
-        ({"seconds": "1"}, "seconds must be a number"),
+        ({"seconds": "1"}, "`seconds` must be a number"),
         ({"plan": LOSSES, "faults": ["loss"]}, "a plan has its own faults"),
     ],
 )
@@ -174,11 +174,11 @@ def test_library_hunt_refuses_invalid_arguments_immediately(given: dict, said: s
 def test_exhaustive_search_refuses_an_empty_range() -> None:
     last = ExhaustiveSchedules(quiet_scenario(), "FAIL", first=199)
     assert [*search(last, first=9)][-1].schedules.total() == 1
-    with pytest.raises(ScenarioError, match="first must be a whole number from 0 to 9"):
+    with pytest.raises(ScenarioError, match="`first` must be a whole number from 0 to 9"):
         search(last, first=10)
     with pytest.raises(ScenarioError, match="ends at tick 199"):
         ExhaustiveSchedules(quiet_scenario(), "FAIL", first=200)
-    with pytest.raises(ScenarioError, match="last must be a whole number from 9 up"):
+    with pytest.raises(ScenarioError, match="`last` must be a whole number of at least 9"):
         ExhaustiveSchedules(quiet_scenario(), "FAIL", first=9, last=1)
 
 

@@ -129,7 +129,11 @@ def test_finding_prints_a_working_why_command(monkeypatch, tmp_path):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "ids.py").write_text(SERVER.replace("self.disk", "self.__dict__"))
     said = CliRunner().invoke(main, "hunt ids.py --jobs 1").output
-    [command] = [line.partition("ringscope ")[2] for line in said.splitlines() if "Ask why" in line]
+    [command] = [
+        line.partition("ringscope ")[2]
+        for line in said.splitlines()
+        if "For an explanation" in line
+    ]
     assert CliRunner().invoke(main, command).stdout.startswith("Why is the property consistency")
 
 

@@ -76,7 +76,7 @@ def hunt(file, *options):
 @pytest.mark.slow
 def test_hunt_prints_each_coverage_gap_on_a_separate_line(echo):
     assert hunt(echo).stdout.splitlines()[-7:-2] == [
-        "Lines reached: 7 of 9. Conditions both true and false: 3 of 6.",
+        "Lines reached: 7 of 9. Conditions that were both true and false: 3 of 6.",
         "  echo.py:11-12 in on_ping, never reached: self.lost = sender",
         "  echo.py:10 in on_ping, always false: sender > 99",
         "  echo.py:10 in on_ping, always false: sent < 0",
@@ -87,7 +87,7 @@ def test_hunt_prints_each_coverage_gap_on_a_separate_line(echo):
 @pytest.mark.slow
 def test_long_list_of_coverage_gaps_is_truncated_without_the_coverage_option(echo):
     echo.write_text(ECHO + "".join(f"\n    def unused{n}(self):\n        pass\n" for n in range(9)))
-    assert "\n  and 7 more; --coverage lists all\n" in hunt(echo).stdout
+    assert "\n  and 7 more; use --coverage to see the full list\n" in hunt(echo).stdout
     assert hunt(echo, "--coverage").stdout.count("\n  echo.py:") == 13
 
 

@@ -123,7 +123,7 @@ def test_node_that_depends_on_earlier_runs_is_refused_with_an_explanation(tmp_pa
         "    runs = vars(logging.getLogger('moody')).setdefault('runs', [])\n"
         "    runs += [1] * (len(self.peers) == 1)\n    assert len(runs) != 1"
     )
-    with pytest.raises(ScenarioError, match="the same run twice"):
+    with pytest.raises(ScenarioError, match="behaves differently when the same run is repeated"):
         next(hunt(RandomSchedules(load_run(tmp_path / "moody.py"), faults=["none"]), schedules=1))
 
 
@@ -139,7 +139,9 @@ def test_a_raft_that_forgets_its_votes_is_caught_and_shrunk(tmp_path, monkeypatc
     Path("mine.py").write_text(raft.replace('self.disk["voted_for"] = sender', "pass"), "utf-8")
     done = CliRunner().invoke(main, "hunt mine.py --jobs 2 --schedules 60")
     assert done.exit_code == 1
-    [command] = re.findall("see it with ringscope (run .* --node mine.py .*)", done.output)
+    [command] = re.findall(
+        "To see the violation again, run ringscope (run .* --node mine.py .*)", done.output
+    )
     small = load_run(command.split()[1])
     assert small.peers <= 5
     assert small.ticks <= 30

@@ -61,4 +61,4 @@ def test_benchmark_counts_a_timed_out_search_as_a_missed_bug():
         ("bug.raft-figure-8", 0, None),
         ("bugs.found", 0, False),
     ]
-    assert "1 of 1 searches gave up" in results.figures[0].note
+    assert "1 of 1 searches found nothing" in results.figures[0].note

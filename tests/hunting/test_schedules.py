@@ -71,7 +71,7 @@ def test_members_fault_class_adds_new_peers_and_brings_back_old_peers() -> None:
 def test_faults_can_be_selected_by_class_or_by_verb() -> None:
     assert all(examples(name) for name in (*CLASSES, MIXED) if name != "none")
     assert {fault.verb() for fault in examples("flap")} == {"FLAP"}
-    with pytest.raises(ScenarioError, match="no class of faults 'storm'; choose among none, pause"):
+    with pytest.raises(ScenarioError, match="no fault class 'storm'; choose from none, pause"):
         examples("storm")
 
 
@@ -136,5 +136,5 @@ def test_exhaustive_search_applies_the_fault_to_each_peer_at_each_tick(
 
 
 def test_exhaustive_search_refuses_an_action_that_is_not_a_fault() -> None:
-    with pytest.raises(ScenarioError, match="READ is no fault; write for example FAIL 3"):
+    with pytest.raises(ScenarioError, match="READ is not a fault; write for example FAIL 3"):
         ExhaustiveSchedules(quiet_scenario(), "READ tea").schedule(0)

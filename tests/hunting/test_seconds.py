@@ -53,6 +53,6 @@ def test_shrinking_is_cut_short_and_keeps_the_violation(clock):
     clock(0.002)
     [finding] = rs.hunt(LOSSES, promise="durability", seconds=4, findings=3)
     assert time_limit.now() < 4 + GRACE_SECONDS + 0.3
-    assert finding.advice[0].startswith("The shrinking was stopped")
+    assert finding.advice[0].startswith("Ringscope stopped shrinking this scenario early")
     scenario = rs.load(finding.conf)
     assert first_violation(scenario, scenario.seed, ["durability"]) == finding.broken

@@ -192,11 +192,11 @@ def test_search_without_a_finding_reports_reached_handlers_roles_and_messages(tm
     found = rs.hunt(Monarchy, schedules=8)
     assert [*found] == []
     *sorts, states, left_out = found.coverage.lines
-    assert left_out.startswith("Among 3 peers a property was violated even without faults")
+    assert left_out.startswith("With 3 peers, a property was violated even without faults")
     assert sorts == [
-        "Handlers reached: on_decree, start and tick. Never: on_petition.",
+        "Handlers reached: on_decree, start and tick. Never reached: on_petition.",
         "Roles reached: role = king and role = subject.",
-        "Messages reached: decree. Never: petition.",
+        "Messages reached: decree. Never reached: petition.",
     ]
     assert states.startswith(f"{found.coverage.states} abstract states, ")
 
@@ -211,9 +211,12 @@ def test_coverage_reports_unreached_roles_and_whether_new_states_still_appear(tm
         ["role = young"],
         ["role = old"],
     )
-    assert tried.coverage.lines[-1] == "1 abstract state, none of them new in the last 2 schedules."
+    assert (
+        tried.coverage.lines[-1]
+        == "The search reached 1 abstract state, and found no new state in the last 2 schedules."
+    )
     *_, tried = search(RandomSchedules(rs.load(path), faults=["none"]), schedules=1)
-    assert tried.coverage.lines[-1].endswith("a longer search would reach more.")
+    assert tried.coverage.lines[-1].endswith("A longer search would reach more.")
 
 
 @pytest.mark.slow

@@ -42,7 +42,7 @@ def test_unrepeatable_violation_is_reported_with_its_whole_schedule(monkeypatch,
     judged_by(monkeypatch, lambda _, is_lean: SEEN if is_lean else None)
     [finding] = hunt(faults, findings=2)
     assert (finding.broken, finding.schedule, finding.is_repeatable) == (SEEN, 0, False)
-    assert "when schedule 0 was played again, it violated nothing" in finding.advice[0]
+    assert "when schedule 0 was run again, it violated nothing" in finding.advice[0]
     assert "AT 9 PAUSE 1 UNTIL 12" in finding.actions
     assert [*map(str, rs.load(finding.conf).timeline)] == finding.actions
 

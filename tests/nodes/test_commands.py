@@ -33,7 +33,7 @@ def test_a_skeleton_runs_and_replaces_no_file(name):
     assert ringscope(f"run {name}.py")[0] == 0
     code, said = ringscope(f"new {name} broken.py")
     assert (code, Path("broken.py").read_text(encoding="utf-8")) == (2, BROKEN)
-    assert "exists already" in said
+    assert "already exists" in said
 
 
 @pytest.mark.slow
@@ -85,4 +85,4 @@ def test_verify_finds_a_dependence_on_the_order_of_a_set():
     code, said = ringscope("verify sets.py")
     assert code == 1
     assert "NodeChanged at tick 40" in said
-    assert "sort sets of texts" in said
+    assert "sort sets of strings" in said

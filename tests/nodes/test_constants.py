@@ -131,11 +131,15 @@ def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
         ("COPEIS: 2", "unknown key 'COPEIS'; did you mean COPIES?"),
         ("COPIES: 1\nCOPIES: 2", "COPIES was already given on line 3"),
         ("COPIES:", "COPIES has no value"),
-        ("LIMIT: 3", "pinger.py:5 has its own LIMIT, but a scenario sets only"),
-        ("PAIR: 3", "pinger.py:10 has its own PAIR, but a scenario sets only"),
-        ("IDLE: busy", "has its own IDLE, but a scenario sets only"),
+        ("LIMIT: 3", "pinger.py:5 has its own LIMIT, but a scenario can only set"),
+        ("PAIR: 3", "pinger.py:10 has its own PAIR, but a scenario can only set"),
+        ("IDLE: busy", "has its own IDLE, but a scenario can only set"),
         ('ROLE: "very wild"', "ROLE must be one word"),
-        ("GONE: 3", "unknown key 'GONE'; remove it, or play a node (--node) whose class has"),
+        (
+            "GONE: 3",
+            "unknown key 'GONE'; remove this key, or, if it is a constant in your node's class, "
+            "pass that node with --node",
+        ),
         ("DELAY 3", "has no tick"),
     ],
 )
@@ -154,7 +158,7 @@ def test_a_missing_node_causes_no_further_errors_about_its_constants():
     with pytest.raises(ScenarioError) as raised:
         parse_scenario("MAX_NNB: 2\nMODE: pull\nNODE: elsewhere@0123456789ab\n", "mine")
     assert "\n" not in str(raised.value)
-    assert "is not here" in str(raised.value)
+    assert "was not found" in str(raised.value)
 
 
 def test_the_ticks_setting_does_not_override_a_constant_named_ticks():
@@ -164,10 +168,14 @@ def test_the_ticks_setting_does_not_override_a_constant_named_ticks():
 @pytest.mark.parametrize(
     ("old", "new", "said"),
     [
-        ("type(self).COPIES", "Pinger.COPIES", "but pinger.py:25 keeps the value of the class"),
-        ("after(self.EVERY", "after(Pinger.EVERY", "but pinger.py:27 keeps the value"),
-        ("def ping(self)", "def ping(self, n=COPIES)", "but pinger.py:24 keeps the value"),
-        ("DELAY = 0", "DELAY = [COPIES]", "but pinger.py:17 keeps the value"),
+        (
+            "type(self).COPIES",
+            "Pinger.COPIES",
+            "but pinger.py:25 still uses the value defined in the class",
+        ),
+        ("after(self.EVERY", "after(Pinger.EVERY", "but pinger.py:27 still uses the value"),
+        ("def ping(self)", "def ping(self, n=COPIES)", "but pinger.py:24 still uses the value"),
+        ("DELAY = 0", "DELAY = [COPIES]", "but pinger.py:17 still uses the value"),
     ],
 )
 def test_code_keeping_the_class_value_of_a_set_constant_gets_a_note(old, new, said):
@@ -218,7 +226,7 @@ def test_fanout_setting_does_not_reach_a_node_using_the_built_in_gossip():
 
 def test_scenarios_do_not_set_constants_before_rules_10():
     assert removed_after("T_CLEANUP: 20\nRULES: 9\n") == removed_after("")
-    with pytest.raises(ScenarioError, match="sets that only from RULES: 10 on"):
+    with pytest.raises(ScenarioError, match="can only set this constant with RULES: 10 or later"):
         scenario("COPIES: 2\nRULES: 9\n")
 
 

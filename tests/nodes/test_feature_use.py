@@ -78,7 +78,7 @@ def test_use_of_members_ring_and_disk_is_detected_or_declared(body, features):
 
 def test_members_that_are_set_unexpectedly_get_advice():
     late = "class D(rs.Node):\n def tick(self): self.now == 50 and setattr(self, 'members', {})"
-    assert "write keeps_members = True in its class" in played(late).properties.text[0]
+    assert "write keeps_members = True in the node's class" in played(late).properties.text[0]
 
 
 @pytest.mark.slow

@@ -145,11 +145,21 @@ def placed(size=8, peer="peer", key="0"):
 @pytest.mark.parametrize(
     ("mistake", "sentence"),
     [
-        ({"size": 0}, "placed.py:3: ValueError: the size of a ring is a whole number such as 64"),
+        (
+            {"size": 0},
+            "placed.py:3: ValueError: the size of a ring must be a positive whole number such as "
+            "64",
+        ),
         ({"peer": "2 * peer"}, "placed.py:5: the position of peer 4 must be .* 0 to 7, found 8"),
         ({"peer": "peer / 2"}, "placed.py:5: the position of peer 1 must be a whole .* found 0.5"),
-        ({"peer": "[0][peer]"}, "placed.py:5: the position of peer 1 is unknown: IndexError"),
-        ({"key": "int(key)"}, "placed.py:6: the position of key 'tea' is unknown: ValueError"),
+        (
+            {"peer": "[0][peer]"},
+            "placed.py:5: the position of peer 1 cannot be computed: IndexError",
+        ),
+        (
+            {"key": "int(key)"},
+            "placed.py:6: the position of key 'tea' cannot be computed: ValueError",
+        ),
     ],
 )
 def test_an_invalid_layout_is_reported_with_its_line(mistake, sentence):
@@ -167,4 +177,4 @@ def test_storing_a_key_without_a_layout_position_crashes_the_peer():
 def test_a_layout_outside_the_class_gets_a_note():
     source = "import ringscope as rs\nR = rs.RingLayout(size=1, peer=id, key=id)\n"
     [note] = from_source("lost", source + "class Lost(rs.Node): pass").notes
-    assert "declares nothing there" in note
+    assert "is in the wrong place, so it has no effect" in note

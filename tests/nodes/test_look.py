@@ -83,11 +83,11 @@ def test_a_long_list_shows_its_end_and_a_large_group_only_labels():
         ("return 1 / 0", "ZeroDivisionError"),
         ("return 'leader'", "must return a Look, found leader"),
         ("return Look('', 'bleu')", "one of teal, blue"),
-        ("return Look(timer=3)", "timer takes a method"),
-        ("return Look(arrow=4)", "cannot point at 4; peers are 1 to 3"),
-        ("return Look(cells='abc')", "cells takes a list or a dict"),
-        ("self.send(1, 'hello')", "only draws"),
-        ("return Look(self.random.random())", "only draws"),
+        ("return Look(timer=3)", "timer= must be a method"),
+        ("return Look(arrow=4)", "cannot point at 4; the peers are numbered 1 to 3"),
+        ("return Look(cells='abc')", "cells= must be a list or a dict"),
+        ("self.send(1, 'hello')", "may only draw"),
+        ("return Look(self.random.random())", "may only draw"),
     ],
 )
 def test_a_mistake_in_a_look_is_named_with_its_line(body, error):

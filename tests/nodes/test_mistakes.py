@@ -30,7 +30,9 @@ def refusal(played):
 @pytest.mark.parametrize("given", ["self.wait", "lambda: self.wait()"])
 def test_an_async_or_generator_timer_callback_is_refused(method, given):
     played = scenario(f"def start(self): self.after(2, {given})\n{method}")
-    assert refusal(played).startswith("mine.py:4: wait must return at once, without async or yield")
+    assert refusal(played).startswith(
+        "mine.py:4: wait must return immediately, so it cannot use async or yield"
+    )
 
 
 def test_a_timer_callback_may_return_a_generator_expression():
@@ -51,7 +53,7 @@ def test_an_async_or_generator_workload_method_is_refused(method):
 
 def test_cancelling_a_timer_with_a_mutated_argument_is_refused():
     played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
-    assert refusal(played).startswith("mine.py:3: this cancels nothing; an argument")
+    assert refusal(played).startswith("mine.py:3: this call does not cancel any timer; an argument")
 
 
 def test_a_timer_that_is_not_set_may_be_cancelled():
@@ -63,14 +65,14 @@ def test_a_mistake_after_the_initially_checked_turns_is_refused(monkeypatch):
     monkeypatch.setattr(determinism, "CHECKED_TURNS", 60)
     body = f"def start(self): self.after(51, self.late)\ndef late(self): {MISSING_CANCEL}{RING}"
     played = rs.load(scenario(body, ticks=60))
-    assert "this cancels nothing" in refusal(played)
+    assert "this call does not cancel any timer" in refusal(played)
 
 
 def test_an_ineffective_cancel_only_warns_under_rules_9(caplog):
     played = scenario(f"def start(self): {MISSING_CANCEL}{RING}")
     assert [*rs.run(played, rules=9).attributes.tick] == [7, 7, 7]
-    assert caplog.text.count("mine.py:3: this cancels nothing") == 1
-    assert "this cancels nothing" in refusal(played)
+    assert caplog.text.count("mine.py:3: this call does not cancel any timer") == 1
+    assert "this call does not cancel any timer" in refusal(played)
 
 
 def with_claim(name, statement):
@@ -89,7 +91,9 @@ def with_claim(name, statement):
 @pytest.mark.parametrize("change", ["items.reverse()", "send(1, 'items', items=0)"])
 def test_an_invariant_or_condition_changing_peer_behaviour_is_refused(name, change):
     said = refusal(with_claim(name, f"nodes[1].{change}"))
-    assert said.startswith(f"mine.py:8: {name} changes the node of peer 2, but may only look")
+    assert said.startswith(
+        f"mine.py:8: {name} changes the node of peer 2, but it must only read the nodes"
+    )
 
 
 def test_an_invariant_setting_an_unused_node_attribute_gets_a_warning(caplog):

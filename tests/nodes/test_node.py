@@ -184,7 +184,9 @@ def test_a_store_kept_on_disk_survives_a_restart():
 def test_an_unanswered_operation_times_out_and_an_unhandled_operation_is_rejected():
     played = Played("def read(self, client, key): pass", "5 READ tea", "6 DELETE tea")
     assert played.of(events.OperationEnded, "tick", "outcome") == [(15, "timeout")]
-    assert played.of(events.ActionRejected, "reason") == [("The node mine has no handler delete.",)]
+    assert played.of(events.ActionRejected, "reason") == [
+        ("The node mine has no handler for the operation delete.",)
+    ]
 
 
 # --- errors ---
@@ -217,13 +219,13 @@ def test_a_peer_crashed_by_an_exception_can_be_restarted():
         ("self.send(1, 'ping', who=self)", "field who of the message 'ping' cannot be copied"),
         ("self.send(1, 'ping', all=(n for n in ()))", "cannot be copied"),
         ("self.send(1, 'pnig')", "did you mean 'ping'?"),
-        ("self.send(None, 'ping')", "cannot send 'ping' to None; peers are 1 to 1"),
+        ("self.send(None, 'ping')", "cannot send 'ping' to None; the peers are numbered 1 to 1"),
         ("self.send(1, 'ping', term=1)", "unexpected keyword argument 'term'"),
         ("self.after(5, self.on_ping(1))", "without parentheses"),
         ("self.after(0.5, self.start)", "a whole number of ticks"),
-        ("self.reply('tea')", "'tea' is no client"),
-        ("self.members = {'one'}", "self.members has 'one'"),
-        ("self.members[self.id] = 0", "keep the list yourself"),
+        ("self.reply('tea')", "'tea' is not a client"),
+        ("self.members = {'one'}", "self.members contains 'one'"),
+        ("self.members[self.id] = 0", "manage the list yourself"),
         ("self.disk = None", "self.disk must be a dict"),
         ("{}[object()]", "KeyError: <object object>"),
         ("self.start()", "RecursionError"),
@@ -243,7 +245,7 @@ def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, said)
     [
         ("def start(self) pass", "mine.py:3: SyntaxError"),
         ("x = unknown", "mine.py:3: NameError"),
-        ("async def start(self): pass", "mine.py:3: the handler start must return at once"),
+        ("async def start(self): pass", "mine.py:3: the handler start must return immediately"),
         ("def on_tick(self): pass", "mine.py:3: on_tick takes messages.*did you mean tick"),
         ("def store(self): pass", "rename the method store"),
         ("properties = ['speed']", "there is no property 'speed'"),
@@ -277,7 +279,7 @@ def test_randomness_from_an_unwatched_source_is_detected():
     source = "__import__('tempfile').mktemp()[-8:]"
     body = f"def tick(self): self.now == 4 and self.send(2, 'n', n={source})\n"
     found = find_nondeterminism(scenario(body + "def on_n(self, sender, n): pass"))
-    assert "at tick 4 one run has peer 1 sending peer 2 n {'n': " in found
+    assert "at tick 4, one run shows peer 1 sending peer 2 n {'n': " in found
 
 
 def test_self_random_follows_the_seed_and_tracing_changes_nothing():
@@ -323,7 +325,7 @@ def test_a_class_using_global_randomness_is_refused():
         def start(self):
             self.face = random.random()
 
-    with pytest.raises(rs.ScenarioError, match=r"Dice:\d+: this line draws randomness"):
+    with pytest.raises(rs.ScenarioError, match=r"Dice:\d+: this line uses randomness"):
         rs.run(Dice)
 
 

@@ -74,7 +74,7 @@ def test_too_much_output_is_cut_off_with_a_note(monkeypatch):
     history = on_the_page(TALKER)
     assert [line.peer for line in history.output] == [1, 1, 2, None]
     assert said(history)[1:] == [
-        (1, None, "The peers have said 1 sentences; later ones are not shown.")
+        (1, None, "The peers have reported 1 sentences. Later sentences are not shown.")
     ]
 
 

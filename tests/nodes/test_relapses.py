@@ -98,7 +98,10 @@ def test_run_warns_about_a_plain_condition_that_relapses(tmp_path, monkeypatch, 
     monkeypatch.chdir(tmp_path)
     (tmp_path / "lamp.py").write_text(lamp_source("eventually", is_on))
     result = CliRunner().invoke(main, "run lamp.py")
-    warning = "Warning: “All lamps are on” became false again at tick 70, without a fault"
+    warning = (
+        "Warning: “All lamps are on” became false again at tick 70, although there has been no "
+        "fault"
+    )
     assert (result.exit_code, warning in result.stderr) == (0, warns)
 
 
@@ -106,7 +109,7 @@ def test_eventually_always_called_by_other_code_is_not_checked_and_gets_a_note()
     source = lamp_source("eventually_always", "self.eventually_always([])")
     code = from_source("lamp", source)
     assert (code.eventualities, code.flawed_claims) == ([], {})
-    assert "eventually_always is not checked, because other code" in code.notes[0]
+    assert "does not check the condition eventually_always, because other code" in code.notes[0]
 
 
 def why_eventually(form, is_on):

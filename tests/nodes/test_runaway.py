@@ -42,8 +42,11 @@ def test_a_message_flood_is_reported_with_its_line_and_amplification(tmp_path):
     [check] = grade_seed(scenarios[:1], 1).properties
     [cause] = check.explanation.defects
     assert (cause.id, cause.place) == ("flood", "mine.py:11")
-    assert 'arriving "hello", each of which caused 10' in cause.finding
-    assert "The points are those up to the stop" in check.reason
+    assert (
+        'incoming "hello". The number of new messages for each incoming message was 10'
+        in cause.finding
+    )
+    assert "These are the points earned before the run was stopped" in check.reason
 
 
 @pytest.mark.slow

@@ -145,11 +145,11 @@ def test_shared_state_is_reported_with_the_line_of_the_change(way):
         ("from datetime import datetime", "datetime.now().year", "datetime.now() reads"),
         ("import datetime", "datetime.date.today().year", "date.today() reads"),
         ("", "__import__('time').time() > 0", "time.time() reads"),
-        ("import random", "random.choice([1, 1])", "this line draws randomness"),
-        ("import random", "random.seed(1) or random.random()", "this line draws"),
-        ("from random import Random", "Random() is None", "this line draws"),
-        ("import uuid", "uuid.uuid4() is None", "this line draws"),
-        ("import secrets", "secrets.token_hex() is None", "this line draws"),
+        ("import random", "random.choice([1, 1])", "this line uses randomness"),
+        ("import random", "random.seed(1) or random.random()", "this line uses randomness"),
+        ("from random import Random", "Random() is None", "this line uses randomness"),
+        ("import uuid", "uuid.uuid4() is None", "this line uses randomness"),
+        ("import secrets", "secrets.token_hex() is None", "this line uses randomness"),
         ("import numpy as np", "np.random.rand()", "this line changes the generator of numpy"),
     ],
 )
@@ -257,7 +257,10 @@ def test_a_change_to_a_shared_class_value_gets_a_single_warning(made, change, ca
     scenario, _ = node(TYPES, f"v = {made}\n" + ticking(change))
     assert rs.run(scenario).properties.kept[0]
     [warning] = caplog.messages
-    assert re.match(r"mine: Mine\.v(\.n)? changes, and all peers and runs share it", warning)
+    assert re.match(
+        r"mine: Mine\.v(\.n)? changes during a run, but all peers and runs share this attribute",
+        warning,
+    )
 
 
 @pytest.mark.parametrize("kind", OWN)
@@ -293,7 +296,7 @@ def test_a_logger_set_up_by_a_handler_writes_each_line_only_once(capsys):
 def test_a_random_constant_in_a_helper_module_is_reported():
     Path("helper.py").write_text("import random\nLIMIT = random.randint(5, 9)")
     scenario, _ = node("from helper import LIMIT", ticking("self.n = LIMIT"))
-    assert find_nondeterminism(scenario).startswith("helper.py:2: this line draws")
+    assert find_nondeterminism(scenario).startswith("helper.py:2: this line uses randomness")
 
 
 def test_a_helper_module_changing_its_own_global_is_reported():

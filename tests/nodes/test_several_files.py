@@ -152,7 +152,10 @@ def test_a_base_class_and_the_classes_of_messages_may_be_in_other_files(tmp_path
         ("\nLIMIT = = 1", "lib/timing.py:2: SyntaxError"),
         ("\n\n1 / 0", "lib/timing.py:3: ZeroDivisionError"),
         ("", "mine.py:3: ImportError: cannot import name 'LIMIT' from 'lib.timing'"),
-        ("LIMIT = 1\n#" + "." * 999_900, "more than 1,000,000 bytes .* lib/timing.py is the"),
+        (
+            "LIMIT = 1\n#" + "." * 999_900,
+            "larger than 1,000,000 bytes, and the largest is lib/timing.py",
+        ),
     ],
     ids=["syntax", "exception", "name", "size"],
 )
@@ -179,7 +182,7 @@ def test_a_node_is_found_by_name_full_digest_or_main_file_digest(tmp_path, monke
 def test_a_stored_node_copy_cannot_write_outside_its_folder(tmp_path):
     text = load_node(write(tmp_path, *SPELLINGS["data"])).sources.text
     Path(tmp_path, "copy.py").write_text(text.replace("data/limit.txt", "../limit.txt"))
-    with pytest.raises(rs.ScenarioError, match="this copy of a node is damaged"):
+    with pytest.raises(rs.ScenarioError, match="this saved copy of a node's code is damaged"):
         load_node(tmp_path / "copy.py")
 
 

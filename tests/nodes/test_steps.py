@@ -119,7 +119,7 @@ def test_a_crash_after_a_reply_loses_the_following_disk_write():
 @pytest.mark.parametrize("ending", ["AT 3 HEAL", "AT 3 FAIL 1\nAT 4 RESTART 1"])
 def test_a_crash_point_ended_before_its_send_is_reported_as_having_no_effect(ending):
     run = rs.run(f"{SCENARIO}AT 2 FAIL BEFORE SENDING all FROM 1\n{ending}", node=Teller)
-    assert "never struck" in run.properties.set_index("name").text["faults"]
+    assert "never took effect" in run.properties.set_index("name").text["faults"]
 
 
 class Early(rs.Node):
@@ -169,7 +169,7 @@ def test_the_description_of_a_mid_step_crash_names_only_the_crashing_peer():
 def test_a_crash_point_with_an_unknown_kind_or_without_a_python_node_is_refused():
     with pytest.raises(ScenarioError, match="did you mean each"):
         scenario_with("AT 2 FAIL AFTER SENDING eahc FROM 1")
-    with pytest.raises(ScenarioError, match="only a node that is a class in Python"):
+    with pytest.raises(ScenarioError, match="only if its node is a Python class"):
         rs.run(f"{SCENARIO}AT 2 FAIL AFTER SENDING reply FROM 1")
 
 
@@ -212,7 +212,7 @@ def test_hunt_tries_mid_step_crashes_wherever_crashes_are_allowed(node, faults):
 
 
 def test_a_hunt_for_impossible_crash_points_is_refused():
-    with pytest.raises(ScenarioError, match="only a node that is a class in Python"):
+    with pytest.raises(ScenarioError, match="only if its node is a Python class"):
         rs.hunt(faults=["fail after sending"])
     with pytest.raises(ScenarioError, match="did you mean all"):
         hunt(ExhaustiveSchedules(scenario_with(), "FAIL AFTER SENDING al FROM 1"))
@@ -224,7 +224,7 @@ def test_a_node_assuming_atomic_steps_is_exempt_from_mid_step_crashes():
     run = rs.run(f"{SCENARIO}AT 2 FAIL AFTER SENDING all FROM 1 TO 2", node=Atomic)
     verdicts = run.properties.set_index("name")
     assert verdicts.standing["invariant"] == "open"
-    assert "no peer crashes within a step" in verdicts.text["assumptions"]
+    assert "no peer crashes in the middle of a step" in verdicts.text["assumptions"]
     [finding] = rs.hunt(Atomic, allow="partial_steps")
     assert "ALLOW: partial_steps" in finding.conf
 

@@ -67,7 +67,7 @@ def judged(file, timeline="", **settings):
 
 @pytest.mark.parametrize(
     ("program", "advice"),
-    [(BEATING, 'member_list = "members"'), (BEATING.replace("members", "x"), "in member_list")],
+    [(BEATING, 'member_list = "members"'), (BEATING.replace("members", "x"), "set member_list to")],
     ids=["keeps the dead", "no list is found"],
 )
 def test_an_unchecked_detector_passes_neither_run_nor_hunt(detector, tmp_path, program, advice):
@@ -148,7 +148,7 @@ def test_why_shows_the_tcp_fin_of_a_leaving_peer(detector):
 def test_a_violation_caused_by_a_power_cut_mentions_the_power_cut(detector):
     scenario = rs.load(file := detector(LINKED))
     assert "power_cuts=False" in scenario.notes[0]
-    assert "FAIL 3 was a power cut" in judged(file)["completeness"].text
+    assert "FAIL 3 simulates a power cut" in judged(file)["completeness"].text
     [finding] = hunt(RandomSchedules(scenario), schedules=1)
     assert "power_cuts" in finding.needs
 
@@ -173,7 +173,7 @@ def test_a_sweep_measures_detection_time_bandwidth_and_false_removals(detector, 
     assert 1.5 < row.first_seconds < 2.7 < 5.5 < row.all_seconds < 6.7
     assert row.bytes_per_second == pytest.approx(2 * 2 * len("vm1"), rel=0.05)
     assert row.false_removals == 0
-    assert caplog.messages == ["suspected cannot be measured: no peer has suspected a crashed one"]
+    assert caplog.messages == ["suspected cannot be measured: no peer has suspected a crashed peer"]
     lossy = rs.sweep(file, "false_alarms", seeds=[1], timeline="AT 30 DROP 0.8")
     assert lossy.false_removals[0] > 0
 

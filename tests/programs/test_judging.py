@@ -97,7 +97,7 @@ def test_a_variable_of_a_function_may_be_the_member_list(example):
 
 def test_a_vaguely_named_list_keeping_a_crashed_peer_gets_a_note(example):
     edits = (".members", ".peers"), ("Member", "Node"), ('one["status"] = "failed"', "pass")
-    assert "peers kept a crashed peer" in rs.load(example(*edits)).notes[0]
+    assert "peers did not drop a crashed peer" in rs.load(example(*edits)).notes[0]
 
 
 def test_a_restart_causes_no_violation_unless_restarts_are_allowed(example):
@@ -108,7 +108,11 @@ def test_a_restart_causes_no_violation_unless_restarts_are_allowed(example):
 
 def test_course_points_do_not_apply_to_a_program(example):
     told = CliRunner().invoke(main, ["grade", "singlefailure", "--node", str(example())])
-    assert (told.exit_code, "points do not apply to heartbeat" in told.output) == (2, True)
+    assert (
+        told.exit_code,
+        "heartbeat has its own timing, so it cannot run the course's scenarios or earn their "
+        "points" in told.output,
+    ) == (2, True)
 
 
 def test_why_shows_the_sending_line_the_output_and_seconds(example):
@@ -163,7 +167,7 @@ def test_client_operations_of_a_program_are_run_and_checked_for_consistency(writ
     run = rs.run(file := write(STORE, CLIENTS, peers=2), lines)
     ends = [(op.outcome, op.value) for op in run.history.operations]
     assert ends == [("success", None), ("success", "1"), ("failure", None), ("success", "1")]
-    assert run.verdict.summary == "Passed, but “invariant” was never at stake."
+    assert run.verdict.summary == "Passed, but “invariant” was never exercised."
     assert "tcp-ack" not in repr(run.why(2))
     lost = rs.run(file, f"{lines}\nAT 50 FAIL 1\nAT 51 RESTART 1")
     assert verdicts(lost.scenario)["consistency"] == "violated"

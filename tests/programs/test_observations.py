@@ -44,7 +44,7 @@ def test_common_socket_and_lock_mistakes_are_reported_with_their_lines(write, pl
         ("unanswered", "main.py:13"): 3,
     }
     assert (
-        "took at main.py:5; that thread waits at main.py:7"
+        "acquired at main.py:5. The thread that holds the lock is waiting at main.py:7"
         in played.observed["lock", "main.py:7"].text
     )
     assert played.errors == []
@@ -100,7 +100,9 @@ def test_unanswered_clients_are_attributed_to_a_dead_thread_not_to_the_class(wri
     file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
     told = CliRunner().invoke(main, ["run", str(file), "--out", str(file.parent / "runs")])
     assert told.exit_code == 1
-    assert told.output.startswith("mine: in a trial, clients got no answers after a thread died")
+    assert told.output.startswith(
+        "mine: in a trial run, clients got no answers after a thread died"
+    )
     assert "at main.py:2: ZeroDivisionError" in told.output
 
 
@@ -129,29 +131,57 @@ def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
         ),
         ("open('../outside', 'w')", "", "main.py:2: a peer cannot change ../outside outside"),
         ("socket.socket(socket.AF_INET6)", "", "main.py:2: a peer has only UDP and TCP over IPv4"),
-        ("select.epoll()", "", "main.py:2: a peer has no epoll, which is a limit of Ringscope"),
-        ("__import__('selectors').EpollSelector", "", "main.py:2: a peer has no EpollSelector"),
+        ("select.epoll()", "", "main.py:2: a peer cannot use epoll, which is a limit of Ringscope"),
+        ("__import__('selectors').EpollSelector", "", "main.py:2: a peer cannot use EpollSelector"),
         ("import fcntl; fcntl.fcntl(socket.socket(), 1)", "", "main.py:2: a peer cannot call fcn"),
-        ("import _thread; _thread.interrupt_main()", "", "main.py:2: a peer cannot get signals"),
+        (
+            "import _thread; _thread.interrupt_main()",
+            "",
+            "main.py:2: a peer cannot receive signals",
+        ),
         ("[socket.create_server((x, 7)) for x in ('vm1', 'localhost')]", "", "one port at two"),
         ("socket.gethostbyname('pc1')", "", "main.py:2: the program needs the host pc1"),
         ("socket.create_server(('vm2', 7))", "", "main.py:2: peer 1 binds to 10.0.0.2, which"),
-        ("os.environ['ID']", "", "main.py:2: the program needs the variable ID"),
-        ("open('.env')", "", "main.py:2: the program needs .env, and hidden files"),
-        ("", "def types(self): return ['join']", "mine.py: TypeError: types must return a text"),
-        ("", "command = 'main.py \"'", "mine.py: ValueError: No closing quotation; that is in"),
-        ("", "libraries = None", "libraries has no valid value"),
+        ("os.environ['ID']", "", "main.py:2: the program needs the environment variable ID"),
+        ("open('.env')", "", "main.py:2: the program needs .env, but hidden files"),
+        (
+            "",
+            "def types(self): return ['join']",
+            r"mine.py: TypeError: types\(\) must return a string",
+        ),
+        (
+            "",
+            "command = 'main.py \"'",
+            "mine.py: ValueError: No closing quotation; this error is in",
+        ),
+        ("", "libraries = None", "libraries has an invalid value"),
         ("sys.exit('Usage: main.py PORT')", "", "ends before it has sent .* Usage: main.py PORT"),
-        ("", "def prepare(self): self.typo", "mine.py:5: AttributeError.* in the class, not in"),
-        ("input()", "def view(self): return self.main.typo", "mine.py:5: .* view has never worked"),
-        ("input()", "member_list = 'typo'", "no variable typo ever names a peer"),
-        ("input()", "workload = 'g-set'\ndef read(self): self.typo", "mine.py:6: .* no read has"),
+        (
+            "",
+            "def prepare(self): self.typo",
+            "mine.py:5: AttributeError.* in your Program class, not in",
+        ),
+        (
+            "input()",
+            "def view(self): return self.main.typo",
+            r"mine.py:5: .* view\(\) failed every time",
+        ),
+        ("input()", "member_list = 'typo'", "no variable called typo ever contains a peer's host"),
+        (
+            "input()",
+            "workload = 'g-set'\ndef read(self): self.typo",
+            "mine.py:6: .* no read operation has",
+        ),
         ("", "workload = 'g-set'\ndef read(self, client): pass", r"write def read\(self\)"),
-        ("", "command = 'typo.py'", "the command 'typo.py' names no file"),
-        ("", "command = 'main.py {id}'", "command may have only {n}"),
+        ("", "command = 'typo.py'", "the command 'typo.py' does not start a file"),
+        (
+            "",
+            "command = 'main.py {id}'",
+            "only placeholders allowed in the setting command are {n}",
+        ),
         ("", "host = 'vm{n}'", "no setting host; did you mean hosts"),
-        ("", "hosts = 'localhost'", "hosts must differ from peer to peer"),
-        ("", "ports = 5001", "ports has no valid value"),
+        ("", "hosts = 'localhost'", "`hosts` must be different for each peer"),
+        ("", "ports = 5001", "ports has an invalid value"),
         ("", "folder = 'typo'", "there is no folder"),
         ("", "python = 'absent'", "absent cannot be started"),
     ],
@@ -165,7 +195,9 @@ def test_setup_mistakes_and_unsupported_features_are_refused_on_loading(
 
 def test_a_typo_in_an_invariant_gets_no_verdict_and_a_failed_assertion_does(write, play):
     claim = "@staticmethod\ndef invariant(nodes): assert nodes[0].{} == 7"
-    with pytest.raises(rs.ScenarioError, match=r"mine.py:6: AttributeError.* in the class, not"):
+    with pytest.raises(
+        rs.ScenarioError, match=r"mine.py:6: AttributeError.* in your Program class, not"
+    ):
         play(write("input()", claim.format("typo")))
     assert rs.events.InvariantViolated in map(
         type, play(write("input()", claim.format("id"))).events
@@ -180,7 +212,7 @@ def test_a_too_large_module_is_refused_with_advice_to_use_pip(write):
 def test_a_tick_taking_too_much_real_time_is_reported(write, monkeypatch):
     monkeypatch.setattr(machine, "PATIENCE", 2)
     monkeypatch.setattr(socket.socket, "settimeout", lambda *_: None)  # the machine may be busy
-    with pytest.raises(rs.ScenarioError, match="one tick has taken 2 real seconds"):
+    with pytest.raises(rs.ScenarioError, match="one tick took 2 seconds of real time"):
         rs.load(write("open(os.pipe()[0]).read()"))
 
 

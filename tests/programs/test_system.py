@@ -54,7 +54,10 @@ def test_a_nondeterministic_program_is_refused_with_the_sending_line(write):
         socket.socket(type=socket.SOCK_DGRAM).sendto(os.getcwd().encode(), ("vm2", 7))
         threading.Event().wait()
     """
-    with pytest.raises(rs.ScenarioError, match=r"same run twice: what peer 1 sends at main.py:2"):
+    with pytest.raises(
+        rs.ScenarioError,
+        match=r"same run is repeated: .* a difference in what peer 1 sends at main.py:2",
+    ):
         rs.load(write(program, peers=2))
 
 

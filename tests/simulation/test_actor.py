@@ -53,7 +53,7 @@ def of(kind: type[T], events: list[AnyEvent]) -> list[T]:
         ([Fail(50, 2), Fail(60, 2)], "not running (failed)"),
         ([Fail(0, 6)], "not running (waiting)"),
         ([Restart(50, 2)], "already running"),
-        ([Join(0, 6)], "starts by itself at tick 1"),
+        ([Join(0, 6)], "will start automatically at tick 1"),
         ([Join(50, 9)], "the next new peer is number 7"),
         ([Fail(50, 2), Leave(60, 2)], "cannot leave"),
         ([Read(50, "k", via=9)], "cannot coordinate"),

@@ -119,7 +119,7 @@ def test_a_blocked_hand_over_names_the_awaited_peer_and_suggests_a_fix():
     lines = ["30 CREATE k a", "40 CUT FROM 3 TO 2,5", "40 CUT FROM 1 TO 2", "50 FAIL 4"]
     verdict = progress(scenario(5, *lines))
     assert verdict.standing == "open"
-    assert verdict.text.startswith("The store waits for peer 2 to hand keys over. Heal the network")
+    assert verdict.text.startswith("The store waits for peer 2 to hand over keys. Heal the network")
 
 
 def test_only_a_crashed_peer_can_be_forgotten():

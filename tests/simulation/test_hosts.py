@@ -84,7 +84,7 @@ def test_a_host_gets_the_turns_of_a_tick_in_one_call_and_faults_apply_to_its_mes
 def test_an_operation_not_declared_by_the_host_is_rejected(play):
     _, events = play("AT 30 READ k")
     assert [event.reason for event in events if isinstance(event, ActionRejected)] == [
-        "The node all has no handler read."
+        "The node all has no handler for the operation read."
     ]
 
 

@@ -77,4 +77,4 @@ def test_timeline_validation_takes_starts_per_tick_into_account() -> None:
 def test_joining_a_waiting_peer_is_rejected_with_its_start_tick() -> None:
     cluster = Cluster(scenario_of(6, starts_per_tick=2), actions=[Join(0, 6)])
     reasons = [getattr(event, "reason", "") for event in cluster.step()]
-    assert "Peer 6 starts by itself at tick 2." in reasons
+    assert "Peer 6 will start automatically at tick 2." in reasons

@@ -37,11 +37,16 @@ def write(*files: str) -> None:
         ([], Path("gossip"), EXAMPLE, "There is no file gossip"),
         (["gossip/dbg.log"], Path("gossip"), "gossip", ""),
         (["gossip/MP1Node.cpp"], "gossip/", "gossip", ""),
-        (["gossip/MP1Node.cpp"], "gossip", "gossip", "gossip is your gossip/, not the example"),
-        (["gossip.py"], "gossip", "gossip.py", "gossip is your gossip.py, not the example"),
-        (["read"], "read", "read", "read is your ./read, not the scenario"),
-        (["read.conf"], "read", READ, "for your own, write read.conf"),
-        (["gossip/dbg.log"], "gossip", EXAMPLE, "for your own, write gossip/"),
+        (
+            ["gossip/MP1Node.cpp"],
+            "gossip",
+            "gossip",
+            "Using your gossip/ for gossip, not the example",
+        ),
+        (["gossip.py"], "gossip", "gossip.py", "Using your gossip.py for gossip, not the example"),
+        (["read"], "read", "read", "Using your ./read for read, not the scenario"),
+        (["read.conf"], "read", READ, "to use your own, pass read.conf"),
+        (["gossip/dbg.log"], "gossip", EXAMPLE, "to use your own, pass gossip/"),
     ],
 )
 def test_look_up_treats_paths_as_user_files_and_notes_ambiguous_names(files, given, taken, remark):
@@ -65,9 +70,9 @@ def test_commands_and_library_report_how_an_ambiguous_name_was_resolved(
     monkeypatch.setattr("ringscope.cli.run.first_difference", lambda *_: None)
     monkeypatch.setattr("ringscope.cli.run.run_twice", lambda *_: [])
     write("churn")
-    assert invoke(*command.split(), "churn").stderr.count("churn is your ./churn") == 1
+    assert invoke(*command.split(), "churn").stderr.count("Using your ./churn for churn") == 1
     assert rs.load("churn").peers == 3
-    assert "churn is your ./churn" in caplog.text
+    assert "Using your ./churn for churn" in caplog.text
 
 
 @pytest.mark.parametrize("words", ["grade gossip/", "grade read --node store/", "run ./read"])
@@ -79,7 +84,7 @@ def test_an_unusable_path_is_refused_instead_of_running_the_shipped_example(word
 
 def test_the_library_never_takes_a_users_folder_for_a_shipped_node():
     write("store/notes.txt")
-    with pytest.raises(rs.ScenarioError, match="is no node"):
+    with pytest.raises(rs.ScenarioError, match="is not a node class"):
         rs.load("read", node=Path("store"))
 
 

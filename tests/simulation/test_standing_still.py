@@ -61,7 +61,7 @@ def test_a_paused_peer_is_never_a_coordinator() -> None:
     reasons = [e.reason for e in events if isinstance(e, ActionRejected)]
     assert reasons == [
         "Peer 3 cannot coordinate: it is paused.",
-        "Peer 4 cannot go on: it is neither paused nor slow.",
+        "Peer 4 cannot resume: it is neither paused nor slow.",
     ]
 
 

@@ -206,9 +206,11 @@ def test_the_answer_that_an_explanation_demands_passes_the_check(cls):
         _, wrong, mistake = check(workload, operations)
         if not wrong:
             continue
-        demand = re.search(r"the model demands (?:the answer )?(.*)\.$", mistake.reason)[1]
-        outcome = "failure" if demand == "a refusal" else "success"
-        text = "null" if demand in ("a refusal", "success", "None") else demand
+        demand = re.search(
+            r"the model expects (?:the answer |the operation )(.*)\.$", mistake.reason
+        )[1]
+        outcome = "failure" if demand == "to be refused" else "success"
+        text = "null" if demand in ("to be refused", "to succeed", "None") else demand
         corrected = replace(wrong, outcome=outcome, text=text)
         assert first_mistake(workload, [*known_before(operations, wrong), corrected]) is None, seed
         substituted += 1
@@ -230,9 +232,9 @@ def operations_of(*rows):
 @pytest.mark.parametrize(
     ("last", "ending"),
     [
-        (1, "after that the model demands the answer 1."),
-        (2, "after that and “write 2” the model demands the answer 2."),
-        (4, "after that and 3 more changes, up to “write 4”, the model demands the answer 4."),
+        (1, "after that the model expects the answer 1."),
+        (2, "after that and “write 2” the model expects the answer 2."),
+        (4, "after that and 3 more changes, up to “write 4”, the model expects the answer 4."),
     ],
 )
 def test_explanation_of_a_stale_read_names_the_newest_value(last, ending):

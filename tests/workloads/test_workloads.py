@@ -152,27 +152,27 @@ NOT_DUE = [
     (TAGS, "10 ADD 7", "20 ABOVE 1", "100 ABOVE 8"),
 ]
 WRONG = [
-    ("Peer 2 confirmed “acquire bob” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model demands a refusal.",
+    ("Peer 2 confirmed “acquire bob” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model expects the operation to be refused.",
      LOCK, "10 ACQUIRE ann VIA 1", "20 ACQUIRE bob VIA 2"),
-    ("Peer 2 refused “release ann” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model demands success.",
+    ("Peer 2 refused “release ann” at tick 20. But peer 1 confirmed “acquire ann” at tick 10, and after that the model expects the operation to succeed.",
      LOCK, "10 ACQUIRE ann VIA 1", "20 RELEASE ann VIA 2"),
-    ("Peer 1 answered “read x” with 1 at tick 30. But peer 2 confirmed “write x 2” at tick 20, and after that and “write x 3” the model demands the answer 3.",
+    ("Peer 1 answered “read x” with 1 at tick 30. But peer 2 confirmed “write x 2” at tick 20, and after that and “write x 3” the model expects the answer 3.",
      LOCAL_REGISTER, "10 WRITE x 1 VIA 1", "20 WRITE x 2 VIA 2", "25 WRITE x 3 VIA 3", "30 READ x VIA 1"),
-    ("Nothing had changed before, so the model demands a refusal.",
+    ("No earlier operation had changed the state, so the model expects the operation to be refused.",
      LOCAL_REGISTER.replace("get(key))", "get(key, 0))"), "10 READ x"),
-    ("It lacks 7, though peer 1 confirmed “add 7” at tick 10, and no fault has been in the way since tick 12.",
+    ("The answer lacks 7, though peer 1 confirmed “add 7” at tick 10, and no fault has interfered since tick 12.",
      SET, CUT, "10 ADD 7 VIA 1", "62 READ VIA 2"),
-    ("It lacks 7, though peer 3 answered “read” with [7] at tick 15",
+    ("The answer lacks 7, though peer 3 answered “read” with [7] at tick 15",
      SET, CUT, "10 ADD 7 VIA 1", "15 READ VIA 3", "20 FAIL 1", "100 READ VIA 2"),
-    ("It lacks 7, though peer 1 confirmed “broadcast 7”", BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2"),
-    ("It lacks 0, and no fault has been in the way", TAGS.replace("known = {0}", "known = set()"), "100 READ"),
-    ("It lacks 7, though peer 3 answered “above 1” with [7] at tick 16",
+    ("The answer lacks 7, though peer 1 confirmed “broadcast 7”", BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2"),
+    ("The answer lacks 0, and no fault has interfered", TAGS.replace("known = {0}", "known = set()"), "100 READ"),
+    ("The answer lacks 7, though peer 3 answered “above 1” with [7] at tick 16",
      TAGS, CUT, "10 ADD 7 VIA 1", "15 SIZE VIA 3", "16 ABOVE 1 VIA 3", "20 FAIL 1", "100 ABOVE 1 VIA 2"),
     ("No client had sent 0.", SET.replace("set()", "{0}"), "10 READ"),
     ("The answer has to be a set or a list.", SET.replace("client, self.known", "client, 1"), "10 READ"),
-    ("No fault has been in its way", SET.replace("self.reply(client)", "self.refuse(client)"), "60 ADD 1"),
-    ("What was confirmed by tick 50 comes to 2", COUNTER, CUT, "10 ADD 2 VIA 1", "100 READ VIA 2"),
-    ("All that clients had sent comes to only 2.", COUNTER, "5 DUPLICATE 1", "10 ADD 2 VIA 1", "20 READ VIA 2"),
+    ("No fault has affected this operation", SET.replace("self.reply(client)", "self.refuse(client)"), "60 ADD 1"),
+    ("The operations confirmed by tick 50 add up to 2", COUNTER, CUT, "10 ADD 2 VIA 1", "100 READ VIA 2"),
+    ("Everything that clients had sent adds up to only 2.", COUNTER, "5 DUPLICATE 1", "10 ADD 2 VIA 1", "20 READ VIA 2"),
     ("Peer 1 had given out the same id at tick 10.", IDS, "10 GENERATE VIA 1", "10 GENERATE VIA 1"),
     ("mine.py:9: the workload Mutex failed in “acquire ann”: NameError",
      LOCK.replace("self.holder = owner", "self.holder = who"), "10 ACQUIRE ann"),
@@ -183,19 +183,19 @@ REFUSED = [
     ("unknown verb 'AQUIRE'; did you mean ACQUIRE?", LOCK, "10 AQUIRE ann"),
     ("unknown verb 'CRASH'; did you mean FAIL?", LOCK, "10 CRASH 1"),
     ("ACQUIRE needs its owner before VIA, found 'VIA'; write ACQUIRE owner", LOCK, "10 ACQUIRE VIA 1"),
-    ("ACQUIRE is complete before 'bob'", LOCK, "10 ACQUIRE ann bob"),
+    ("ACQUIRE has unexpected extra text, starting at 'bob'", LOCK, "10 ACQUIRE ann bob"),
     ("needs a peer from 1 to 3 after VIA", LOCK, "10 ACQUIRE ann VIA 4"),
-    ("ADD needs a whole number from 0 on as its delta, found '-1'", COUNTER, "10 ADD -1"),
+    ("ADD needs a whole number (0 or more) as its delta, found '-1'", COUNTER, "10 ADD -1"),
     ("there is no workload 'counter'; did you mean 'g-counter'?", COUNTER.replace("g-counter", "counter")),
-    ("g-counter only grows", COUNTER.replace("g-counter", "pn-counter")),
+    ("g-counter can only grow", COUNTER.replace("g-counter", "pn-counter")),
     ("there is no workload 'Mutex'; name store, lin-kv", LOCK.replace("= Mutex", "= 'Mutex'")),
     ("write workload = Mutex, without parentheses", LOCK.replace("= Mutex", "= Mutex()")),
     ("write class Mutex(rs.Workload)", LOCK.replace("(rs.Workload)", "")),
     ("write def read(self, client)", SET.replace("read(self, client", "read(self, client, key")),
-    ("handles no operation of its workload lin-kv", IDS.replace("unique-ids", "lin-kv")),
-    ("Mutex.join: JOIN is a fault; rename", LOCK.replace("def acquire", "def join")),
-    ("Mutex.send: nodes use this name already", LOCK.replace("def acquire", "def send")),
-    ("each key has its own model; remove key", LOCK.replace("holder = None", "has_keys = True", 1).replace("(self, owner)", "(self, key)")),
+    ("has no handler for any operation of its workload lin-kv", IDS.replace("unique-ids", "lin-kv")),
+    ("Mutex.join: JOIN is already the name of a fault; rename", LOCK.replace("def acquire", "def join")),
+    ("Mutex.send: this name already has a meaning in node classes", LOCK.replace("def acquire", "def send")),
+    ("each key has its own model; remove the parameter `key`", LOCK.replace("holder = None", "has_keys = True", 1).replace("(self, owner)", "(self, key)")),
 ]
 # fmt: on
 
@@ -264,7 +264,7 @@ def test_only_the_store_warns_that_an_extra_word_may_be_part_of_the_key():
     keyed = TAGS.replace("above", "delete").replace("least)", "least, unused)")
     assert scenario(keyed, "10 DELETE 1 2").notes == ()
     [note] = rs.load("MAX_NNB: 3\nAT 10 DELETE green tea").notes
-    assert "the key is 'green'; write one with blanks" in note
+    assert "only 'green' is read as the key; put a key that contains spaces in quotes" in note
 
 
 @pytest.mark.parametrize("value", ["tea", "7"])
@@ -294,7 +294,7 @@ def test_history_why_and_story_use_the_operation_names_of_the_workload():
     played = scenario(BROADCAST, CUT, "10 BROADCAST 7 VIA 1", "100 READ VIA 2")
     why = WhyOperation(2).answer(RunInputs.of(played).rerun())
     assert why.question == "Why did operation 2 (read through peer 2) get a wrong answer?"
-    assert "Without AT 10 CUT FROM 1 TO 2 UNTIL 12 it would have got [7]" in why.answer
+    assert "Without AT 10 CUT FROM 1 TO 2 UNTIL 12, the operation would have got [7]" in why.answer
     assert "A client sends `read` to peer 2. It gets `[]`. That is wrong." in story(played)
     engine = RunEngine(RunInputs.of(played), "run")
     while not engine.cluster.finished:
@@ -431,5 +431,7 @@ def test_operation_named_kill_shadows_the_kill_fault(tmp_path):
     asked = [event.request for event in events if isinstance(event, OperationStarted)]
     assert asked == ["kill node1", "kill 3"]
     assert cluster.live_members() == [1, 2, 3]
-    with pytest.raises(ValueError, match="KILL is a fault; rename the operation"):
+    with pytest.raises(
+        ValueError, match="KILL is already the name of a fault; rename the operation"
+    ):
         rs.run(text, node=OnlyKilled)
