@@ -194,7 +194,7 @@ CUT_OFF = "20 PARTITION 3 UNTIL 40", "30 UPDATE k b VIA 1"
         ([], "open", "No peer has had a key"),
         (["10 UPDATE k a", *CUT_OFF], "violated", "peers 1 and 2 have 'b' and peer 3 has 'a'"),
         (CUT_OFF, "open", "no client has asked those peers"),
-        ([*CUT_OFF, "50 READ k VIA 3"], "violated", "peer 3 has none"),
+        ([*CUT_OFF, "50 READ k VIA 3"], "violated", "peer 3 has no value"),
         ([*CUT_OFF, "190 READ k VIA 3"], "violated", "had to recover by tick 89"),
         (["10 UPDATE k a", "20 FAIL 3", "30 RESTART 3"], "violated", "had to recover by tick 79"),
         (["10 UPDATE k a", "20 FAIL 3", "170 RESTART 3"], "open", "have until tick 219"),
