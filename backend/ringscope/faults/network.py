@@ -82,7 +82,7 @@ class Cut(NetworkFault):
         FaultVariant(
             "Cut link", "CUT BETWEEN 3 AND OTHERS", "cut-link",
             "No message gets through between these peers, in either direction. It simulates an "
-            "unplugged cable, or for an isolated peer if one side is OTHERS. Watch whether the "
+            "unplugged cable, or an isolated peer if one side is OTHERS. Watch whether the "
             "two sides still list each other: heartbeats can travel through the rest of the "
             "group.",
         ),

@@ -132,18 +132,18 @@ class ProgramCode(NodeCode):
                 raise ScenarioError(f"{self.files.main}: in a Program, {fix}") from None
 
     def describe_build(self) -> str:
-        """Return a sentence on the program's measured timing, such as "mp2: a tick is 100 ms." """
+        """Describe the program's measured timing, starting with "mp2: a tick is 100 ms." """
         pace = self.pace
-        seen = [f"a tick is {pace.tick_ms} ms"]
+        seen = [f"{self.name}: a tick is {pace.tick_ms} ms."]
         if pace.member_list not in ("", "view"):
-            seen.append(f"its member list is {pace.member_list}")
+            seen.append(f"Its member list is in the variable {pace.member_list}.")
         times = {
             "answers clients after" if self.operations else "forms its group in": pace.settled,
             "notices a crash in": pace.detected,
         }
         measured = ((phrase, ticks) for phrase, ticks in times.items() if ticks is not None)
-        seen += (f"it {phrase} {seconds_of(ticks, pace.tick_ms)}" for phrase, ticks in measured)
-        return f"{self.name}: {'; '.join(seen)}."
+        seen += (f"It {phrase} {seconds_of(ticks, pace.tick_ms)}." for phrase, ticks in measured)
+        return " ".join(seen)
 
     # --- times ----------------------------------------------------------------------------------
 

@@ -155,7 +155,7 @@ def _hosts(text: str) -> str:
 
 def _guess_addresses(text: str) -> Iterator[Guess]:
     if hosts := _hosts(text):
-        yield Guess("hosts", hosts, "the program mentions host names like these")
+        yield Guess("hosts", hosts, "like the names in the program")
     if ips := [*dict.fromkeys(_ADDRESS.findall(text))][:10]:
         net, _, last = ips[-1].rpartition(".")
         more = [f"{net}.{(int(last) + n) % 254 + 1}" for n in range(20)] if len(ips) < 3 else []
