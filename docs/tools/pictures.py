@@ -102,7 +102,7 @@ class Studio:
     def await_why(self) -> None:
         """Wait until an explanation has its steps and its pictures."""
         expect(self.page.locator("#why-steps li").first).to_be_attached()
-        expect(self.page.get_by_text("Playing it…")).to_have_count(0)
+        expect(self.page.get_by_text("Computing this run…")).to_have_count(0)
 
     def look(self, still_ms: int = 1000) -> Image.Image:
         """Return the screen once it has not changed for `still_ms`."""
@@ -242,7 +242,7 @@ def own_mp2(studio: Studio) -> None:
     """A student's C++ serves a read although a replica has crashed."""
     studio.serve(shutil.copytree(ROOT / "tests/cpp/solution", studio.folder / "my-mp2"))
     studio.open_run(scenario="read", node="my-mp2", tick=178)
-    expect(studio.page.get_by_role("region", name="Where you are")).to_be_visible()
+    expect(studio.page.get_by_role("region", name="Your progress")).to_be_visible()
     studio.save("own-mp2")
 
 

@@ -65,13 +65,15 @@ describe("the summary of a fault's consequences", () => {
 
   it("reports the removal, the repair and the grade", () => {
     expect(told({ grade: { failed: [], isFinal: true } })).toEqual({
-      text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, every key had its copies again 25 ticks later, and that cost no points.",
+      text: "You crashed peer 7 at tick 100: all peers had removed it 22 ticks later, every key had all its copies again 25 ticks later, and no points were lost.",
       isBad: false,
     });
   });
 
   it("reports only events up to the given tick", () => {
-    expect(told({ until: 105, isOver: false }).text).toBe("You crashed peer 7 at tick 100: some keys lack copies.");
+    expect(told({ until: 105, isOver: false }).text).toBe(
+      "You crashed peer 7 at tick 100: some keys have too few copies.",
+    );
   });
 
   it("reports a lost key as lost, not as repaired", () => {
@@ -89,7 +91,7 @@ describe("the summary of a fault's consequences", () => {
         grade: { failed, isFinal: false },
       }),
     ).toEqual({
-      text: "You crashed peer 7 at tick 100: at least one key was lost, 1 operation got no answer, and 1 check failed, for 9 points.",
+      text: "You crashed peer 7 at tick 100: at least one key was lost, 1 operation got no answer, and 1 check failed, which costs 9 points.",
       isBad: true,
     });
   });
@@ -103,15 +105,15 @@ describe("the summary of a fault's consequences", () => {
     };
     const at = (aheadOf: number) => told({ comparison, grade: { failed, isFinal: false }, aheadOf }).text;
     expect(at(112)).toBe(
-      "You crashed peer 7 at tick 100: 1 operation got no answer, and 1 check will fail, for 9 points.",
+      "You crashed peer 7 at tick 100: 1 operation got no answer, and 1 check will fail, which costs 9 points.",
     );
-    expect(at(113)).toContain("live peers were taken for dead");
+    expect(at(113)).toContain("live peers were considered dead");
   });
 
   it("does not say that a timeout cost no points while the checks are undecided", () => {
     const comparison = { ...SAME, operations: [{ a: { ...timedOut, outcome: "success" as const }, b: timedOut }] };
     expect(told({ comparison, grade: { failed: [], isFinal: false } }).text).toBe(
-      "You crashed peer 7 at tick 100: 1 operation got no answer, and the checks have yet to judge that.",
+      "You crashed peer 7 at tick 100: 1 operation got no answer, and the checks are not decided yet.",
     );
   });
 
@@ -125,7 +127,7 @@ describe("the summary of a fault's consequences", () => {
       marks_b: [violation(112, "progress")],
     };
     expect(told({ marks, comparison, grade: { failed, isFinal: true } })).toEqual({
-      text: "You crashed peer 7 at tick 100: all had removed it 22 ticks later, and that cost no points.",
+      text: "You crashed peer 7 at tick 100: all peers had removed it 22 ticks later, and no points were lost.",
       isBad: false,
     });
   });
@@ -145,7 +147,7 @@ describe("the summary of a fault's consequences", () => {
       ],
     };
     expect(told({ intervention, marks: [], properties: [] }).text).toBe(
-      "You crashed peers 2 and 4 and ended the faults at ticks 100, 105 and 110: that cost no answer and no guarantee.",
+      "You crashed peers 2 and 4 and ended the faults at ticks 100, 105 and 110: no answer was lost and no guarantee was violated because of this.",
     );
   });
 });

@@ -24,7 +24,7 @@ it("a challenge for a membership test targets no key, even if the run has keys",
 
 it("a challenge does not mention replicas of a key that does not exist yet", () => {
   const { text } = challengeOf(STORE, [done("create", 100)], graded(0, 1))!.suggestion;
-  expect(text).toBe("Crash 1 of the 3 peers that are to store a");
+  expect(text).toBe("Crash 1 of the 3 peers that will store a");
 });
 
 it("there is no challenge without a grade or a key, or if no peer would be left", () => {

@@ -31,7 +31,7 @@ describe("two snapshots of one tick", () => {
 
   it("differ in a peer's member list", () => {
     const after = snapshot(9, { ages: btoa("\x00\x01\xff\x01\x00\x02\xff\x19\x00") });
-    expect(peerDifferences(before, after)).toEqual([{ what: 1, a: ["lists 3"], b: ["lacks 3"] }]);
+    expect(peerDifferences(before, after)).toEqual([{ what: 1, a: ["lists 3"], b: ["does not list 3"] }]);
   });
 
   it("differ in a peer that exists in only one", () => {
@@ -50,15 +50,15 @@ describe("two snapshots of one tick", () => {
 it("equal differences are grouped, the largest group first", () => {
   const [a, b] = [
     ["holds 3", "lists 3"],
-    ["holds 4", "lacks 3"],
+    ["holds 4", "does not list 3"],
   ];
   expect(
     groupDifferences([
       { what: 1, a, b },
-      { what: 2, a: ["lists 3"], b: ["lacks 3"] },
+      { what: 2, a: ["lists 3"], b: ["does not list 3"] },
     ]),
   ).toEqual([
-    { what: [1, 2], a: "lists 3", b: "lacks 3" },
+    { what: [1, 2], a: "lists 3", b: "does not list 3" },
     { what: [1], a: "holds 3", b: "holds 4" },
   ]);
 });

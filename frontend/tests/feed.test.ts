@@ -90,7 +90,7 @@ it("the feed shows only the brief text of an exception", () => {
 
 it("the feed does not call a failure logged by a student's code a timeout", () => {
   const logged = operation(1, { ended: 15, outcome: "timeout", logged: "fail" });
-  expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as a fail"]);
+  expect(lines([], [logged])).toEqual(["15 bad: Read of a is logged as failed"]);
 });
 
 it("the feed shows a violation with its tick but without its details", () => {

@@ -113,7 +113,7 @@ describe("the caption of an operation", () => {
   });
 
   it("says why a create was refused", () => {
-    expect(caption(done(2, "create", { outcome: "failure" })).details).toEqual(["the key exists already"]);
+    expect(caption(done(2, "create", { outcome: "failure" })).details).toEqual(["the key already exists"]);
   });
 });
 

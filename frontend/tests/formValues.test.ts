@@ -66,7 +66,7 @@ describe("the line of a fault", () => {
   });
 });
 
-const GROUPS = "Peers from 1 to 6, each once, groups separated by |, such as 1-5 | 6-10";
+const GROUPS = "Groups of peers from 1 to 6, separated by |, such as 1-5 | 6-10. Use each peer only once";
 
 describe("the validation of a form", () => {
   it("accepts valid values", () => {
@@ -78,7 +78,7 @@ describe("the validation of a form", () => {
   it.each([
     ["peer", "7", "A peer from 1 to 6"],
     ["peer", "three", "A peer from 1 to 6"],
-    ["newcomer", "9", "7 for a new peer, or a peer that has left"],
+    ["newcomer", "9", "Enter 7 to add a new peer, or enter the number of a peer that has left"],
     ["peers", "2-9", "Peers from 1 to 6, such as 1,4-6, or ALL or OTHERS"],
     ["peers", "1 | 2", "Peers from 1 to 6, such as 1,4-6, or ALL or OTHERS"],
     ["groups", "1-3 | 3", GROUPS],
@@ -102,8 +102,12 @@ describe("the validation of a form", () => {
   });
 
   it("requires both sides of a link", () => {
-    expect(errors(DROP, { probability: "0.1", from: "3" })).toEqual({ to: "Enter both sides, or neither" });
-    expect(errors(DROP, { probability: "0.1", to: "3" })).toEqual({ from: "Enter both sides, or neither" });
+    expect(errors(DROP, { probability: "0.1", from: "3" })).toEqual({
+      to: "Enter peers in both fields, or leave both empty",
+    });
+    expect(errors(DROP, { probability: "0.1", to: "3" })).toEqual({
+      from: "Enter peers in both fields, or leave both empty",
+    });
   });
 
   it("accepts a peer that has left as a new one", () => {

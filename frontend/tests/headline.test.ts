@@ -25,7 +25,7 @@ const texts = ({
 
 describe("the headline", () => {
   it("is that all is well only if all properties hold", () => {
-    expect(texts({})).toEqual(["All well: 3 members, 1 key."]);
+    expect(texts({})).toEqual(["All is well: 3 members, 1 key."]);
     const late = change("completeness", { tick: 40, standing: "violated", text: "Peer 1 does not list peer 3." });
     expect(texts({ properties: [...ALL_HOLD, late] })).toEqual(["Peer 1 does not list peer 3."]);
     expect(texts({ properties: [] }), "a log has no properties").toEqual(["3 members, 1 key."]);
@@ -36,7 +36,7 @@ describe("the headline", () => {
     const wrong = change("consistency", { tick: 21, standing: "violated", key: "a" });
     expect(texts({ properties: [...ALL_HOLD, removal, wrong] })).toEqual([
       "Clients got answers about a that contradict each other.",
-      "Peer 1 took peer 3 for dead at tick 10, although it was alive.",
+      "Peer 1 considered peer 3 dead at tick 10, although peer 3 was alive.",
     ]);
   });
 
@@ -89,7 +89,7 @@ describe("the headline", () => {
     const [open] = [operation(2, { started: 44 })];
     expect(texts({ operations: [open!] })[0]).toBe("A client has waited 6 ticks to read a.");
     expect(texts({ shown: snapshot(51, { unknown: ["messages"] }), operations: [open!] })).toEqual([
-      "All well: 3 members, 1 key.",
+      "All is well: 3 members, 1 key.",
     ]);
   });
 
@@ -99,7 +99,7 @@ describe("the headline", () => {
     const properties = [...ALL_HOLD, change("agreement", { tick: 50, standing: "open", text: "There are 2 rings." })];
     const peers = [peer(1, { known_by: 0 }), peer(2, { known_by: 1 }), peer(3, { known_by: 1 })];
     expect(texts({ shown: snapshot(51, { ages: apart, peers }), properties })).toEqual([
-      "Split into groups of 1 and 2; each lists only itself.",
+      "The peers have split into groups of 1 and 2. Each group lists only its own members.",
     ]);
     expect(texts({ shown: snapshot(51, { ages: torn, peers }), properties })).toEqual(["There are 2 rings."]);
   });
@@ -127,7 +127,7 @@ describe("the headline", () => {
     const after = (replicas: number[]) => operation(1, { replicas, ended: 14, outcome: "success" });
     const down = "Peers 2 and 3 are down; no peer has noticed.";
     expect(texts({ shown, operations: [after([3, 1, 2])] })).toContain(
-      `${down} The key a waits until they are removed.`,
+      `${down} The key a waits until the crashed peers are removed.`,
     );
     expect(texts({ shown, operations: [after([3, 4, 5])] })).toContain(down);
     expect(texts({ shown, operations: [operation(1, { started: 46 })] })[0]).toBe(
@@ -180,7 +180,10 @@ describe("the colour and the order of headlines", () => {
 
   it("a timeout that the test expects says so, and is no warning", () => {
     const [first] = headlines({ ...input, expected: new Set([1]) });
-    expect(first).toMatchObject({ tone: "plain", text: expect.stringContaining("The course's test expects that.") });
+    expect(first).toMatchObject({
+      tone: "plain",
+      text: expect.stringContaining("This is expected in the course's test."),
+    });
   });
 
   it("a membership test shows the crash before the operations", () => {

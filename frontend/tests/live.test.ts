@@ -111,6 +111,8 @@ describe("watching a run", () => {
 
   it("reports a missing token in plain words", async () => {
     await answer(null, problem(401));
-    expect(updates).toMatchObject([{ problem: { status: 401, detail: expect.stringContaining("none was entered") } }]);
+    expect(updates).toMatchObject([
+      { problem: { status: 401, detail: expect.stringContaining("you have not entered a token") } },
+    ]);
   });
 });

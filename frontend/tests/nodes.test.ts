@@ -62,12 +62,12 @@ describe("the headline of a node", () => {
   };
 
   it("names the leaders, or else counts the roles", () => {
-    expect(first(["follower", "leader", "follower"]).text).toBe("All well: 3 peers. Peer 2 is leader in term 2.");
+    expect(first(["follower", "leader", "follower"]).text).toBe("All is well: 3 peers. Peer 2 is leader in term 2.");
     expect(first(["follower", "candidate", "follower"]).text).toBe("No peer is leader.");
     expect(first(["leader", "follower", "leader"]).text).toBe(
       "Peer 1 is leader in term 1 and peer 3 is leader in term 3.",
     );
-    expect(first(["idle", "ready", "idle"]).text).toBe("All well: 3 peers. Role: 2 idle, 1 ready.");
+    expect(first(["idle", "ready", "idle"]).text).toBe("All is well: 3 peers. Role: 2 idle, 1 ready.");
   });
 
   it("is the first error, from its tick on", () => {

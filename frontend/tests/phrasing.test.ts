@@ -64,7 +64,7 @@ describe("the local view of an observer", () => {
       [5, 5],
     ]);
     expect(explainBlock([1, 2], [5, 5], NOT_LISTED, limits)).toBe(
-      "Peers 1 to 2 about peer 5: at least one of these observers does not list one of these members.",
+      "Peers 1 to 2 about peer 5: at least one of these members is missing from an observer's member list.",
     );
     expect(explainBlock([3, 4], [1, 2], 15, limits)).toContain("15 ticks old, over T_fail = 10");
     expect(explainBlock([3, 4], [1, 2], 25, limits)).toContain("over T_cleanup = 20");
@@ -73,20 +73,20 @@ describe("the local view of an observer", () => {
 
   it("is explained with the limits", () => {
     expect(explainAge(1, 3, 11, limits)).toBe(
-      "Last heartbeat 11 ticks ago: over T_fail = 10, so peer 1 suspects peer 3.",
+      "The last heartbeat was 11 ticks ago. That is more than T_fail = 10, so peer 1 suspects peer 3.",
     );
-    expect(explainAge(1, 3, 1, limits)).toContain("1 tick ago: within T_fail = 10");
-    expect(explainAge(1, 3, 21, limits)).toContain("over T_cleanup = 20");
+    expect(explainAge(1, 3, 1, limits)).toContain("1 tick ago. That is within T_fail = 10");
+    expect(explainAge(1, 3, 21, limits)).toContain("more than T_cleanup = 20");
   });
 });
 
 describe("a key", () => {
   it("is described with its missing copies", () => {
     expect(describeKey(key("a", { holders: [1, 2] }), new Set(), [3])).toBe(
-      "2 of 3 replicas have the newest version; peer 3 has crashed.",
+      "2 of 3 replicas have the newest version. Peer 3 has crashed.",
     );
     expect(describeKey(key("a", { holders: [1, 9] }))).toBe(
-      "1 of 3 replicas have the newest version; missing on peer 2, peer 3.",
+      "1 of 3 replicas have the newest version. It is missing on peer 2, peer 3.",
     );
   });
 });
@@ -101,7 +101,7 @@ describe("announcements", () => {
   it("count unserved operations and violations", () => {
     const unserved = [1, 2, 3].map((tick) => mark(tick, { lane: "unserved" }));
     expect(announce([...unserved, mark(4, { lane: "property" })])).toBe(
-      "Up to tick 4: 3 unserved operations, 1 violation.",
+      "Up to tick 4: 3 failed operations, 1 violation.",
     );
   });
 
@@ -116,7 +116,7 @@ describe("the replay of a log", () => {
 
   it("has no suspicions and ages", () => {
     expect(describePeer(peer(1, { known_by: 2 }), [peer(1), peer(2), peer(3)], unknown)).not.toContain("suspect");
-    expect(explainAge(1, 2, 0, info(), unknown)).toContain("the log does not contain");
+    expect(explainAge(1, 2, 0, info(), unknown)).toContain("The log does not contain");
     expect(explainAge(1, 2, NOT_LISTED, info(), unknown)).toBe("Peer 1 does not list peer 2.");
   });
 
@@ -135,9 +135,9 @@ it("explains why a key has no copy", () => {
     operation(i + 1, { kind, key: "milk", outcome: "success" }),
   );
   expect(describeAbsence("milk", none, [])).toBe("Not stored at tick 41.");
-  expect(describeAbsence("milk", none, [created!])).toMatch("Missing: at tick 41 no running peer has a copy");
+  expect(describeAbsence("milk", none, [created!])).toMatch("Missing: no running peer has a copy at tick 41");
   expect(describeAbsence("milk", none, [created!, deleted!])).toMatch("Deleted");
   expect(describeAbsence("milk", snapshot(42, { key_count: 900 }), [created!]), "not all are shown").toBe(
-    "Not shown at tick 41: only 1 of 900 keys are.",
+    "This key is not shown at tick 41. The page shows only 1 of 900 keys.",
   );
 });

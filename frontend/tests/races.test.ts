@@ -153,7 +153,7 @@ describe("a request without an answer", () => {
   it("is an error for a command that takes no time", async () => {
     (await openPausedRun()).togglePlay();
     await vi.advanceTimersByTimeAsync(11_000);
-    expect(shownErrors()).toEqual(["The server did not answer in time; try again."]);
+    expect(shownErrors()).toEqual(["The server did not answer in time. Try again."]);
   });
 });
 

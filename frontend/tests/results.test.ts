@@ -73,7 +73,7 @@ it("the headline begins with the server's verdict, and gives its reason", () => 
     "bad: Failed: 9 of 9 points, but the check “Build of mp2” has failed.",
   );
   expect(verdict(ending("undecided"), [], [row("replicas", "open")])).toBe(
-    "doubtful: Undecided: replicas was still open.",
+    "doubtful: Undecided: replicas was still undecided.",
   );
   const three = ["a", "b", "c"].map((name) => row(name, "violated"));
   expect(verdict(ending("failed"), [], three)).toBe("bad: Failed: 3 guarantees were violated.");
@@ -103,7 +103,7 @@ it("the verdict is undecided for unchecked properties only if the server reports
 
 it("an invariant that was never exercised does not fail the run, but the headline names it", () => {
   const rows = [row("code"), { ...row("invariant", "open"), isUntested: true, unchanged: ["Nobody lies."] }];
-  expect(verdict(UNGRADED, [3], rows)).toBe("doubtful: Passed, but “Nobody lies” was never at stake.");
+  expect(verdict(UNGRADED, [3], rows)).toBe("doubtful: Passed, but “Nobody lies” was never exercised.");
 });
 
 it("operations lost with their coordinator do not affect the tone of a membership test", () => {
@@ -121,7 +121,7 @@ it("operations lost with their coordinator do not affect the tone of a membershi
 
 it("an incomplete grade is shown as neither passed nor failed", () => {
   expect([verdict(graded(null), [3]), verdict(null, [3])]).toEqual(
-    Array(2).fill("plain: Finished. The grade is on its way."),
+    Array(2).fill("plain: Finished. The grade is being computed."),
   );
   expect(failedChecks(graded(null))).toBeNull();
   expect(failedChecks(graded(false))).toMatchObject({

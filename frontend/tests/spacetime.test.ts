@@ -162,12 +162,12 @@ describe("messages", () => {
     ]);
     expect(range(4).map((row) => describeFate(ends, row - 1, []))).toEqual([
       "cut off by the network",
-      "held, has not arrived",
+      "delayed, has not arrived",
       "arrives in tick 6",
       "in flight",
     ]);
     expect(describeFate(ends, 2, [{ peer: 2, how: "down", from: 5, to: null }])).toBe(
-      "arrives in tick 6, while the peer is down",
+      "arrives in tick 6, while the receiver is down",
     );
   });
 
@@ -175,7 +175,7 @@ describe("messages", () => {
     const window = { ...sent, first: 100, until: 104, counts: [7, 1, 2, 40_000] };
     expect(describeAmount(window, { first: 101, until: 103 })).toBe("3 messages in ticks 101 to 102");
     expect(describeAmount({ ...window, every: 12 }, { first: 101.5, until: 200 })).toBe(
-      "1 of every 12 of 40,003 messages in ticks 101 to 103 shown: zoom in or filter.",
+      "40,003 messages in ticks 101 to 103. Only 1 in 12 is shown. Zoom in or filter to see more.",
     );
     expect(describeAmount(window, { first: 104, until: 120 })).toBe("");
   });

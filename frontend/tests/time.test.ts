@@ -48,7 +48,7 @@ describe("operations at a tick", () => {
     );
     const refused = { ...done, kind: "create", outcome: "failure", answers: [1, 2, 3].map(no) } as const;
     expect([refused, { ...refused, quorum: 0 }].map(failureReason)).toEqual([
-      "the key exists already",
+      "the key already exists",
       "3 of 3 refused it",
     ]);
   });

@@ -19,9 +19,13 @@ def test_unticking_an_assumption_makes_the_search_find_a_violation(open_page, tm
         body = {"scenario": "snapshot", "paused": True}
         page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
         page.get_by_role("button", name="Find a failure").click()
-        order = page.get_by_role("checkbox", name="Each link keeps the order")
+        order = page.get_by_role(
+            "checkbox", name="Messages from one peer to another arrive in order"
+        )
         order.uncheck()
-        finding = page.get_by_role("button", name=re.compile("overtakes.*See tick")).first
+        finding = page.get_by_role(
+            "button", name=re.compile("arrive in the wrong order.*See tick")
+        ).first
         expect(finding).to_be_visible()
         expect(order).to_be_focused()
         expect(page.get_by_role("checkbox", name="No message is lost")).to_be_checked()

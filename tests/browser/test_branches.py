@@ -133,9 +133,9 @@ def test_two_branches_are_compared_side_by_side_also_on_a_phone(
     right = page.get_by_role("region", name="Run B")
     expect(left.get_by_role("group", name="Ring at tick 99", exact=True)).to_be_visible()
     expect(right.get_by_role("group", name="Ring at tick 99", exact=True)).to_be_visible()
-    expect_text(page, "Identical up to tick 99, different from tick 100 on.")
+    expect_text(page, "Identical up to tick 99. The first difference is at tick 100.")
     expect(page.get_by_role("button", name="AT 100 FAIL 3")).to_be_visible()
-    expect_text(page, "All peers and keys are equal.")
+    expect_text(page, "All peers and keys are the same in both runs.")
 
     page.get_by_role("button", name="First difference: 100").click()
     expect(left.get_by_role("group", name="Ring at tick 100", exact=True)).to_be_visible()
@@ -167,4 +167,5 @@ def test_operation_sent_while_a_branch_opens_is_refused_with_a_message(
     page.locator("button.play").evaluate(
         "(play, field) => { play.click(); field.form.requestSubmit(); }", field.element_handle()
     )
-    expect(page.get_by_text("Try “read coffee” again.")).to_be_visible()
+    told = "“read coffee” was not added, because Ringscope was still opening a branch. Try again."
+    expect(page.get_by_text(told)).to_be_visible()

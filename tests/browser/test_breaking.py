@@ -53,13 +53,13 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
     page = open_page(run_at(130, LONG, "long"))
-    expect(status(page)).to_contain_text("All well: 10 members, 1 key.")
+    expect(status(page)).to_contain_text("All is well: 10 members, 1 key.")
     victim = page.locator('[data-peer="3"]')
     victim.click()
     action(page, "Crash").click()
     expect(selected(page)).to_have_count(0)
     aftermath = page.locator("[data-aftermath=over]")
-    expect(aftermath).to_contain_text("You crashed peer 3 at tick 130: all had removed it")
+    expect(aftermath).to_contain_text("You crashed peer 3 at tick 130: all peers had removed it")
     expect_state(page, "paused")
     expect(victim).to_have_attribute("data-status", "removed")
     expect(status(page)).to_contain_text("Peer 3 is down; all others have removed it.")
@@ -88,7 +88,7 @@ def test_selecting_a_peer_pauses_the_run_until_escape(
     expect_state(page, "running")
     page.locator('[data-peer="3"]').click()
     expect_state(page, "paused")
-    expect_text(page, "Time stands still while you choose.")
+    expect_text(page, "The run is paused while you choose.")
     page.keyboard.press("Escape")
     expect_state(page, "running")
 
@@ -199,7 +199,7 @@ def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> Non
 def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
     run = run_at(120)
     visit(page, f"{run}?tick=60")
-    expect_text(page, "The past: acting starts a branch.")
+    expect_text(page, "This is a past tick. An action here creates a branch.")
     page.locator('[data-peer="5"]').click()
     expect(action(page, "Crash")).to_have_attribute("title", "Adds AT 61 FAIL 5, in a branch")
     action(page, "Crash").click()
@@ -279,7 +279,7 @@ def test_page_survives_a_lost_connection_and_a_deleted_run(
     page = open_page(run)
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.context.set_offline(True)
-    expect(page.get_by_role("alert")).to_contain_text("The connection is lost")
+    expect(page.get_by_role("alert")).to_contain_text("The connection was lost")
     expect(page.locator("[data-peer]")).to_have_count(10)
     page.context.set_offline(False)
     expect(page.get_by_role("alert")).to_have_count(0)
@@ -315,10 +315,10 @@ def test_continuing_without_the_awaited_peers_first_warns_of_the_risk(
     page: Page, run_at: RunAt
 ) -> None:
     visit(page, run_at(90, OUTAGE, "outage"))
-    page.get_by_role("button", name="Go on without peers 4 and 5").click()
-    expect(status(page)).to_contain_text("The writes that only peers 4 and 5 have are lost.")
+    page.get_by_role("button", name="Continue without peers 4 and 5").click()
+    expect(status(page)).to_contain_text("Any write that is stored only on peers 4 and 5 is lost.")
     assert injected(page) == []
-    page.get_by_role("button", name="Go on anyway").click()
+    page.get_by_role("button", name="Continue anyway").click()
     expect(page.locator("[data-property=progress]")).to_contain_text("holds")
 
 

@@ -70,7 +70,7 @@ def test_run_under_older_rules_offers_a_comparison_with_the_newest_rules(
 ) -> None:
     page = open_page(run_at(40, REJOIN + "RULES: 6\n", "rejoin"))
     page.route("**/consistency?*", lambda _: None)
-    offer = page.get_by_role("button", name=re.compile("rules 6.*compare with today's"))
+    offer = page.get_by_role("button", name=re.compile("rules 6.*compare with newest"))
     offer.click()
     read = page.get_by_role("row", name="27 read coffee")
     expect(read.get_by_role("cell").first).to_have_text("success: old (not checked yet)")

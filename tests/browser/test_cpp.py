@@ -47,9 +47,9 @@ def test_page_shows_the_students_messages_and_variables_and_follows_each_save(
     page.goto(f"{address}/runs/{run}?tick=113&peer=3")
     card = page.locator("[data-panel=variables]")
     expect(card.get_by_role("row", name="3 113 113")).to_be_visible()
-    card.get_by_role("button", name="Debug its turn at tick 113").click()
+    card.get_by_role("button", name="Debug this peer at tick 113").click()
     expect(card.get_by_role("textbox")).to_have_value(re.compile("debug .* --tick 113 --peer 3$"))
-    page.get_by_text("1 warning of the compiler").click()
+    page.get_by_text("1 warning from the compiler").click()
     expect_text(page, "ends a function without `return`")
 
     edited(folder, old="value = table[key];", new="value = tabel[key];")
@@ -71,7 +71,7 @@ def test_points_are_provisional_until_the_official_runs_decide(
         run = json.loads(ask(f"{address}/api/runs", {"scenario": "store", "tick": 200}))["id"]
         page = open_page()
         page.goto(f"{address}/runs/{run}")
-        advice = page.get_by_role("region", name="Where you are")
+        advice = page.get_by_role("region", name="Your progress")
         expect(advice).to_contain_text("Passed. All 32 runs with the course's driver")
 
         edited(folder, *FREES_MEMBER)

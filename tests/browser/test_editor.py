@@ -106,7 +106,7 @@ def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
 
 def test_a_word_without_an_effect_is_named_below_the_text(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 READ tea ALL")
-    expect(page.locator(".verdict")).to_contain_text("Line 8: 'ALL' after the key of a read")
+    expect(page.locator(".verdict")).to_contain_text("Line 8: the value 'ALL' in this READ line")
 
 
 def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
@@ -152,7 +152,7 @@ def test_edits_survive_injected_actions_and_can_be_merged_with_them(
     append(page, text, "AT 250 FAIL 2")
     page.locator('[data-peer="5"]').click()
     action(page, "Crash").click()
-    note = page.get_by_role("status").filter(has_text="your edits are kept")
+    note = page.get_by_role("status").filter(has_text="Your edits are kept")
     expect(note).to_contain_text("AT 130 FAIL 5")
     expect(line(page, "AT 250 FAIL 2")).to_be_visible()
     note.get_by_role("button", name="Add to my text").click()

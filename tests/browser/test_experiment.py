@@ -14,7 +14,7 @@ from .workbench import open_scenario, visit
 CRASH = "MAX_NNB: 6\nTICKS: 70\nAT 30 FAIL 3\n"
 ANSWERS = [
     ("prevent false alarms", r"\(T_FAIL\), false suspicions fall .* first suspicion rise"),
-    ("gossiping to more peers", r"\(FANOUT\), .* last removal fall .* messages sent rise"),
+    ("gossip to more peers", r"\(FANOUT\), .* last removal fall .* messages sent rise"),
     ("more copies", r"\(REPLICAS\), operations that timed out fall from 1 to 0"),
 ]
 
@@ -40,7 +40,9 @@ def test_varying_a_setting_without_effect_shows_a_note(open_page: OpenPage) -> N
     page.get_by_role("combobox", name="Scenario").select_option("crash")
     page.get_by_label("Seeds").fill("1")
     page.keyboard.press("Enter")
-    expect(page.get_by_role("region", name="Results")).to_contain_text("only with a CRUD_TEST")
+    expect(page.get_by_role("region", name="Results")).to_contain_text(
+        "has no effect without CRUD_TEST"
+    )
 
 
 def test_a_point_opens_the_run_that_was_measured(
@@ -51,7 +53,7 @@ def test_a_point_opens_the_run_that_was_measured(
     page.get_by_role("link", name="Experiment").click()
     page.get_by_label("Values").fill("9 to 3")
     page.keyboard.press("Enter")
-    expect(page.get_by_role("alert")).to_contain_text("is no range")
+    expect(page.get_by_role("alert")).to_contain_text("is not a valid range")
     page.get_by_label("Values").fill("5, 10")
     page.get_by_label("A curve for each").select_option("FANOUT")
     page.get_by_label("Seeds").fill("3")

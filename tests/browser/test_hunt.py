@@ -15,7 +15,7 @@ def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: Ru
     page = open_page(run_at(10, "MAX_NNB: 4\nTICKS: 150\n", "four"))
     open_scenario(page)
     page.get_by_role("button", name="Find a failure").click()
-    dialog = page.get_by_role("dialog", name="Find a failure of four")
+    dialog = page.get_by_role("dialog", name="Find a failure in four")
     expect(dialog.get_by_text(re.compile(r"\d runs? tried"))).to_be_visible()
     finding = dialog.get_by_role("button", name=re.compile(r"See tick \d+")).first
     expect(finding).to_contain_text("CREATE")
@@ -34,10 +34,10 @@ def test_search_without_a_finding_shows_its_coverage(open_page: OpenPage, run_at
     open_scenario(page)
     page.get_by_role("button", name="Find a failure").first.click()
     dialog = page.get_by_role("dialog", name=re.compile("Find a failure"))
-    reached = dialog.get_by_role("list", name="What the search has reached")
+    reached = dialog.get_by_role("list", name="What the search covered")
     expect(reached).to_contain_text("Handlers reached: add")
     dialog.get_by_role("button", name="Stop").click()
-    expect(dialog).to_contain_text("That is no proof")
+    expect(dialog).to_contain_text("This does not prove that the code is correct")
 
 
 def test_failed_search_shows_its_error_instead_of_nothing_found(
@@ -56,5 +56,5 @@ def test_failed_search_shows_its_error_instead_of_nothing_found(
     page.get_by_role("button", name="Find a failure").first.click()
     dialog = page.get_by_role("dialog", name=re.compile("Find a failure"))
     expect(dialog.get_by_role("alert")).to_have_text("The time was over")
-    expect(dialog).not_to_contain_text("Nothing found")
+    expect(dialog).not_to_contain_text("No failure was found")
     page.unroute("**/api/hunts/*")

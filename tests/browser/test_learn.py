@@ -109,7 +109,7 @@ def test_properties_follow_the_cursor_and_link_to_their_first_violation(
     page = open_page(f"/runs/{run['id']}", **STILL)
     row = page.locator('[data-property="accuracy"]')
     expect(row).to_contain_text("violated")
-    expect(row).to_contain_text("though it is alive")
+    expect(row).to_contain_text(re.compile(r"although peer \d+ was alive"))
     row.get_by_role("button").first.click()
     expect(page.locator('[data-property="agreement"]')).to_contain_text("not yet decided")
     page.keyboard.press("Home")
@@ -158,7 +158,7 @@ def test_custom_story_can_be_loaded_from_a_file_and_shared_as_a_link(
     file.write_text(text.replace("Four peers have found each other.", "Good morning."), "utf-8")
 
     page.goto(f"{address}/learn")
-    page.get_by_label("Choose the .toml of a lesson").set_input_files(file)
+    page.get_by_label("Choose a lesson's .toml file").set_input_files(file)
     caption = page.get_by_role("heading", level=1)
     expect(caption).to_have_text("Good morning.")
     link = page.url
@@ -168,7 +168,7 @@ def test_custom_story_can_be_loaded_from_a_file_and_shared_as_a_link(
 
     file.write_text("title = 7", "utf-8")
     page.goto(f"{address}/learn")
-    page.get_by_label("Choose the .toml of a lesson").set_input_files(file)
+    page.get_by_label("Choose a lesson's .toml file").set_input_files(file)
     expect_text(page, "monday.toml")
 
 
@@ -180,7 +180,7 @@ def test_lesson_step_shows_its_highlighted_panels(open_page: OpenPage, tmp_path:
         'highlight = ["peer 3", "panel selected", "panel faults", "panel timeline"]\n'
     )
     page = open_page("/learn", **STILL)
-    page.get_by_label("Choose the .toml of a lesson").set_input_files(file)
+    page.get_by_label("Choose a lesson's .toml file").set_input_files(file)
     arrive(page, "Crash it.")
     expect(page.get_by_role("heading", name="Faults", exact=True)).to_be_visible()
     expect(page.get_by_role("slider").first).to_be_visible()
@@ -207,15 +207,17 @@ def test_story_can_be_edited_in_place_and_shared(
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Right if").last.fill("operation 1 ends")
     press(page, "Check and save")
-    expect(dialog.get_by_role("alert")).to_contain_text("exactly one choice must come true")
+    expect(dialog.get_by_role("alert")).to_contain_text("exactly one choice must become true")
     assert serious(page, "dialog") == []
     press(page, "Remove answer 3")
     press(page, "Check and save")
-    expect(page.get_by_role("region", name="Question")).to_contain_text("right:That it is done")
+    expect(page.get_by_role("region", name="Question")).to_contain_text(
+        "right:The operation succeeded"
+    )
 
     arrive(page, "Edit scene 1")
     go_on(page, "Edit scene 2")
-    press(page, "Drop this scene")
+    press(page, "Delete this scene")
     expect(caption).to_have_value(re.compile("^At the end"))
     expect(page.locator(".when b")).to_have_text("tick 39")
 

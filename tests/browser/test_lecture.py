@@ -88,7 +88,9 @@ def test_students_vote_by_phone_and_open_the_lesson_from_a_short_link(
         wall.evaluate(HOLD)
         wall.keyboard.press("PageDown")
         for phone in phones:
-            expect(phone.get_by_role("status")).to_contain_text("Watch what happens on the wall")
+            expect(phone.get_by_role("status")).to_contain_text(
+                "Watch what happens on the big screen"
+            )
             expect(phone.get_by_role("button", name="Yes")).to_be_disabled()
         expect(wall.locator(".quiz [data-votes]")).to_have_text(["2", "1"])
         expect(wall.locator(".quiz .right")).to_have_count(0)
@@ -104,7 +106,7 @@ def test_students_vote_by_phone_and_open_the_lesson_from_a_short_link(
     assert serious(student) == []
 
     press_until(wall, "dialog")
-    expect(student.get_by_role("heading")).to_have_text("You had 1 of 2 right.")
+    expect(student.get_by_role("heading")).to_have_text("You got 1 of 2 right.")
     hardest = wall.get_by_role("dialog").get_by_role("listitem").first
     expect(hardest).to_contain_text(re.compile("peer 2.*1 of 3 right.*2 guessed: Yes", re.S))
     wall.get_by_role("button", name="End the lecture").click()

@@ -110,18 +110,20 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     expect(page).to_have_url(re.compile(r"/grade/\w+"))
     expect(page.get_by_role("tab", name="Official")).to_contain_text("74 / 90")
 
-    # Without a click: what to mend, and explanations of all 16 lost points.
-    causes = page.get_by_role("region", name="What to mend")
+    # Without a click: what to fix, and explanations of all 16 lost points.
+    causes = page.get_by_role("region", name="What to fix")
     expect(causes.get_by_role("listitem").first).to_contain_text(
         "Too few replicas answer: 7 points"
     )
-    expect(causes).to_contain_text("Coordinators log no fail when replies are missing: 9 points")
+    expect(causes).to_contain_text(
+        "Coordinators do not log a failure when replies are missing: 9 points"
+    )
     lost = page.locator("li.failed", has=page.locator("[data-check]"))
     expect(lost).to_have_count(3)
     texts = "".join(lost.all_inner_texts())
     assert [int(points) for points in re.findall(r"\b0\s*/ (\d+)", texts)] == [4, 9, 3]
     read = page.locator("li", has=page.locator('[data-check="read.3.1"]'))
-    expect(read).to_contain_text("With two replicas down the read must fail")
+    expect(read).to_contain_text("Two replicas are down, so the read must fail")
     expect(read).to_contain_text("1 read fail line about key")
     expect(read).to_contain_text("never logged a result")
 
@@ -191,7 +193,7 @@ def test_replay_is_read_only_and_names_the_data_missing_from_the_log(
     page.locator("body").press("f")
     expect(page.get_by_role("status").filter(has_text="Not done")).to_contain_text("read-only")
     page.get_by_role("button", name="Enlarge Membership").click()
-    expect_text(page, "Row observes column; a log does not contain the ages")
+    expect_text(page, "Each row is one peer's member list. A log does not contain the ages")
     expect(page.get_by_text("over T_fail")).to_have_count(0)
     assert serious(page, "#view") == []
     a_replay_is_played_and_paused(page)
@@ -238,7 +240,7 @@ def test_single_log_is_graded_as_the_guessed_or_a_chosen_scenario(
 def test_the_page_asks_for_the_scenario_of_an_unclear_log(page: Page) -> None:
     visit(page, "/")
     drop(page, {"dbg.log": "hello\n"})
-    expect(page.get_by_role("alert")).to_contain_text("does not name its scenario")
+    expect(page.get_by_role("alert")).to_contain_text("scenario is not known")
     expect(page.get_by_role("radio")).to_have_count(7)
     page.get_by_role("radio", name=re.compile("^read ")).check()
     page.get_by_role("button", name="Grade as read").click()
@@ -304,7 +306,7 @@ def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
         with page.expect_download() as saved:
             page.get_by_role("button", name="For Canvas").click()
         assert saved.value.path().read_text().splitlines()[1:] == ["Ann,101,A,0"]
-        expect(account).to_contain_text("bob: there are sources without a Makefile")
+        expect(account).to_contain_text("bob: there are source files but no Makefile")
 
 
 def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) -> None:
@@ -316,12 +318,12 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     files = {"submissions.zip": content.getvalue(), "grades.csv": roster}
     visit(page, "/grade")
     drop(page, files)
-    page.get_by_label("Column of MP2").select_option("Store (7)")
+    page.get_by_label("Column for MP2").select_option("Store (7)")
     export = page.get_by_role("region", name="Table for Canvas")
     expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 21.5"])
     page.get_by_text("Correct a grade").click()
     page.get_by_role("combobox", name="Student").select_option("Ann (101)")
-    page.get_by_role("textbox", name="Points of 90").fill("67,5")
+    page.get_by_role("textbox", name="Points out of 90").fill("67,5")
     page.get_by_label("Reason").fill("on appeal")
     page.get_by_role("button", name="Correct", exact=True).click()
     expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 33.75"])
@@ -360,7 +362,7 @@ def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
     page.keyboard.press("Enter")
     expect(official).to_have_attribute("aria-sort", "ascending")
     expect(names).to_have_text(["bob", "ada", "cyd"])
-    page.get_by_role("button", name="Read it just after two replicas failed").click()
+    page.get_by_role("button", name="Read the key just after two replicas failed").click()
     expect(names).to_have_text(["bob"])
     expect(page).to_have_url(re.compile("find=read.3.1"))
     page.get_by_role("link", name="bob").click()

@@ -65,9 +65,10 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
     page.get_by_role("button", name="Crash", exact=True).click()
     expect(page.locator("[data-aftermath=over]")).to_contain_text(
         re.compile(
-            r"You crashed peer 9 at tick 700: all had removed it \d+ ticks later, every key had "
-            r"its copies again \d+ ticks later, and that cost no answer and no guarantee\. "
-            r"The grade was final before that\."
+            r"You crashed peer 9 at tick 700: all peers had removed it \d+ ticks later, "
+            r"every key had all its copies again \d+ ticks later, "
+            r"and no answer was lost and no guarantee was violated because of this\. "
+            r"The grade was already final at that time\."
         )
     )
     expect_text(page, "paused", exact=True)
@@ -83,7 +84,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
 
 def test_crashing_two_replicas_fails_a_check_and_why_names_the_crashes(open_page, post):
     page = open_page(f"/runs/{post('/runs', main_job.BEFORE_THE_READ)['id']}", **STILL)
-    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-total]")).to_have_text("40 points possible")
     main_job.crashes_two_replicas_and_asks_why(page)
     assert findings(page) == []
 
@@ -101,7 +102,7 @@ def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_pag
 
     events, why = page.get_by_role("tabpanel"), page.locator("[aria-labelledby=why-title]")
     for line, cause in [
-        ("All have removed peers 2 and 10", "FAIL REPLICAS 2"),
+        ("All members have removed peers 2 and 10", "FAIL REPLICAS 2"),
         ("Read of banut times out, as expected", "FAIL REPLICAS 2"),
         ("Peer 5 is suspected", "FAIL REPLICAS 1"),
         ("Peer 5 crashes", "FAIL REPLICAS 1"),
@@ -120,7 +121,7 @@ def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at)
     expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
     page.get_by_role("button", name="Crash a peer").click()
     aftermath = page.locator("[data-aftermath=over]")
-    expect(aftermath).to_contain_text("You crashed peer 3 at tick 51: all had removed it")
+    expect(aftermath).to_contain_text("You crashed peer 3 at tick 51: all peers had removed it")
     status(page).get_by_role("button", name="Undo").click()
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
 
@@ -139,7 +140,7 @@ def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at)
 def test_finished_run_opened_with_play_is_replayed_from_the_start(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 700, "speed": 0.1})["id"]
     page = open_page(f"/runs/{run}?play", **STILL)
-    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-total]")).to_have_text("40 points possible")
     expect(page.get_by_role("button", name="Pause", exact=True)).to_be_visible()
 
 
@@ -160,7 +161,9 @@ def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page
     expect(page.locator("[data-check]")).to_have_count(23)
     assert findings(page) == []
     page.locator('[data-check="update.3.1"]').click()
-    expect(status(page)).to_contain_text("timed out at tick 235. The course's test expects that.")
+    expect(status(page)).to_contain_text(
+        "timed out at tick 235. This is expected in the course's test."
+    )
     page.go_back()
     expect(page.get_by_role("heading", level=1)).to_have_text("Passed: 90 + 90 points")
 

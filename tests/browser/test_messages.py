@@ -49,7 +49,7 @@ def test_messages_are_shown_around_the_cursor(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240")
     page.get_by_role("tab", name="Messages").click()
     expect(diagram(page)).to_be_visible()
-    expect_text(page, re.compile(r"^\d+ messages in ticks 2\d\d to 2\d\d"))
+    expect_text(page, re.compile(r"^\d+ messages in ticks 2\d\d to 2\d\d(?!\. Only)"))
     expect(page).to_have_url(re.compile("tab=messages"))
     expect(page.get_by_role("list", name="Legend")).to_contain_text("suspects")
 
@@ -78,14 +78,16 @@ def test_without_store_messages_the_view_offers_gossip(page: Page, read: str) ->
     expect_text(page, "The store sends no messages in these ticks.")
     page.get_by_role("button", name="Show gossip too").click()
     expect(page.get_by_role("combobox", name="Shown")).to_have_value("all")
-    expect_text(page, re.compile(r"^[\d,]{3,5} messages in ticks"))
+    expect_text(page, re.compile(r"^[\d,]{3,5} messages in ticks(?!.* Only 1 in)"))
 
 
 def test_omitted_messages_are_counted(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=200&tab=messages&messages=show:all")
     for _ in range(6):
         page.get_by_role("button", name="Zoom out").click()
-    text = re.compile(r"^1 of every \d+ of \d,\d+ messages .* shown: zoom in or filter\.")
+    text = re.compile(
+        r"^\d,\d+ messages .*\. Only 1 in \d+ is shown\. Zoom in or filter to see more\."
+    )
     expect_text(page, text)
 
 
@@ -93,7 +95,7 @@ def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> Non
     visit(page, f"{read}?tick=240")
     status(page).get_by_role("button", name=re.compile("^Why.* The read of .* timed out")).click()
     expect(explanation(page)).to_be_focused()
-    expect(explanation(page)).to_contain_text("a quorum is 2")
+    expect(explanation(page)).to_contain_text("the quorum is 2")
     expect(open_steps(page).get_by_text("root cause").first).to_be_visible()
     expect(page).to_have_url(re.compile("why=operation%3D103"))
     # The cursor moves to the deciding moment, and a step shows the replicas that were queried.
@@ -144,7 +146,9 @@ def test_a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:
     matrix.focus()
     page.keyboard.press("ArrowRight")
     page.keyboard.press("Enter")
-    page.locator("#view").get_by_role("button", name=re.compile("^Why.*peer 1 on peer 2")).click()
+    page.locator("#view").get_by_role(
+        "button", name=re.compile("^Why.*peer 1's view of peer 2")
+    ).click()
     expect(page.get_by_role("dialog", name=re.compile("suspect peer 2"))).to_be_visible()
 
 
@@ -219,7 +223,7 @@ def test_the_shown_ticks_follow_a_running_run(open_page: OpenPage, run_at: RunAt
     since = monotonic()
     timeline.get_by_role("button", name="Play", exact=True).click()
     # The creates begin at tick 100.  A slow page may skip them, so any later tick will do.
-    expect_text(page, re.compile(r"^[1-9][\d,]* messages? in ticks \d+ to \d{3,}"))
+    expect_text(page, re.compile(r"^[1-9][\d,]* messages? in ticks \d+ to \d{3,}(?!.* Only 1 in)"))
     timeline.get_by_role("button", name="Pause").click()
     # At most two queries per second, and a few at the start and end.
     queries = [address for address in requests if "/messages?" in address]
@@ -263,7 +267,7 @@ def test_a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(
 ) -> None:
     page.set_viewport_size({"width": 360, "height": 740})
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
-    expect(explanation(page)).to_contain_text("a quorum is 2")
+    expect(explanation(page)).to_contain_text("the quorum is 2")
     expect(diagram(page)).to_be_visible()
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
 

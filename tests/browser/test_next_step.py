@@ -21,12 +21,12 @@ def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
     with serving(tmp_path / "instance", str(file)) as address:
         body = {"scenario": "mine", "paused": True, "tick": 20}
         page.goto(f"{address}/runs/{json.loads(ask(f'{address}/api/runs', body))['id']}")
-        advice = page.get_by_role("region", name="Where you are")
+        advice = page.get_by_role("region", name="Your progress")
         expect(advice).to_contain_text(re.compile(r"0 of 90 points\s+First step"))
         assert serious(page) == []
 
         file.write_text(SENDS, encoding="utf-8")
-        expect(advice).to_contain_text(re.compile(r"Mend next.*mine\.py:\d+.*on_alive", re.DOTALL))
+        expect(advice).to_contain_text(re.compile(r"Fix next.*mine\.py:\d+.*on_alive", re.DOTALL))
         advice.get_by_role("button", name="Show it in singlefailure").click()
         expect(page.get_by_role("button", name="Scenario: singlefailure")).to_be_visible()
         expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "1")

@@ -37,7 +37,7 @@ FORMS: list[tuple[str, dict[str, str], str]] = [
     ("cut-link", {"Between": "1, 2", "And": "others"}, "CUT BETWEEN 1,2 AND OTHERS"),
     ("partition-by-hand", {"Groups": "1-5|6-10"}, "PARTITION 1-5 | 6-10"),
     ("bridge", {}, "PARTITION BRIDGE"),
-    ("jitter", {"Ticks longer": "1 - 4"}, "DELAY 1-4"),
+    ("jitter", {"Extra ticks": "1 - 4"}, "DELAY 1-4"),
     ("duplication", {"Probability": "1"}, "DUPLICATE 1"),
     ("clogged-link", {"From": "7", "To": "10"}, "CLOG FROM 7 TO 10"),
     ("flapping-peer", {"Peer": "2", "Down (ticks)": "5"}, "FLAP 2 DOWN 5 UP 8"),
@@ -111,7 +111,7 @@ def there_are_at_least_fifteen_kinds_each_with_a_demo(page: Page) -> None:
     page.locator("[data-fault=loss]").click()
     form = page.locator("[data-form]")
     expect(form).to_contain_text("wireless")
-    form.get_by_role("button", name="Play the demo").click()
+    form.get_by_role("button", name="Run the demo").click()
     expect(page).to_have_title(re.compile("lossy-writes"))
 
 
@@ -169,7 +169,7 @@ def a_rejected_fault_is_reported_in_its_form(page: Page) -> None:
     form.get_by_label("From").fill("3")
     form.get_by_label("To").fill("3")
     form.get_by_role("button", name="Inject").click()
-    expect(form.get_by_role("alert")).to_contain_text("both sides")
+    expect(form.get_by_role("alert")).to_contain_text("peers in both fields")
     form.get_by_label("To").fill("4")
     expect(form.get_by_role("alert")).to_have_count(0)
 
@@ -229,7 +229,7 @@ def test_paused_and_slow_peers_are_visible_and_end_separately(
     expect(slow).to_have_attribute("data-pace", "4")
     expect(page.get_by_role("list", name="Legend")).to_contain_text("paused")
     expect(page.locator('[data-of="2"][data-mark="cuts"]')).to_have_count(1)
-    page.get_by_role("button", name=re.compile("^End: peer 4 stands still")).click()
+    page.get_by_role("button", name=re.compile("^End: peer 4 is paused")).click()
     expect(paused).to_have_attribute("data-pace", "1")
     assert injected(page)[-1] == "AT 132 RESUME 4"
     expect(slow).to_have_attribute("data-pace", "4")

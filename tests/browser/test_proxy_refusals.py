@@ -42,7 +42,7 @@ def test_proxy_login_is_not_reported_as_a_wrong_token(tab: Page, address: str) -
 
     tab.route("**/api/**", check_login)
     tab.goto(f"{address}/#token=secret")
-    expect(tab.get_by_text("cannot send together with the token").first).to_be_visible()
+    expect(tab.get_by_text("cannot send both this login and the token").first).to_be_visible()
     expect(tab.get_by_text("That token is wrong")).to_have_count(0)
     tab.reload()
     expect(tab.get_by_role("button", name="read ").first).to_be_visible()

@@ -64,7 +64,10 @@ LOG_TOASTS = """pattern => {
     }).observe(document.body, { subtree: true, childList: true });
 }"""
 #: Refusals that the user gets only when the page loses a race with the server.
-RACE_TOASTS = "come to its end|is pending|did not answer in time|There is no run|deleted this run"
+RACE_TOASTS = (
+    "has finished; start it again|is waiting to take effect|did not answer in time|"
+    "There is no run|deleted this run"
+)
 
 
 def refusals_of(page: Page) -> list[str]:

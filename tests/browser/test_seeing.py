@@ -63,7 +63,7 @@ def test_each_side_of_a_partition_has_its_own_ring_until_healed(page, split):
     left, right = page.locator('[data-side="0"]'), page.locator('[data-side="1"]')
     expect(left.locator("[data-remote]")).to_have_count(5)
     visit(page, f"{split}?tick=153")
-    expect(left).to_contain_text("Peers 1–5: a ring of their own")
+    expect(left).to_contain_text("Peers 1–5: a separate ring")
     expect(left.locator("[data-caption=wrong]")).to_contain_text("✕ black")
     expect(left.locator("[data-state=stale]")).to_have_text(["old: black"] * 3)
     expect(right.locator("[data-state=newest]")).to_have_text(["white"] * 3)
@@ -159,16 +159,21 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     expect(page.locator("[data-score]")).to_contain_text("at the end")
     page.get_by_label("Speed").select_option("normal")
     page.get_by_role("button", name="Crash 2 of the 3 replicas of banut").click()
-    expect_text(page, "Time stopped at the failure.")
+    expect_text(page, "The run paused at the failure.")
     expect_tick(page, 160)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
-    expect(page.locator("[data-part=grade]")).to_contain_text(re.compile("looks ahead.*Read a key"))
-    told = r"You crashed 2 of the replicas of banut at tick 145: .* 1 check will fail, for 3 poi"
+    expect(page.locator("[data-part=grade]")).to_contain_text(
+        re.compile("includes later ticks.*Read a key")
+    )
+    told = (
+        r"You crashed 2 of the replicas of banut at tick 145: "
+        r".* 1 check will fail, which costs 3 poi"
+    )
     expect(page.locator("[data-aftermath]")).to_contain_text(re.compile(told))
     expect_little_in_sight(page)
 
     page.keyboard.press("ArrowLeft")
-    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-total]")).to_have_text("40 points possible")
     expect(page.locator("[data-part=events]")).to_contain_text("Read of banut waits")
     expect(status(page)).not_to_contain_text("fail")
 
@@ -185,7 +190,10 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     post(f"{run}/actions", {"line": "FAIL 5"})
     post(f"{run}/step", {"ticks": 80})
     visit(page, run)
-    told = r"at tick 100: all had removed it \d+ ticks later, and that cost no answer and no guar"
+    told = (
+        r"at tick 100: all peers had removed it \d+ ticks later, "
+        r"and no answer was lost and no guarantee was violated"
+    )
     expect(page.locator("[data-aftermath=over]")).to_contain_text(re.compile(told))
 
 

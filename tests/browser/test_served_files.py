@@ -50,11 +50,13 @@ def test_page_reruns_a_saved_file_and_stays_at_the_same_tick(
     expect(page.get_by_text("SyntaxError")).to_have_count(0)
 
     page.go_back()
-    expect_text(page, "keeps an earlier version of store.py")
+    expect_text(page, "uses an earlier version of store.py")
 
     chance = "    def start(self):\n        import random\n        self.luck = random.random()\n"
     file.write_text(solved("store", 2) + chance, "utf-8")
-    expect(alerts.filter(has_text="draws randomness that no seed repeats")).to_be_visible()
+    expect(
+        alerts.filter(has_text="uses randomness that does not come from the run's seed")
+    ).to_be_visible()
 
 
 def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file: Path) -> None:
@@ -62,7 +64,7 @@ def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file:
     page = open_page("/learn")
     page.get_by_role("link", name="Write a store").click()
     card = page.get_by_role("region", name="Lesson")
-    expect(card.get_by_role("status")).to_contain_text("got no answer; it should succeed")
+    expect(card.get_by_role("status")).to_contain_text("got no answer, but it should succeed")
     assert serious(page, ".exercise") == []
     for number, step in enumerate(STEPS["store"][:-1], start=1):
         expect(card.get_by_role("heading", name=step.title)).to_be_visible()
@@ -76,4 +78,6 @@ def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file:
 
 def test_exercise_without_its_file_shows_the_serve_command(open_page: OpenPage) -> None:
     page = open_page("/learn/write-raft")
-    expect(page.get_by_label("Serve it")).to_have_value("ringscope serve raft.py")
+    expect(page.get_by_label("Start a server with the file")).to_have_value(
+        "ringscope serve raft.py"
+    )

@@ -88,7 +88,7 @@ def packed(**shared: str) -> str:
 
 def test_a_link_from_another_version_warns_that_the_run_may_differ(page: Page) -> None:
     visit(page, packed(run_id="of other rules"))
-    expect_text(page, "This may not be the shared run")
+    expect_text(page, "This run may differ from the original")
     visit(page, packed(conf=f"{STORY}AT 120 METEOR 3\n"))
     expect(page.get_by_role("alert")).to_contain_text("story.conf, line 6: unknown verb 'METEOR'")
     expect(page.get_by_role("alert")).to_contain_text("may come from another version of Ringscope")
@@ -98,7 +98,7 @@ def test_a_run_too_long_for_a_link_is_reported(page: Page, run_at: RunAt) -> Non
     noise = "\n".join(f"# {hash_of(n)}" for n in range(700))
     visit(page, run_at(10, f"{STORY}{noise}\n", "long"))
     page.get_by_role("button", name="Share", exact=True).click()
-    expect_text(page, "The run is too long for a link that contains it")
+    expect_text(page, "The run is too large to fit in a link")
 
 
 def hash_of(number: int) -> str:
@@ -155,7 +155,7 @@ def test_a_saved_run_opens_without_a_network(browser: Browser, saved: str, tmp_p
     page.get_by_role("button", name="Enlarge Membership").click()
     expect(page.locator("#view canvas")).to_be_visible()
     page.get_by_role("tab", name="History").click()
-    expect_text(page, "A single copy could have given all these results")
+    expect_text(page, "the same as if the operations had run one at a time on a single copy")
     page.get_by_role("tab", name="Counts").click()
     expect(
         page.get_by_role("figure", name="Messages per tick").get_by_text("received")

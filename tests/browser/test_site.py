@@ -128,7 +128,7 @@ def plays_a_scenario_before_the_engine(page: Page, address: str) -> None:
     page.get_by_role("button", name=re.compile("^read ")).click()
     expect(page.get_by_role("button", name="Pause", exact=True)).to_be_visible()
     page.keyboard.press("Home")
-    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-total]")).to_have_text("40 points possible")
     page.keyboard.press("End")
     expect(page.get_by_role("region", name="Status")).to_contain_text("Passed: 40 of 40 points.")
     press(page, "Story")
@@ -183,7 +183,7 @@ def gets_the_runs_of_a_server(page: Page, tmp_path: Path) -> None:
 def writes_a_node(page: Page, source: str) -> str:
     editor = page.get_by_role("complementary", name="Your node", exact=True)
     drop(page, {"mine.py": NODE.format("= 1")})
-    press(page, "Save and play")
+    press(page, "Save and run")
     expect(editor.get_by_role("alert")).to_contain_text("mine.py:5: SyntaxError")
     save(page, NODE.format("1 / 0"))
     expect(editor.get_by_role("alert")).to_contain_text("ZeroDivisionError")
@@ -201,7 +201,7 @@ def writes_a_node(page: Page, source: str) -> str:
     save(page, source)
     expect_role(page, "4 refused")
     expect(editor.get_by_role("alert")).to_have_count(0)
-    press(page, "More on mine.py")
+    press(page, "More options for mine.py")
     editor.get_by_label("Your name").fill("<b>the author")
     press(page, "Share")
     link = page.get_by_role("dialog").get_by_role("textbox").first

@@ -44,7 +44,7 @@ def test_keyboard_switches_between_story_and_workbench_at_the_same_tick(
     expect(heading).to_contain_text("found each other")
     page.keyboard.press("3")
     expect(heading).to_contain_text("crash")
-    expect_text(page, "Nothing announces a crash.")
+    expect_text(page, "The other peers are not told about a crash.")
 
     page.keyboard.press("w")
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "175")
@@ -82,7 +82,7 @@ def test_a_graded_story_ends_on_its_grade_also_in_its_html_file(
         page.goto(url)
         page.get_by_role("button", name="The end", exact=True).click()
         expect(page.get_by_role("heading", level=1)).to_have_text("The run gets 31 of 40 points.")
-        expect_text(page, "9 points in “Read it after one replica failed”")
+        expect_text(page, "9 points in “Read the key after one replica failed”")
 
 
 #: Texts in the picture that cross its edge or are shortened.
@@ -139,7 +139,7 @@ def test_story_has_no_serious_accessibility_violations(
 
     page.keyboard.press("g")
     page.keyboard.press("PageDown")
-    expect_text(page, "one alone could be out of date")
+    expect_text(page, "a single answer could be out of date")
     page.keyboard.press("PageDown")
     expect(page.get_by_role("heading", level=1)).to_have_text("What answer will the client get?")
     assert serious(page) == []
@@ -151,7 +151,7 @@ def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: R
     page.keyboard.press("End")
     expect_text(page, "One answer was wrong.")
     page.keyboard.press("PageUp")
-    expect_text(page, "No client had to ask for that.")
+    expect_text(page, "The peers did this without a request from a client.")
     page.keyboard.press("PageUp")
     expect(page.locator("h1 .wrong")).to_contain_text("It gets old. That is wrong")
     expect(page.locator(".result.bad")).to_have_text("= old")

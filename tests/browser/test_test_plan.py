@@ -66,7 +66,7 @@ def test_events_panel_keeps_faults_visible_and_counts_hidden_events(page, post, 
     events = part(page, "events")
     more = events.get_by_role("button", name=re.compile(r"^\d+ more events?$"))
     more.scroll_into_view_if_needed()
-    for cause in "You: From here on the network is split", "Peer 10 crashes":
+    for cause in "You: From now on, the network is split", "Peer 10 crashes":
         expect(events.get_by_role("listitem").filter(has_text=cause)).to_be_in_viewport()
     total = events.get_by_role("listitem").count() + int(more.inner_text().split()[0])
     more.click()
@@ -132,12 +132,12 @@ def test_replicas_that_confirm_a_write_without_storing_are_drawn_as_replied(page
     visit(page, run_at(63, CONFIRMED))
     expect(page.locator("[data-mark=vote][data-legend=replied]")).to_have_count(3)
     expect(page.locator("[data-cells]").get_by_text("mint @10")).to_have_count(3)
-    expect(page.locator("[data-property=assumptions]")).to_contain_text("run is outside")
+    expect(page.locator("[data-property=assumptions]")).to_contain_text("not met")
 
 
 def test_caption_says_that_sent_answers_have_not_arrived_yet(page, run_at):
     visit(page, run_at(152, conf("read")))
-    expect(page.locator("[data-caption]")).to_contain_text("until their answers arrive")
+    expect(page.locator("[data-caption]")).to_contain_text("answers are on their way")
 
 
 def expect_all_marks_in_the_legend(page):
@@ -157,7 +157,7 @@ def test_the_legend_is_read_by_keyboard(page, run_at):
     page.locator("[data-entry]").first.focus()
     expect(page.get_by_role("tooltip")).to_contain_text("A running peer.")
     page.keyboard.press("ArrowRight")
-    expect(page.get_by_role("tooltip")).to_contain_text("It has stopped without telling")
+    expect(page.get_by_role("tooltip")).to_contain_text("This peer has stopped without telling")
     expect_tick(page, 229)
     page.keyboard.press("Escape")
     expect(page.get_by_role("tooltip")).to_have_count(0)

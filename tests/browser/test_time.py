@@ -31,7 +31,7 @@ def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> Non
     expect(points).to_have_text("40 of 40 points")
     page.locator("body").press("Home")
     expect_text(page, "As of tick 0.")
-    expect(points).to_have_text("40 points to be won")
+    expect(points).to_have_text("40 points possible")
     visit(page, f"{run}?tick=230&tab=grade")
     expect_text(page, "As of tick 230.")
     expect(points).to_have_text("12 points so far")

@@ -97,7 +97,7 @@ def test_undecided_checks_are_shown_as_pending_without_points(page: Page, run_at
     visit(page, run_at(120, READ, "read"))
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
     expect(undecided).to_have_count(6)
-    expect(page.locator("[data-total]")).to_have_text("40 points to be won")
+    expect(page.locator("[data-total]")).to_have_text("40 points possible")
     expect(page.locator("[data-score]")).to_have_count(0)
 
 
@@ -187,8 +187,8 @@ def test_the_matrix_shows_every_local_view(page: Page, run_at: RunAt) -> None:
         page.keyboard.press(key)
     # From the first cell to observer 2, member 3.
     tooltip = page.locator(".tip")
-    expect(tooltip).to_contain_text("Peer 2 on peer 3")
-    expect(tooltip).to_contain_text(re.compile(r"over T_fail = 10, so peer 2 suspects peer 3"))
+    expect(tooltip).to_contain_text("Peer 2's view of peer 3")
+    expect(tooltip).to_contain_text(re.compile(r"more than T_fail = 10, so peer 2 suspects peer 3"))
     option(page, "View", "Show as").click()
     expect(page.get_by_role("row", name=re.compile("^2 "))).to_contain_text("suspected")
 
@@ -220,7 +220,7 @@ def test_a_large_cluster_is_usable(open_page: OpenPage, run_at: RunAt) -> None:
 
 def the_matrix_of_a_large_cluster_explains_its_cells(page: Page) -> None:
     page.get_by_role("button", name="Enlarge Membership").click()
-    expect_text(page, "Each cell shows the oldest heartbeat of 2 × 2 peers")
+    expect_text(page, "Each cell covers 2 observers and 2 members, and shows the oldest heartbeat")
     matrix = page.get_by_role("application", name=re.compile("1500 observers by 1500 members"))
     matrix.focus()
     for key in ("ArrowDown", "ArrowRight", "ArrowRight"):

@@ -37,7 +37,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
         reduced_motion="reduce",
     )
     peer = page.locator('[data-peer="8"]')
-    expect(status(page)).to_contain_text("well: Passed: 40 of 40 points.")
+    expect(status(page)).to_contain_text("good: Passed: 40 of 40 points.")
     expect(part(page, "events")).to_contain_text("Read of banut succeeds")
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
@@ -131,6 +131,8 @@ def test_split_button_is_disabled_with_fewer_than_two_members(page: Page, post: 
     visit(page, f"{read_at(post, 20)}?tick=0")
     split = page.get_by_role("button", name="Split network")
     expect(split).to_be_disabled()
-    expect(split).to_have_attribute("title", "This needs 2 live members, and the group has 1.")
+    expect(split).to_have_attribute(
+        "title", "This fault needs at least 2 live members, but the group has 1."
+    )
     page.keyboard.press("End")
     expect(split).to_be_enabled()

@@ -24,7 +24,9 @@ def test_counter_operations_can_be_sent_and_appear_in_the_history(
     expect(part(page, "events").get_by_title("through peer 3 at tick 50").first).to_be_visible()
     assert injected(page) == ["AT 50 ADD 4 VIA 3"]
     page.get_by_role("tab", name="History").click()
-    expect(page.locator(".history")).to_contain_text("No read was due")
+    expect(page.locator(".history")).to_contain_text(
+        "No read was required to show an earlier write"
+    )
     expect(page.locator(".history")).to_contain_text("read → 3")
     assert serious(page) == []
 
