@@ -17,7 +17,7 @@ from ringscope.faults.peers import FailBystander, FailReplicas, Restart
 from ringscope.intake.values import shown
 from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES
-from ringscope.phrasing import join_words
+from ringscope.phrasing import join_words, pluralize
 from ringscope.scenario.capabilities import Capabilities
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings
 
@@ -85,8 +85,8 @@ class IdleWords(NamedTuple):
             return f"{offered.name} has no {kind} handler, so {kind.upper()} lines have no effect"
         if isinstance(action, FailReplicas) and action.count > replicas:
             return (
-                f"a key has only {replicas} replicas (the setting REPLICAS), so this line crashes "
-                f"fewer than {action.count} peers"
+                f"a key has only {pluralize(replicas, 'replica')} (the setting REPLICAS), so this "
+                f"line crashes fewer than {action.count} peers"
             )
         if not isinstance(action, Read | Delete) or not action.value:
             return ""
