@@ -262,7 +262,8 @@ class Progress(CalmProperty):
             text = (
                 f"The {_name(write)} was refused at tick {end.tick}, although its key was unused. "
                 f"Since tick {self.calm_since()}, every running peer has refused a write to an "
-                "unused key. No fault and no peer has started or stopped after that tick."
+                "unused key. During that time, no fault began or ended, and no peer started or "
+                "stopped."
             )
             self._final = _verdict_about(write, "violated", "wrong-answer", text)
 

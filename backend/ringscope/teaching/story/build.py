@@ -399,12 +399,12 @@ def _question(scene: Scene, following: Scene | None) -> QuizQuestion | None:
         when = "Next" if operation.started >= scene.tick else "Meanwhile"
         ask = f"{when}, a client {describe_request(operation)}. {ask}"
     success = (
-        "The request succeeded"
+        "The operation succeeded"
         if operation.writes
         else f"The value of {quote_names(operation.key)}"
     )
     success = "A result" if operation.request and not operation.writes else success
-    answers = [success, "The request failed", "No answer in time"]
+    answers = [success, "The operation failed", "No answer in time"]
     choices = [
         Choice(text, end == operation.outcome, following.title)
         for text, end in zip(answers, _OUTCOME_VERBS, strict=True)

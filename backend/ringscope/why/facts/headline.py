@@ -51,7 +51,7 @@ _DONE_TO_PEERS = {"returned": "restarted", "leaving": "shut down", "left": "shut
 _VIOLATIONS = {
     "lost-write": "a confirmed write of {key} was lost",
     "misplaced": "{key} is not stored at its replicas",
-    "different-lists": "the peers never all had the same member list",
+    "different-lists": "the peers' member lists did not become the same",
     "no-group": "the peers never formed a group",
 }
 

@@ -153,7 +153,8 @@ class MaybeLuck(Fact, frozen=True):
     @property
     def text(self) -> str:
         lines, more = " or without ".join(self.lines[:_FEW]), len(self.lines) - _FEW
-        others = f", or without any one of {more} other lines" if more > 0 else ""
+        rest = verb(more, "one other line", f"any one of {more} other lines")
+        others = f", or without {rest}" if more > 0 else ""
         also = "also " if self.has_roots else ""
         return (
             f"The problem {also}disappears without {lines}{others}. But that may be a coincidence."
@@ -217,8 +218,10 @@ class LongOver(Fact, frozen=True):
 
     @property
     def text(self) -> str:
+        faults = verb(len(self.lines), "this fault", "these faults")
+        they = verb(len(self.lines), "It", "They")
         return (
-            f"But these faults had ended by tick {self.tick}. They left the peers in a bad state, "
+            f"But {faults} had ended by tick {self.tick}. {they} left the peers in a bad state, "
             "and the peers had not yet recovered from that state."
         )
 
