@@ -147,7 +147,7 @@ describe("the summary of a fault's consequences", () => {
       ],
     };
     expect(told({ intervention, marks: [], properties: [] }).text).toBe(
-      "You crashed peers 2 and 4 and ended the faults at ticks 100, 105 and 110: no answer was lost and no guarantee was violated because of this.",
+      "You crashed peers 2 and 4 and ended the faults at ticks 100, 105 and 110: nothing that you did caused a lost answer or violated a guarantee.",
     );
   });
 });

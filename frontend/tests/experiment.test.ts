@@ -47,8 +47,8 @@ test("a setting has no effect if each seed gives the same numbers", () => {
 
 const WITH = "With 4 instead of 1 for gossip targets per tick (FANOUT)";
 test.each([
-  [[9, 10, 11, 10, 10], [3, 4, 5, 4, 5], `${WITH}, ticks until an operation succeeds fall from 10 to 4.2.`],
-  [[1, 1, 1, 1, 1], [1.02, 1.02, 1.02, 1.02, 1.02], `${WITH}, ticks until an operation succeeds rise from 1 to 1.02.`],
+  [[9, 10, 11, 10, 10], [3, 4, 5, 4, 5], `${WITH}, ticks per successful operation fall from 10 to 4.2.`],
+  [[1, 1, 1, 1, 1], [1.02, 1.02, 1.02, 1.02, 1.02], `${WITH}, ticks per successful operation rise from 1 to 1.02.`],
   [Array(5).fill(11_800), Array(5).fill(11_801), `${WITH}, these runs show no clear difference.`],
   [[0, 0, 0, 0, 50], [0, 0, 0, 0, 0], `${WITH}, these runs show no clear difference.`],
   [[9, 9, 9, 9, null], [3, 3, 3, 3, 3], `${WITH}, these runs show no clear difference.`],

@@ -73,7 +73,7 @@ it("the headline begins with the server's verdict, and gives its reason", () => 
     "bad: Failed: 9 of 9 points, but the check “Build of mp2” has failed.",
   );
   expect(verdict(ending("undecided"), [], [row("replicas", "open")])).toBe(
-    "doubtful: Undecided: replicas was still undecided.",
+    "doubtful: Undecided: it is not known whether the guarantee “replicas” holds.",
   );
   const three = ["a", "b", "c"].map((name) => row(name, "violated"));
   expect(verdict(ending("failed"), [], three)).toBe("bad: Failed: 3 guarantees were violated.");

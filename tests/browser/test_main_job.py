@@ -67,7 +67,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
         re.compile(
             r"You crashed peer 9 at tick 700: all peers had removed it \d+ ticks later, "
             r"every key had all its copies again \d+ ticks later, "
-            r"and no answer was lost and no guarantee was violated because of this\. "
+            r"and nothing that you did caused a lost answer or violated a guarantee\. "
             r"The grade was already final at that time\."
         )
     )

@@ -192,7 +192,7 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     visit(page, run)
     told = (
         r"at tick 100: all peers had removed it \d+ ticks later, "
-        r"and no answer was lost and no guarantee was violated"
+        r"and nothing that you did caused a lost answer or violated a guarantee"
     )
     expect(page.locator("[data-aftermath=over]")).to_contain_text(re.compile(told))
 

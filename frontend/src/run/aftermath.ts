@@ -167,7 +167,7 @@ export function describeAftermath(input: AftermathInput): { text: string; isBad:
   else if (comparison && grade)
     facts.push(isBad ? "the checks are not decided yet" : "no points have been lost so far");
   else if (comparison && isOver && !isBad)
-    facts.push("no answer was lost and no guarantee was violated because of this");
+    facts.push("nothing that you did caused a lost answer or violated a guarantee");
 
   const deed = `You ${describeFaults(faults)} ${when}`;
   const list = facts.length > 2 ? `${facts.slice(0, -1).join(", ")}, and ${facts.at(-1)}` : facts.join(", and ");

@@ -14,7 +14,7 @@ const TITLES: Readonly<Record<string, string>> = {
   failure: "Operations that failed",
   timeout: "Operations that timed out",
   unanswered: "Operations without an answer",
-  latency: "Ticks until an operation succeeds",
+  latency: "Ticks per successful operation",
   reads: "Reads of written keys",
   stale: "Stale reads",
   hops: "Hops per operation",

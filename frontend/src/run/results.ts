@@ -131,8 +131,10 @@ function describeUndecided({ lacking_evidence }: RunGrade, rows: readonly Proper
   const outside = open.find(({ name }) => name === "assumptions");
   if (outside)
     return { text: "the run did not meet the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
-  if (open.length)
-    return { text: `${propertiesWere(open)} still undecided`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
+  if (open.length) {
+    const which = open.length > 1 ? `${open.length} guarantees hold` : `the guarantee “${open[0]!.name}” holds`;
+    return { text: `it is not known whether ${which}`, tone: "doubtful", tick: open[0]!.changedAt - 1 };
+  }
   return lacking.length ? { text: `${propertiesWere(lacking)} not checked`, tone: "doubtful" } : null;
 }
 

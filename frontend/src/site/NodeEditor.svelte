@@ -127,7 +127,7 @@
       <p class="quiet">
         {codeCounts(coverage)}
         {#if first}<button class="link" onclick={() => editor?.goTo(first.line)}>
-            Go to the first untested line
+            Go to the first untested case
           </button>{/if}
       </p>
     {/if}
