@@ -230,8 +230,8 @@ def _assumption_notes(peers: "_Peers", store: "_Store", size: int) -> Iterator[s
     if peers.assumed_pairs:
         removals = pluralize(peers.assumed_pairs, "removal")
         yield (
-            f"has {removals} of members that had not joined; the replay shows these members in "
-            "the member lists from the start"
+            f"has {removals} of members without an earlier join line; the replay shows these "
+            "members in the member lists from the start"
         )
     pairs = size * (size - 1)
     known = peers.joined_pairs + peers.assumed_pairs

@@ -153,8 +153,8 @@ def _regular_files(files: Files) -> dict[str, UserFile]:
 def _check_size(files: int, size: int) -> None:
     if size > MAX_BYTES or files > MAX_FILES:
         raise IntakeError(
-            f"the submission is too large: it has more than {MAX_FILES} files or more than "
-            f"{MAX_BYTES >> 20} MB"
+            f"there are more than {MAX_FILES} files or more than {MAX_BYTES >> 20} MB, which is "
+            "too much for a submission"
         )
 
 

@@ -38,7 +38,7 @@ class AssumptionWatcher(BreachTracker):
         names = ",".join(filter(None, [self._allowed, *self.breaches]))
         text = f"This run breaks the assumptions of {self._name}. The node assumes that {assumed}. "
         text += (
-            f"But {join_words(moments)}. To check the run anyway, add ALLOW: {names} to the "
+            f"But {join_words(moments)}. To check the run anyway, write ALLOW: {names} in the "
             "scenario."
         )
         return Verdict("open", text, kind="outside")

@@ -127,7 +127,7 @@ class Detection(Property):
             return unchecked("No peer that was in a member list has crashed and stayed down.")
         first, last = (self._seconds(max(removals[at] for removals in times)) for at in (0, -1))
         text = (
-            f"Each crashed peer was removed from at least one list within {first}, and from all "
-            f"lists within {last}."
+            f"In each checked crash, the peer was removed from at least one list within {first}, "
+            f"and from all lists within {last}."
         )
         return holds(len(times), f"{text} {were_checked(len(times), self.unit)}")
