@@ -55,6 +55,7 @@ nav:
       - docs/how-to/rest.md
       - docs/how-to/server.md
       - docs/how-to/static-site.md
+      - docs/how-to/upgrade.md
   - Explanations:
       - docs/explanation/layers.md
       - docs/explanation/gossip.md

@@ -22,22 +22,22 @@ export const MAX_PATH = 200;
 /** The properties that runs are checked against, with their rules. */
 export const PROPERTIES: readonly (readonly [string, string])[] = [
   ["code", "No handler of a node raises an exception."],
-  ["invariant", "What the author of a node states about all nodes is true after every tick."],
-  ["eventually", "What the author of a node expects becomes true when faults and operations are over."],
-  ["detection", "A crashed peer is gone from one list, and from all, within the stated times."],
-  ["replicas", "Every key has its newest version at exactly its replica set."],
+  ["invariant", "The invariants in the node's code are true after every tick."],
+  ["eventually", "The node's liveness conditions become true after faults and operations have ended."],
+  ["detection", "A crashed peer is removed from one list, and then from all lists, within the time limits."],
+  ["replicas", "The newest version of each key is stored on all its replicas, and on no other peer."],
   ["durability", "No acknowledged write is ever lost."],
-  ["consistency", "Operations on a key end as if executed one by one on a single copy."],
-  ["completeness", "Running peers form one group, in which each lists all others and no other peer."],
+  ["consistency", "Operations on a key give the same results as if they ran one at a time on a single copy."],
+  ["completeness", "The running peers form one group, and each peer lists exactly the other running peers."],
   ["accuracy", "No live member is ever removed from a list."],
   ["agreement", "All live members have the same ring."],
-  ["progress", "An operation whose quorum can be reached gets an answer in time."],
-  ["assumptions", "The run stays within what the node assumes."],
+  ["progress", "An operation gets an answer in time if a quorum of its replicas can be reached."],
+  ["assumptions", "The run does not break the node's assumptions."],
   ["faults", "Each fault and operation of the run takes effect."],
 ];
 
 /** Those that users' nodes have besides, or instead of one with the same name. */
-export const NODE_LIVENESS: readonly (readonly [string, string])[] = [["progress", "When faults have been over for long enough, clients get answers."], ["convergence", "When faults and writes have been over for long enough, all copies of a key are equal."]];
+export const NODE_LIVENESS: readonly (readonly [string, string])[] = [["progress", "After enough time without faults, clients get answers."], ["convergence", "After enough time without faults and writes, all copies of a key are equal."]];
 
 /** What each kind of client operation means; see `actions/operations.py`. */
 export const OPERATIONS: Readonly<Record<OperationKind, Record<"needs_key" | "writes" | "stores" | "deletes" | "compares", boolean>>> = {

@@ -82,7 +82,7 @@ class Swim(Node):
             self.tell(origin, "ack", origin=origin, target=target)
         elif target == self.target:
             if sender != target:
-                self.say(f"Peer {sender} has reached peer {target} for me, so it is alive.")
+                self.say(f"Peer {target} is alive: peer {sender} has reached it for me.")
             self.target = None
 
     def suspect(self, peer):

@@ -364,7 +364,7 @@ def test_links_to_every_published_version_still_work() -> None:
         "store@f8e9d5b6e2e9",
         "swim@bfcdc6a2b703",
         "swim@d4ca0301845e",
-        "swim@f37702e9e9a4",
+        "swim@19f93108440e",
         "two-phase-commit@24c58ec33cc3",
         "two-phase-commit@3e42a182178a",
     }
