@@ -57,7 +57,7 @@ class Slow(Mute):
             Mute,
             ["50 READ mute"],
             "violated",
-            "when it began, no fault and no peer had started or stopped for 50 ticks",
+            "when it began, the faults and the running peers had not changed for 50 ticks",
         ),
         (Mute, ["100 READ k", "195 READ mute"], "open", "is still waiting"),
         (Mute, ["20 READ k", "30 PAUSE 1 UNTIL 40"], "open", "an answer since tick 40"),

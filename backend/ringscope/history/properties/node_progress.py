@@ -380,8 +380,8 @@ class Progress(CalmProperty):
         timeout = self.context.scenario.operation_timeout
         had = "" if op.transaction in self._logged else f", and OPERATION_TIMEOUT is {timeout}"
         text = (
-            f"The {self._describe_end(op)} at tick {now}. But when it began, no fault and no peer "
-            f"had started or stopped for {pluralize(op.tick - calm, 'tick')}{had}. "
+            f"The {self._describe_end(op)} at tick {now}. But when it began, the faults and the "
+            f"running peers had not changed for {pluralize(op.tick - calm, 'tick')}{had}. "
         )
         if self._last_answer < 0:
             return _verdict_about(
