@@ -152,7 +152,9 @@ def test_a_log_with_too_many_lines_is_graded_without_explanations(
     assert points(plain) == points(explained)
     assert plain.lost
     assert all(check.explanation is None for check in plain.lost)
-    assert any("read: " in note and "too many to explain" in note for note in plain.notes)
+    assert any(
+        "read: " in note and "too long for Ringscope to explain" in note for note in plain.notes
+    )
 
 
 # --- what cannot be graded ------------------------------------------------------------------------

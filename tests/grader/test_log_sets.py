@@ -130,7 +130,7 @@ def test_zips_in_a_folder_are_submissions(tmp_path: Path) -> None:
     fill(tmp_path / "eve", *logs(MP2))
     assert found(tmp_path) == [
         ("ann.zip", "mp2", ["create"]),
-        ("bob.zip", None, ["it cannot be read as a zip file: File is not a zip file"]),
+        ("bob.zip", None, ["this file cannot be read as a zip file: File is not a zip file"]),
         ("eve", "mp2", list(MP2)),
     ]
 
@@ -290,12 +290,12 @@ def link(name: str) -> zipfile.ZipInfo:
 @pytest.mark.parametrize(
     ("member", "message"),
     [
-        ("../create.log", "has a path outside the archive"),
-        ("a/../../create.log", "has a path outside the archive"),
-        ("/etc/create.log", "has a path outside the archive"),
-        ("\\\\host\\create.log", "has a path outside the archive"),
-        ("C:/create.log", "has a path outside the archive"),
-        ("c:create.log", "has a path outside the archive"),
+        ("../create.log", "points outside the archive"),
+        ("a/../../create.log", "points outside the archive"),
+        ("/etc/create.log", "points outside the archive"),
+        ("\\\\host\\create.log", "points outside the archive"),
+        ("C:/create.log", "points outside the archive"),
+        ("c:create.log", "points outside the archive"),
         (link("create.log"), "is a link"),
     ],
 )

@@ -74,7 +74,7 @@ def test_a_peer_that_failed_stays_down_until_it_starts_again() -> None:
     ]
     run = reconstruct(*lines)
     assert Replay(run).snapshot(run.ticks).peers[0].state == "failed"
-    assert any("had failed" in note for note in run.notes)
+    assert any("had already failed" in note for note in run.notes)
     again = reconstruct(*lines, " 1.0.0.0:0 [9] Starting up group...")
     assert Replay(again).snapshot(again.ticks).peers[0].state == "member"
 
@@ -103,7 +103,7 @@ def test_lines_are_sorted_by_tick() -> None:
 def test_impossible_lines_are_left_out_and_counted(line: str) -> None:
     run = reconstruct(" 1.0.0.0:0 [1] Starting up group...", line)
     assert (run.peers, run.ticks) == (1, 2)
-    assert any("left out" in note for note in run.notes)
+    assert any("the replay skips such lines" in note for note in run.notes)
 
 
 def test_a_log_without_records_is_a_run_without_peers() -> None:

@@ -74,7 +74,7 @@ def test_staff_must_choose_a_column_if_several_match(asked):
 
 
 def test_misspelt_column_is_refused_instead_of_created():
-    with pytest.raises(IntakeError, match=r"it has MP2 \(5\)"):
+    with pytest.raises(IntakeError, match=r"the columns are MP2 \(5\)"):
         cells(sheet_of([{"mp2": 90}], {"MP2 (5)": []}, columns=["MP 22"]))
     assert cells(sheet_of([{"mp2": 9}], {"Quiz (5)": []}, columns=["new"])) == {"Ann": {"MP2": "9"}}
 
@@ -131,7 +131,7 @@ def test_moodle_export_sums_assignments_only_if_worksheet_or_staff_require():
 def test_student_who_is_excused_in_a_moodle_worksheet_gets_no_row(grade):
     sheet = sheet_of([{"mp2": 60}] * 2, {"Grade": [grade, ""]}, "Moodle")
     assert cells(sheet, "moodle") == {"Bob": "60"}
-    assert "Ann, since they are excused" in " ".join(platform_tables(sheet)[0].remarks)
+    assert "Ann. The reason is that they are excused" in " ".join(platform_tables(sheet)[0].remarks)
 
 
 @pytest.mark.parametrize(("form", "full", "points", "cell"), [
@@ -166,7 +166,7 @@ def test_correction_is_in_ringscope_points_and_may_be_fractional():
     corrections = [Correction("Ann", 67.5, "late")]
     sheet = sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full="10.00", corrections=corrections)
     assert cells(sheet) == {"Ann": {"MP2 (5)": "7.5"}}
-    assert "Ann gets 7.5 of 10 for 67.5 of 90" in platform_tables(sheet)[0].remarks[1]
+    assert "Ann's 67.5 of 90 points become 7.5 of 10" in platform_tables(sheet)[0].remarks[1]
     graded = GradedLogSet("Ann", "mp2", Section.of([Check("read.1", "", 90, 90, True, "")]))
     sheet = MarkSheet.of_logs([(Student("Ann", "", ""), graded)], None, sheet.choices)
     sets = sheet.list_final_sets([graded])
@@ -176,7 +176,8 @@ def test_correction_is_in_ringscope_points_and_may_be_fractional():
 
 
 @pytest.mark.parametrize(("platform", "title", "most", "said"), [
-    ("Canvas", "MP2 (5)", 180, "Warning"), ("Moodle", "Grade", 90, "Ann, since Moodle skips"),
+    ("Canvas", "MP2 (5)", 180, "Warning"),
+    ("Moodle", "Grade", 90, "Ann. The reason is that Moodle does not import grades above"),
 ])  # fmt: skip
 def test_correction_above_the_platforms_limit_is_reported(platform, title, most, said):
     for points in most, most + 0.5:
@@ -261,9 +262,10 @@ def test_corrections_are_read_in_common_spreadsheet_formats(tmp_path, text):
 
 
 @pytest.mark.parametrize(("row", "cause"), [
-    ("ann,,-5,late", "new grade"), ("ann,,7/10,late", "of 90"), ("ann,,85,", "no reason"),
-    ("ann,,75%,late", "of 90"), ('ann,,"1,000",late', "of 90"), ("ann,,67,", "no reason"),
-    ("ann,mp3,85,late", "mp1, mp2"), (",,85,late", "no student"),
+    ("ann,,-5,late", "new grade"), ("ann,,7/10,late", "of 90"),
+    ("ann,,85,", "the reason is missing"), ("ann,,67,", "the reason is missing"),
+    ("ann,,75%,late", "of 90"), ('ann,,"1,000",late', "of 90"),
+    ("ann,mp3,85,late", "mp1, mp2"), (",,85,late", "the student is missing"),
 ])  # fmt: skip
 def test_an_unclear_correction_is_refused_with_its_line(tmp_path, row, cause):
     file = written(tmp_path, {"c.csv": f"student,assignment,points,reason\n\n{row}\n"}) / "c.csv"

@@ -102,7 +102,7 @@ STORE = {
     "must pass true for isCoordinator": ("delete", replace("coordinator:", "server:")),
     "must pass false for isCoordinator": ("delete", replace("server:", "coordinator:")),
     "every replica must also call logDeleteSuccess": ("delete", drop("server:")),
-    "log only the reads that fail": ("read", drop("server: read success")),
+    "log only the read operations that fail": ("read", drop("server: read success")),
     "logUpdateSuccess is called instead": ("read", replace("r: read success", "r: update success")),
     "a reply does not contain the key": ("create", replace(r"(coordinator.*key=)\w+", r"\1")),
     "sent as raw bytes": ("delete", replace(r"delete success(.*key=)\w+", r"delete fail\1?")),

@@ -47,7 +47,7 @@ def test_stopping_after_the_last_removal_loses_only_the_strict_end_check(
 ) -> None:
     checks = explain("singlefailure", without(perfect["singlefailure"], "@@time"))
     assert list(checks) == ["strict.single.end"]
-    assert "and the line that reports the time at tick 500 is missing" in causes(
+    assert "The log has no line that reports the time at tick 500" in causes(
         checks["strict.single.end"]
     )
 

@@ -50,7 +50,8 @@ def test_peer_that_never_adds_members_is_diagnosed(
     text = causes(check)
     assert text.startswith(
         "Peer 4 never logged that another peer joined, although other peers added it. "
-        "The logged removals"
+        "The other peers do add members to their lists, because at least one of them "
+        "logged a removal"
     )
     deaf = explain("singlefailure", without(lines, "removed", " 4.0.0.0:0 ["))["single.join"]
     assert "uncertain. It could be any of these: the JOINREP and the gossip are not sent" in causes(
@@ -157,7 +158,7 @@ def test_removal_before_the_failure_is_diagnosed(
     at = next(i for i, line in enumerate(lines) if "Node failed" in line)
     lines = [*lines[:at], member_line(early, 60, victim, "removed"), *lines[at:]]
     text = causes(explain("singlefailure", lines)["strict.single.accuracy"])
-    assert f"Peer {early} removed peer {victim} at tick 60 (line {at + 1}), before" in text
+    assert f"Peer {early} removed peer {victim} at tick 60 (line {at + 1}). This was before" in text
 
 
 @pytest.mark.parametrize(
@@ -224,9 +225,7 @@ def test_a_missing_removal_costs_points_for_all_failed_peers(
     victim = failed(lines)[0]
     gone = next(line for line in lines if f"Node {victim}.0.0.0:0 removed" in line)
     text = causes(explain("multifailure", without(lines, gone))["multi.accuracy"])
-    assert (
-        "the grader counts the removals of the other failed peers, and expects exactly 20" in text
-    )
+    assert "it counts the removals of all the other failed peers, and expects exactly 20" in text
     assert f"peer {victim} was removed by 4 peers" in text
 
 

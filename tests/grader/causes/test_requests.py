@@ -28,14 +28,14 @@ def test_success_before_two_replicas_answered_is_diagnosed(
     coordinator = peers_logging(lines, end, "coordinator")[0]
     text = causes(explain(name, rushed)[f"strict.{name}.coordinator"])
     assert f"The coordinator, peer {coordinator}, logged success for step 1" in text
-    assert "before 2 replicas had logged success (no peer had)" in text
+    assert "until 2 replicas have succeeded, but by that tick no peer had logged success" in text
     lone = [
         line
         for line in lines
         if not (f"[{end - 1}]" in line and "server" in line and not line.startswith(f" {replica}."))
     ]
     checks = explain(name, lone)
-    assert f"(peer {replica} had)" in causes(checks[f"strict.{name}.coordinator"])
+    assert f"only peer {replica} had logged success" in causes(checks[f"strict.{name}.coordinator"])
     check = checks[f"{name}.1"]  # which lacks the replicas' lines, whenever the coordinator logs
     assert re.search("never logged an answer to .*these peers are alive", causes(check))
     assert check.explanation is not None
@@ -132,7 +132,7 @@ def test_missing_and_stale_values_are_diagnosed(
     lines = [re.sub(r"value=.*", "value=", x) if "[152]" in x else x for x in perfect["read"]]
     text = causes(explain("read", lines)["strict.read.value"])
     assert "logged the value ''" in text
-    assert "for a read it is in the reply" in text
+    assert "the value in the reply for a read" in text
     old = perfect["update"]
     first = next(line for line in old if f"KEY: {key_of('update', old)} " in line).split()[7]
     lines = changed(old, "value=newValue", f"value={first}", f"[{150 + RESULT_TICKS['update']}]")
@@ -243,7 +243,8 @@ def test_operation_without_any_answer_is_diagnosed(
 ) -> None:
     lines = without(without(perfect["read"], "[151]"), "[152]")
     text = causes(explain("read", lines)["read.1"])
-    assert "Neither a replica nor the coordinator, peer" in text
+    assert "No replica logged an answer to step 1" in text
+    assert re.search(r"The coordinator, peer \d+, did not log an answer either", text)
 
 
 def test_fail_despite_a_successful_quorum_is_diagnosed(
@@ -264,7 +265,8 @@ def test_wrong_peer_logging_as_coordinator_is_diagnosed(
     other = next(peer for peer in outsiders("read", perfect["read"]) if peer != right)
     lines = changed(perfect["read"], f" {right}.0.0.0:0", f" {other}.0.0.0:0", "[152]")
     text = causes(explain("read", lines)["strict.read.coordinator"])
-    assert f"to peer {right}, but peer {other} logged the result as the coordinator" in text
+    assert f"to peer {right}, so that peer is the coordinator" in text
+    assert f"But the coordinator's result was logged by peer {other}" in text
 
 
 def test_answer_from_a_failed_replica_is_diagnosed(

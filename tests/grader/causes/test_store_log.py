@@ -26,7 +26,7 @@ def test_store_program_that_stops_before_all_operations_is_diagnosed(
     for check in "2", "3.1", "5":
         text = causes(checks[f"{name}.{check}"])
         assert "Your program stopped at tick" in text
-        assert f"before the {name} at tick 225" in text
+        assert f"before the {name} operation at tick 225" in text
     text = causes(checks[f"{name}.2"])
     assert "Only 2 of the six" in text
     assert "The grader needs all six" in text
@@ -96,7 +96,7 @@ def test_key_that_the_grader_mistakes_for_a_tick_is_diagnosed(
     checks = explain("read", [x.replace(key_of("read", lines), "a150b") for x in lines])
     assert "strict.read.value" not in checks
     text = causes(checks["read.1"])
-    assert "searches the operation lines for the tick 150, but these digits" in text
+    assert "searches the log for the operation's tick, 150. But these digits" in text
     assert "run the test again" in text
 
 
@@ -111,7 +111,9 @@ def test_ticks_that_the_grader_sorts_as_text_are_diagnosed(
     ]
     text = causes(explain("read", lines)["read.2"])
     assert "The grader sorts the ticks of the operations as text" in text
-    assert "90, 115, 165, 215, 225 and 225 becomes 115, 165, 215, 225, 225 and 90" in text
+    assert (
+        "90, 115, 165, 215, 225 and 225 in the wrong order: 115, 165, 215, 225, 225 and 90" in text
+    )
 
 
 def test_debug_output_counted_as_a_create_is_diagnosed(

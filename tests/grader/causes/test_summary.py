@@ -109,8 +109,8 @@ def test_every_lost_point_is_listed_even_without_a_cause() -> None:
     hidden = Check("hidden.a", "", 0, 5, False, "This test is hidden.")
     found = what_to_mend([lost("multi.join", 10), hidden])
     assert [(fix.cause.title, fix.scenario, fix.points) for fix in found] == [
-        ("The log shows no cause", "multifailure", 10),
-        ("Tests without an explanation", "", 5),
+        ("The log does not show why points were lost", "multifailure", 10),
+        ("Tests whose results Ringscope cannot explain", "", 5),
     ]
 
 

@@ -193,7 +193,7 @@ def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp
 
     assert problems() == problems(skeleton=skeleton, language="any") == ["", ""]
     assert problems(skeleton=skeleton) == ["", "the course accepts only C++ programs"]
-    assert problems(language="python") == ["the course takes a node in Python", ""]
+    assert problems(language="python") == ["the course accepts only Python nodes", ""]
 
 
 def test_stray_file_among_the_student_paths_is_unassigned(tmp_path):

@@ -46,7 +46,7 @@ def test_crash_report_names_the_students_line_and_omits_harmless_errors(
         "null": "crashed at MP1Node.cpp:7 in main: `if (conf == 'n') note(nullptr, 0);` uses a "
         "null pointer, or an element of an empty container.",
         "throw": "crashed at MP1Node.cpp:8 in main: `if (conf == 't') throw 7;` throws int, which "
-        "nothing catches.",
+        "is never caught.",
         "freed": "found memory errors that may cause the crash. MP1Node.cpp:6 in main: "
         "`note(entry, 30);` uses memory that was already freed at MP1Node.cpp:5.",
     }

@@ -35,11 +35,11 @@ def test_tests_file_tolerates_common_typing_variations(read, typed):
 
 
 @pytest.mark.parametrize(("text", "complaint"), [
-    (PLAIN.replace("10", "2.5"), "test 1: points must be a whole number .*, found '2.5'"),
+    (PLAIN.replace("10", "2.5"), "test 1: `points` must be a whole number .*, found '2.5'"),
     (PLAIN + FOR_NODES.replace("nodes", "node"), "2: unknown field `node`; did you mean nodes"),
     (PLAIN + "official = false", "write it above the first"),
-    (PLAIN.replace("points = 10", ""), "test 1: it has no points"),
-    (PLAIN.replace("[[test]]", "[test]"), r"test must be tables that begin with \[\[test"),
+    (PLAIN.replace("points = 10", ""), "test 1: the field `points` is missing"),
+    (PLAIN.replace("[[test]]", "[test]"), r"`test` must be tables that begin with \[\[test"),
     (PLAIN + "what is this", "line 6, 'what is this', cannot be read"),
     (PLAIN + 'properties = ["accuracy"]', "is graded by a rubric"),
     (FOR_NODES + 'properties = ["consistancy"]', "did you mean consistency"),

@@ -193,7 +193,8 @@ def test_a_run_that_exceeds_a_limit_has_no_points(
     result = run_as(tmp_path, outcome, golden("read"))
     assert (result.section.total, result.section.max) == (0, 40)
     assert (result.ended, result.stopped) == (f"stopped: {limit}", True)
-    assert limit in result.section.checks[0].reason
+    words = {"time": "time", "output": "wrote too much to files"}
+    assert words[limit] in result.section.checks[0].reason
 
 
 def test_a_run_whose_log_reaches_the_limit_has_no_points(tmp_path: Path) -> None:
@@ -241,7 +242,7 @@ def test_log_with_too_many_lines_gets_no_points(
     monkeypatch.setattr(log_file, "MAX_LINES", 10)
     result = run_as(tmp_path, FINE, golden("read"))
     assert (result.section.total, result.ended) == (0, "exit code 0")
-    assert "the log is too long to grade" in result.section.checks[0].reason
+    assert "The log is too long to grade" in result.section.checks[0].reason
 
 
 # --- what it prints -------------------------------------------------------------------------------

@@ -104,7 +104,8 @@ def test_counted_run_is_an_actual_run_and_not_an_average(
     grade = grade_of({"read": [run(2), run(0), run(3), run(1)]}, 4, count=count)
     assert (grade.counted_run, grade.points, grade.checks[0].points) == (number, points, points)
     assert grade.notes == (
-        f"The runs earned 2, 0, 3 and 1 points. The {count} run counts, which is run {number}.",
+        f"The runs earned 2, 0, 3 and 1 points. "
+        f"The grade is based on the {count} run, which is run {number}.",
     )
 
 

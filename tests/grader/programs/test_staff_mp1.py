@@ -103,7 +103,7 @@ def test_grade_book_marks_use_of_the_staff_mp1_and_regrades_when_the_mp1_changes
     write("class/ann", MP2Node_cpp=WORKS)
     write("class/bob", MP1Node_cpp=WORKS, MP2Node_cpp=WORKS)
     assert book() == [("0", None), ("90", None)]
-    assert "Stores without an MP1: ann." in said[-1]
+    assert "These submissions have a store (MP2), but no MP1: ann." in said[-1]
     assert book("--staff-mp1", "staff") == [("90", "yes"), ("90", "")]
     assert "1 unchanged" in said[-1]
     results = json.loads(Path("book/gradescope/ann/results.json").read_text())

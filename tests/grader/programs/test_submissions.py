@@ -122,7 +122,7 @@ def test_submissions_with_equal_names_are_numbered(tmp_path: Path) -> None:
 
 def test_a_folder_without_submissions_is_an_error(tmp_path: Path) -> None:
     put(tmp_path / "MP1Node.cpp")
-    with pytest.raises(IntakeError, match=r"has a Makefile .*; name .*--skeleton"):
+    with pytest.raises(IntakeError, match=r"cannot find a Makefile .*; pass .*--skeleton"):
         find_submissions([tmp_path], None)
 
 
@@ -195,7 +195,7 @@ def test_a_submission_that_is_too_large_is_an_error(
     monkeypatch.setattr(workspace, "MAX_FILES", 2)
     put(*(tmp_path / "ann" / name for name in ("Makefile", "a", "b")))
     (tmp_path / "copy").mkdir()
-    with pytest.raises(IntakeError, match="the submission is too large"):
+    with pytest.raises(IntakeError, match="too much for a submission"):
         copy_submission(tmp_path / "ann", None, tmp_path / "copy")
 
 
@@ -235,7 +235,7 @@ def test_unreadable_zip_is_reported_only_for_its_student(tmp_path: Path, member:
         find_submissions([archive, tmp_path / "bob"], None),
     ):
         ann, bob = found
-        assert (ann.name, "has a path outside the archive" in ann.problem, bob.problem) == (
+        assert (ann.name, "points outside the archive" in ann.problem, bob.problem) == (
             "ann",
             True,
             "",
