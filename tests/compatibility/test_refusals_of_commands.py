@@ -96,7 +96,7 @@ def test_hunt_accepts_arguments_that_agree_with_its_plan(caplog):
     assert list(rs.hunt(plan, faults=list(DEFAULT_CLASSES), schedules=1)) == []
     assert list(rs.hunt(scenario, node="", schedules=1)) == []
     assert list(rs.hunt(ExhaustiveSchedules(scenario, "FAIL", 25, 25), seed=3)) == []
-    assert "seed is ignored" in caplog.text
+    assert "seed= is ignored" in caplog.text
 
 
 @pytest.mark.parametrize("argument", [{"seed": 4}, {"operations": 0}, {"faults": ["delay"]}])
@@ -215,7 +215,7 @@ def test_node_check_that_timed_out_on_a_busy_machine_is_tried_again_later():
     check, code = SimpleNamespace(kind="checks"), SimpleNamespace(name="mine")
     for is_busy in (True, False):  # The second request gets the remembered answer.
         machine.is_busy = is_busy
-        with pytest.raises(ProblemError, match="has not ended"):
+        with pytest.raises(ProblemError, match="did not finish"):
             checks.result(check, code)
     machine.time += limits.check_seconds
     assert checks.result(check, code) == "sound"

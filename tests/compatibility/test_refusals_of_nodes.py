@@ -172,7 +172,7 @@ def test_a_generator_in_a_workload_that_no_verdict_needs_gets_a_warning(methods,
 def test_argument_outside_its_literal_type_gets_a_warning(caplog):
     run = rs.run(with_workload("def add(self, amount: Literal[1, 2]): return amount", "ADD 77"))
     assert (run.properties.kept.all(), run.history.operations[0].value) == (True, "77")
-    assert caplog.text.count("expects 1 or 2 as its amount, but gets '77'") == 1
+    assert caplog.text.count("expects 1 or 2 as its amount, but got '77'") == 1
 
 
 def test_a_base_class_of_measures_may_have_a_generator_that_is_overridden():

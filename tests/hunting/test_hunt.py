@@ -46,7 +46,7 @@ def test_durability_finding_shrinks_to_a_create_and_a_few_crashes(loss: Finding)
 
 
 def test_finding_states_the_violation_and_reproduces_the_violation_when_run(loss: Finding) -> None:
-    assert loss.conf.startswith(f"# Durability is violated at tick {loss.broken.tick}. The write")
+    assert loss.conf.startswith(f"# Durability is violated at tick {loss.broken.tick}. A write")
     scenario = parse_scenario(loss.conf, "loss")
     assert run_id(scenario, scenario.seed) == loss.run
     [durability] = [verdict for verdict in judge_run(scenario) if verdict.name == "durability"]

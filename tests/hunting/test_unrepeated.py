@@ -105,4 +105,4 @@ def test_error_in_a_later_schedule_does_not_lose_the_violation(monkeypatch):
     with pytest.raises(rs.ScenarioError, match="has died"):
         next(searching)
     done = CliRunner().invoke(main, "hunt --count --jobs 1")
-    assert (done.exit_code, "Broke invariant" in done.output) == (2, True)
+    assert (done.exit_code, "Violated invariant" in done.output) == (2, True)

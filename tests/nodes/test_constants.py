@@ -131,9 +131,9 @@ def test_a_constant_accepts_the_same_spellings_as_a_setting(typed, text):
         ("COPEIS: 2", "unknown key 'COPEIS'; did you mean COPIES?"),
         ("COPIES: 1\nCOPIES: 2", "COPIES was already given on line 3"),
         ("COPIES:", "COPIES has no value"),
-        ("LIMIT: 3", "pinger.py:5 has its own LIMIT, but a scenario can only set"),
-        ("PAIR: 3", "pinger.py:10 has its own PAIR, but a scenario can only set"),
-        ("IDLE: busy", "has its own IDLE, but a scenario can only set"),
+        ("LIMIT: 3", "pinger.py:5 defines its own LIMIT, but a scenario can only set"),
+        ("PAIR: 3", "pinger.py:10 defines its own PAIR, but a scenario can only set"),
+        ("IDLE: busy", "defines its own IDLE, but a scenario can only set"),
         ('ROLE: "very wild"', "ROLE must be one word"),
         (
             "GONE: 3",
@@ -150,7 +150,9 @@ def test_an_invalid_constant_line_is_refused_with_a_specific_message(line, said)
 
 
 def test_a_derived_constant_that_raises_is_reported_with_its_formula():
-    with pytest.raises(ScenarioError, match="with these values, EVERY = 2 // COPIES fails"):
+    with pytest.raises(
+        ScenarioError, match="with these values, cannot compute EVERY = 2 // COPIES"
+    ):
         scenario("COPIES: 0\n", PINGER.replace("2 * COPIES", "2 // COPIES"))
 
 

@@ -170,7 +170,7 @@ def test_an_invalid_layout_is_reported_with_its_line(mistake, sentence):
 def test_storing_a_key_without_a_layout_position_crashes_the_peer():
     source = FILE.format(size=8, peer="peer", key="int(key)").replace("[key]", "['own']")
     run = rs.run(FOUR + f"NODE: {from_source('placed', source).reference}\nAT 10 CREATE 1 x")
-    assert "the position of key 'own' is unknown" in run.properties.text[0]
+    assert "the position of key 'own' cannot be computed" in run.properties.text[0]
     assert not run.at(20).snapshot.keys
 
 

@@ -299,7 +299,8 @@ def test_instance_methods_named_eventually_or_tolerates_are_not_declarations():
 def test_an_invalid_tolerates_or_recovers_within_gets_a_note(line):
     code = from_source("mine", f"import ringscope\nclass Mine(ringscope.Node):\n  {line}")
     [note] = scenario_of(code).notes
-    assert note.startswith(f"mine: {line.split()[0]} is not a")
+    name = line.split()[0]
+    assert note.startswith(f"mine: the liveness check ignores {name}, because its value is not a")
 
 
 # --- paused peers ---

@@ -111,4 +111,4 @@ def test_a_read_only_invariant_gets_no_warning(caplog):
 def test_an_invariant_or_condition_with_yield_does_not_hold(name):
     played = scenario(f"@staticmethod\ndef {name}(nodes): yield True", ticks=120)
     verdict = rs.run(played).properties.set_index("name").loc[name]
-    assert (verdict.kept, "it returned a generator" in verdict.text) == (False, True)
+    assert (verdict.kept, "the function returned a generator" in verdict.text) == (False, True)

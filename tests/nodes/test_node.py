@@ -246,7 +246,10 @@ def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, said)
         ("def start(self) pass", "mine.py:3: SyntaxError"),
         ("x = unknown", "mine.py:3: NameError"),
         ("async def start(self): pass", "mine.py:3: the handler start must return immediately"),
-        ("def on_tick(self): pass", "mine.py:3: on_tick takes messages.*did you mean tick"),
+        (
+            "def on_tick(self): pass",
+            "mine.py:3: on_tick has the name of a message handler.*did you mean tick",
+        ),
         ("def store(self): pass", "rename the method store"),
         ("properties = ['speed']", "there is no property 'speed'"),
     ],

@@ -295,7 +295,7 @@ def test_why_names_all_peers_with_the_newest_entry():
     lines = "".join(f"AT {line}\n" for line in NUMBER_WRITES)
     scenario = rs.load(f"MAX_NNB: 3\nTICKS: 200\nSTARTS_PER_TICK: 3\n{lines}", node=StaleAtPeer1)
     why = WhyProperty("replicas").answer(RunInputs.of(scenario).rerun())
-    assert "Peers 2 and 3 have '(40, 2)', the newest copy of key tea, and peer 1 does" in str(why)
+    assert "Peers 2 and 3 have '(40, 2)', the newest copy of key tea. Peer 1 does not" in str(why)
 
 
 class Private(Spreads):

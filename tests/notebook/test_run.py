@@ -91,7 +91,7 @@ def test_run_at_gives_peers_keys_and_ring_picture_of_a_tick(run: rs.Run) -> None
     assert len(re.findall("<title>Peer", picture.svg)) == 6
     assert "1 crashed" in picture.svg
     assert "Picture of scenario after 30 ticks" in repr(picture)
-    with pytest.raises(ValueError, match="60 ticks"):
+    with pytest.raises(ValueError, match="from 0 to 60"):
         run.at(61)
 
 
@@ -154,7 +154,7 @@ def test_a_run_can_be_saved_as_html_conf_jsonl_and_logs(run: rs.Run, tmp_path: P
     assert rs.run(tmp_path / "run.conf").id == run.id
     assert (tmp_path / "logs/events.jsonl").read_bytes() == (tmp_path / "run.jsonl").read_bytes()
     assert '<script id="run"' in (tmp_path / "run.html").read_text("utf-8")
-    with pytest.raises(ValueError, match="none of"):
+    with pytest.raises(ValueError, match=r"must end with \.html, \.conf or \.jsonl"):
         run.save(tmp_path / "run.pdf")
 
 

@@ -59,7 +59,7 @@ def of(kind: type[T], events: list[AnyEvent]) -> list[T]:
         ([Read(50, "k", via=9)], "cannot coordinate"),
         ([Fail(50, 2), Read(60, "k", via=2)], "cannot coordinate"),
         ([Partition(50, ((1,), (7,)))], "no peer 7"),
-        ([FailBystander(50, "k")], "No live peer"),
+        ([FailBystander(50, "k")], "There is no live peer"),
     ],
 )
 def test_an_impossible_action_is_rejected_with_a_reason_and_the_run_continues(

@@ -84,7 +84,7 @@ def test_an_unusable_path_is_refused_instead_of_running_the_shipped_example(word
 
 def test_the_library_never_takes_a_users_folder_for_a_shipped_node():
     write("store/notes.txt")
-    with pytest.raises(rs.ScenarioError, match="is not a node class"):
+    with pytest.raises(rs.ScenarioError, match="is not a node; specify"):
         rs.load("read", node=Path("store"))
 
 

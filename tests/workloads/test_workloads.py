@@ -179,7 +179,7 @@ WRONG = [
     ("Mutex.acquire changes the model", LOCK.replace("holder = None", "holder, reads = None, ['acquire']", 1), "10 ACQUIRE ann"),
 ]
 REFUSED = [
-    ("unknown verb 'CREATE'; the workload Mutex has ACQUIRE owner and RELEASE owner", LOCK, "10 CREATE a b"),
+    ("unknown verb 'CREATE'; the operations of the workload Mutex are ACQUIRE owner and RELEASE owner", LOCK, "10 CREATE a b"),
     ("unknown verb 'AQUIRE'; did you mean ACQUIRE?", LOCK, "10 AQUIRE ann"),
     ("unknown verb 'CRASH'; did you mean FAIL?", LOCK, "10 CRASH 1"),
     ("ACQUIRE needs its owner before VIA, found 'VIA'; write ACQUIRE owner", LOCK, "10 ACQUIRE VIA 1"),
@@ -188,7 +188,7 @@ REFUSED = [
     ("ADD needs a whole number (0 or more) as its delta, found '-1'", COUNTER, "10 ADD -1"),
     ("there is no workload 'counter'; did you mean 'g-counter'?", COUNTER.replace("g-counter", "counter")),
     ("g-counter can only grow", COUNTER.replace("g-counter", "pn-counter")),
-    ("there is no workload 'Mutex'; name store, lin-kv", LOCK.replace("= Mutex", "= 'Mutex'")),
+    ("there is no workload 'Mutex'; use one of store, lin-kv", LOCK.replace("= Mutex", "= 'Mutex'")),
     ("write workload = Mutex, without parentheses", LOCK.replace("= Mutex", "= Mutex()")),
     ("write class Mutex(rs.Workload)", LOCK.replace("(rs.Workload)", "")),
     ("write def read(self, client)", SET.replace("read(self, client", "read(self, client, key")),
@@ -394,7 +394,7 @@ def test_hunt_finds_nothing_in_the_abd_register(source):
 @pytest.mark.parametrize(
     ("name", "node", "lines", "reason"),
     [
-        ("Queue", "def dequeue(self, client): self.reply(client, 1)", ["9 DEQUEUE"], "a refusal"),
+        ("Queue", "def dequeue(self, client): self.reply(client, 1)", ["9 DEQUEUE"], "to be refused"),
         ("Tickets", "def take(self, client): self.reply(client, 1)", ["9 TAKE VIA 1", "9 TAKE VIA 2", "10 TAKE VIA 1"], "tick 10. It had given out 1 before."),
     ],
 )  # fmt: skip
