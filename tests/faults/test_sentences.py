@@ -18,7 +18,7 @@ WORDS = {
     "FLAP 3 DOWN 12 UP 1": (
         "network", 3,
         "From now on, peer 3 is unreachable for 12 ticks, then reachable for 1 tick, and so on.",
-        "Peer 3 no longer keeps disconnecting.",
+        "The repeated disconnections of peer 3 have ended.",
     ),
     "CHURN EVERY 25": (
         "peer", None, "From now on, a member crashes every 25 ticks and comes back, with empty "
@@ -48,8 +48,8 @@ WORDS = {
         "The network is connected again.",
     ),
     "PARTITION RING": (
-        "network", None, "From now on, every peer reaches only its nearest neighbours, which are "
-        "just enough for a majority.",
+        "network", None, "From now on, every peer reaches only its nearest neighbours, and has "
+        "just enough of them to form a majority.",
         "All peers reach each other again.",
     ),
     "DELAY 3": (

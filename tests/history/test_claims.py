@@ -213,7 +213,7 @@ def test_workload_with_a_vacuous_assertion_is_unchecked_but_still_finds_violatio
             self.reply(client, self.id)
 
     found = verdicts("10 TAKE VIA 1; 20 TAKE VIA 2", Echo)["consistency"]
-    assert (found.status, "judge has a condition" in found.text) == ("not checked", True)
+    assert (found.status, "judge() has a condition" in found.text) == ("not checked", True)
     assert verdicts("10 TAKE VIA 3", Echo)["consistency"].standing == "violated"
 
 

@@ -189,7 +189,7 @@ def test_node_that_normally_refuses_at_once_has_no_exemption_for_waiting():
 
 def test_request_may_be_queued_behind_a_blocked_request():
     found = verdicts("60 TAKE 1; 70 TAKE 2; 90 TAKE 1", serving(Server, Semaphore))["progress"]
-    assert (found.standing, "does not have to hold" in found.text) == ("holds", True)
+    assert (found.standing, "does not need an answer yet" in found.text) == ("holds", True)
 
 
 def test_refusal_marks_a_request_as_blocking_in_a_workload_with_a_custom_judge():

@@ -88,8 +88,8 @@ def test_an_operation_without_a_handler_gets_a_single_note():
     ("lines", "node", "said"),
     [
         ("T_FAIL: 5; RULES: 9", "gossip", "defines its own T_FAIL"),
-        ("T_CLEANUP: 50; RULES: 9", "gossip", "deadlines of the properties"),
-        ("T_CLEANUP: 15", "swim", "deadlines of the properties"),
+        ("T_CLEANUP: 50; RULES: 9", "gossip", "time limits for the properties"),
+        ("T_CLEANUP: 15", "swim", "time limits for the properties"),
         ("READ_QUORUM: 3", "store", "store.py:25 defines its own QUORUM"),
         ("FANOUT: 2; MEMBERSHIP: ALL_TO_ALL", "", "only affects gossip"),
         ("MSG_DROP_PROB: 0.1", "", "no effect without DROP_MSG: 1"),
@@ -181,7 +181,9 @@ def test_each_command_prints_a_note_once(command, tmp_path, monkeypatch, caplog)
 
 def test_load_logs_notes_only_for_newly_given_settings_and_lines(caplog):
     scenario = rs.load(TEA, "AT 40 READ tea ALL", keys=5)
-    assert [message.split()[3] for message in caplog.messages] == ["which", "'ALL'"]
+    setting, line = caplog.messages
+    assert "sets KEYS, which" in setting
+    assert "the value 'ALL' in this READ line" in line
     caplog.clear()
     rs.load(scenario, seed=2)
     assert caplog.messages == []

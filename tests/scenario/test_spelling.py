@@ -157,7 +157,7 @@ def test_shipped_scenarios_are_not_respelled() -> None:
         (f"{TEN}AT 1.000 HEAL", "can mean 1 or 1000"),
         (f"{TEN}TICKS: 1.200", "can mean 1.2 or 1200"),
         (f"{TEN}SEED:\nAT 9 HEAL", "SEED has no value"),
-        (f"{TEN}SEED: 7 ; TICKS: 300", "is a comment; begin it with # if it is a comment"),
+        (f"{TEN}SEED: 7 ; TICKS: 300", "is a comment; if it is, begin it with #"),
         (f"{COURSE}seed=7 is lucky", "appears in the middle of other text"),
         ("NODE: 10", "did you mean MAX_NNB: 10?"),
         (f"{TEN}NODES: raft", "did you mean NODE: raft?"),

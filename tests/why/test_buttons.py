@@ -81,7 +81,7 @@ def test_read_that_should_fail_in_a_partition_is_explained_by_the_new_replica():
         "although the test expects it to fail."
     )
     assert "tick  183  Peer 6 stored 'value96' for key banut." in repr(told)
-    assert told.steps[-1].text.startswith("The read succeeded, but the test needs it to fail.")
+    assert told.steps[-1].text.startswith("The read succeeded, but the test expects it to fail.")
 
 
 @pytest.mark.slow
@@ -90,7 +90,7 @@ def test_headline_says_it_takes_both_only_if_both_crashes_are_needed():
         return explain_check(course_run("read", *lines), "read.1", 200).headline
 
     assert headline("AT 140 FAIL 8", "AT 144 FAIL 10") == (
-        "You crashed two of banut's three replicas (both causes were needed), so the read got 1 "
-        "answer and needed 2."
+        "You crashed two of banut's three replicas (the problem needs both causes), so the read "
+        "got 1 answer and needed 2."
     )
-    assert "causes were needed" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")
+    assert "the problem needs" not in headline("AT 140 FAIL 8", "AT 142 FAIL 5", "AT 144 FAIL 10")

@@ -48,7 +48,9 @@ def test_failed_check_blames_exactly_the_injected_actions_that_cost_the_points()
     assert (found.tick, found.key, found.steps[-1].fact.lost) == (160, "banut", 3)
     assert [step.tick for step in found.steps] == sorted(step.tick for step in found.steps)
     assert found.steps[-1].tick == found.tick
-    assert found.steps[-1].text == "The check needs this read to succeed. That cost 3 points."
+    assert (
+        found.steps[-1].text == "The check passes only if this read succeeds. That cost 3 points."
+    )
 
 
 def test_had_you_not_sentence_uses_the_past_participle():

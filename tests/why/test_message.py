@@ -47,8 +47,8 @@ def test_the_two_rounds_of_a_write_are_followed_message_by_message() -> None:
         )
     )
     assert query == (
-        "Peer 1 sent peer 4 a query for its copy of key tea, because operation 1 needs to create "
-        "the key. Peer 4 replied: no copy."
+        "Peer 1 sent peer 4 a query for the receiver's copy of key tea, because operation 1 needs "
+        "to create the key. Peer 4 replied: no copy."
     )
     assert reply == (
         "Peer 2 sent peer 1 its reply to operation 1 on key tea: no copy. "
@@ -124,14 +124,13 @@ def test_message_waiting_for_a_paused_peer_is_lost_when_the_peer_crashes() -> No
 @pytest.mark.parametrize(
     ("kind", "text"),
     [
-        ("leave-transfer", "copies of key tea, before it leaves."),
+        ("leave-transfer", "copies of key tea, to hand them over before it leaves the group."),
         ("leave-reply", "Peer 4 no longer had to wait to send its goodbye message."),
         (
             "hand-over-request",
-            "handed over the part of the ring where its member list agrees with the other peer's "
-            "list.",
+            "handed over the part of the ring for which the two peers' member lists agree.",
         ),
-        ("hand-over", "no longer waited for a hand-over of that range."),
+        ("hand-over", "was no longer waiting for a hand-over of that range of the ring."),
     ],
 )
 def test_the_messages_of_a_leave_are_explained(kind: str, text: str) -> None:

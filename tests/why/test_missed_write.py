@@ -12,8 +12,8 @@ def test_a_stale_read_is_followed_back_to_the_fault() -> None:
     told = WhyOperation(3).answer(run_of(f"{STALE_READ}AT 5 SKEW 4 BY 2\n"))
     assert told.question == "Why did operation 3 (read coffee through peer 3) get a wrong answer?"
     assert told.answer.startswith(
-        "Peer 3 answered “read coffee” with 'old' at tick 29, which is wrong: 'new' had been "
-        "confirmed at tick 26. Without "
+        "Peer 3 answered “read coffee” with 'old' at tick 29. This answer is wrong: 'new' had "
+        "been confirmed at tick 26. Without "
     )
     assert {step.text for step in told.steps} >= {
         "Operation 2 wrote 'new' to peers 3 and 4.",
@@ -38,9 +38,9 @@ def test_exactly_the_inconsistent_answers_are_labelled_wrong() -> None:
 def test_stale_read_is_explained_by_quorums_that_need_not_overlap() -> None:
     text = "MAX_NNB: 3\nTICKS: 60\nREAD_QUORUM: 1\nAT 20 CREATE tea hot\nAT 30 PARTITION 3\n"
     rerun = run_of(f"{text}AT 30 UPDATE tea cold VIA 1\nAT 36 READ tea VIA 3\n")
-    assert "Two quorums of sizes 2 and 1 do not always have a replica in common." in repr(
-        WhyOperation(3).answer(rerun)
-    )
+    assert (
+        "The quorum sizes are 2 and 1, so the two quorums do not always have a replica in common."
+    ) in repr(WhyOperation(3).answer(rerun))
 
 
 def test_explanation_shows_that_a_buggy_store_decided_without_replies() -> None:
@@ -52,13 +52,13 @@ def test_explanation_shows_that_a_buggy_store_decided_without_replies() -> None:
 ALONE_WITH_A_NEWCOMER = {
     "behind a partition": (
         "AT 50 PARTITION 2-4\nAT 100 UPDATE tea cold VIA 2\n",
-        "Peer 1 had continued without peers 2, 3 and 4, but only peers 2, 3 and 4 had 'cold'. The "
-        "store does not",
+        "Only peers 2, 3 and 4 had 'cold'. But peer 1 had continued without peers 2, 3 and 4, "
+        "because the store does not",
     ),
     "while all holders are down": (
         "AT 60 FAIL 2\nAT 60 FAIL 3\nAT 60 FAIL 4\n",
-        "Peer 1 had continued without peers 2, 3 and 4, but only peers 2, 3 and 4 had 'hot' on "
-        "their disks.",
+        "Only peers 2, 3 and 4 had 'hot' on their disks. But peer 1 had continued without peers "
+        "2, 3 and 4,",
     ),
 }
 

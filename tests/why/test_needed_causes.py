@@ -115,6 +115,6 @@ def test_crash_that_only_changes_the_coordinator_is_not_a_root_cause():
     told = [run.why(1) for run in runs if run.history.operations[0].outcome == "timeout"]
     assert {line for why in told for line in root_lines(why)} == {"AT 4 CUT FROM 3 TO 1"}
     assert any(
-        "is also better without AT 3 FAIL 2, but that may be a coincidence" in why.in_full()
+        "also disappears without AT 3 FAIL 2. But that may be a coincidence" in why.in_full()
         for why in told
     )

@@ -47,7 +47,7 @@ def test_write_is_explained_by_its_query_round_and_write_round() -> None:
         (
             30,
             f"A client asked peer {REST[0]} to create key tea. In the query round, peer {REST[0]} "
-            "asked the replicas, peers 4, 5 and 2, for their copies. The quorum is 2.",
+            "asked the replicas (peers 4, 5 and 2) for their copies. The quorum is 2.",
         ),
         (31, "Peers 4, 5 and 2 replied"),
         (32, "Write round"),
@@ -199,8 +199,8 @@ def test_missing_reply_is_explained_by_a_replica_that_may_lack_copies() -> None:
         f"RULES: 6\nAT 30 CREATE tea hot\n{crashes}AT 52 READ tea VIA {REST[0]}\n", 2
     )
     assert (
-        f"Peers {first} and {second} did not reply at first: the replica might still have been "
-        "missing a copy of the key."
+        f"Peers {first} and {second} did not reply at first: a copy of the key might not have "
+        "reached the replica yet."
     ) in missing(explanation)
     assert f"Peer {first} crashed at tick 50 (AT 50 FAIL {first})." in roots(explanation)
 
@@ -212,7 +212,7 @@ def test_missing_reply_is_explained_by_a_member_list_with_other_replicas() -> No
     slow = [
         explanation
         for explanation in (explain(lines, 2 + read) for read in range(8))
-        if "rather" in explanation.answer
+        if "instead of the usual" in explanation.answer
     ]
     assert any(
         "did not reply: according to the replica's member list, the key belongs to" in repr(answer)
@@ -243,8 +243,8 @@ def test_restarted_peers_wait_for_the_rest_of_their_group() -> None:
     back = "".join(f"AT 45 RESTART {peer} KEEP\n" for peer in range(1, 5))
     answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2)
     assert re.search(
-        r"did not reply: (it was|they were) waiting for peers 5 and 6, which may have served "
-        r"clients and so may have newer copies\.",
+        r"did not reply: (it was|they were) waiting for peers 5 and 6, which may have newer "
+        r"copies from earlier client requests\.",
         repr(answer),
     )
 

@@ -12,22 +12,22 @@ from ringscope.why.facts.store import CopyRepaired
 from ringscope.why.operation import WhyOperation
 from ringscope.why.violation import WhyProperty
 
-UNASKED = "a new version, in a repair that no client asked for. The key was reserved for"
+UNASKED = "a new version, in a repair that no client asked for."
 CASES = {
     "rules 10": (
         load("refused-create", rules=10),
-        f"{UNASKED} operation 2 (create tea, refused), so the repair had to override that "
-        "reservation.",
+        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. So the repair had to "
+        "override that reservation.",
     ),
     "beside a promise on the other side": (
         load("refused-before-delete", rules=10),
-        f"{UNASKED} operation 3 (create tea, refused), so the repair had to override that "
-        "reservation.",
+        f"{UNASKED} Operation 3 (create tea, refused) had reserved the key. So the repair had to "
+        "override that reservation.",
     ),
     "rules 11": (
         parse_scenario(EXAMPLES[0], "limit"),
-        f"{UNASKED} operation 2 (create tea, refused), so the repair had to override that "
-        "reservation.",
+        f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. So the repair had to "
+        "override that reservation.",
     ),
 }
 

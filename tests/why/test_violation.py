@@ -157,7 +157,7 @@ def test_invariant_that_bypasses_the_proxies_is_shown_with_all_attributes():
 def test_later_fault_that_violates_a_property_again_does_not_hide_the_first_cause():
     lines = "10 UPDATE k a", "12 FAIL 1", "13 RESTART 1", "66 FAIL 2", "67 RESTART 2"
     told = why(Spreading, *lines, name="convergence")
-    assert "peer 1 has none" in told.answer
+    assert "peer 1 has no value" in told.answer
     assert root_lines(told) == {"AT 12 FAIL 1", "AT 13 RESTART 1"}
     assert told.answer.endswith("would not have been violated up to tick 65.")
 

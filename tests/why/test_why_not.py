@@ -148,11 +148,16 @@ def test_conf_without_a_course_fault_reproduces_the_rerun_without_the_fault(test
 
 
 @pytest.mark.parametrize(
-    "question", ["--listed 10 --by 1", "--incident 100", "--check single.accuracy"]
+    ("question", "asked"),
+    [
+        ("--listed 10 --by 1", "Why d"),
+        ("--incident 100", "What caused the change at tick 100?"),
+        ("--check single.accuracy", "Why d"),
+    ],
 )
-def test_why_command_accepts_listed_incident_and_check(question):
+def test_why_command_accepts_listed_incident_and_check(question, asked):
     done = CliRunner().invoke(main, f"why singlefailure {question}")
-    assert (done.exit_code, "Why d" in done.output) == (0, True)
+    assert (done.exit_code, asked in done.output) == (0, True)
 
 
 def test_run_why_accepts_key_listed_and_check():

@@ -45,7 +45,10 @@ def test_messages_are_filtered_by_tick_layer_and_key(shared_client: FlaskClient,
         ("removed=3&by=1", "because of AT 25 FAIL 3"),
         ("operation=1", "succeeded at tick 24"),
         ("operation=2", "key milk did not exist"),
-        ("listed=3&by=1", "Peer 1 removed peer 3, which is down"),
+        (
+            "listed=3&by=1",
+            "Peer 1 removed peer 3 at tick 46, and has not added it since then. Peer 3 is down.",
+        ),
         ("message=40m0", "gossip with the heartbeats of"),
     ],
 )
