@@ -19,8 +19,8 @@ def test_reference_runs_create_conf_in_its_working_folder(program: Program, tmp_
 @pytest.mark.parametrize(
     ("body", "complaint"),
     [
-        ("exit 3", "the reference ended with exit code 3 at 10 peers"),
-        ("kill -ABRT $$", "the reference was killed by SIGABRT at 10 peers"),
+        ("exit 3", "the reference ended with exit code 3 when run with 10 peers"),
+        ("kill -ABRT $$", "the reference was killed by SIGABRT when run with 10 peers"),
         (":", "the reference did not write dbg.log when run with 10 peers"),
     ],
 )

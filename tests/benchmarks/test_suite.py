@@ -125,7 +125,9 @@ class Scripted(Reference):
 
     def run(self, peers: int, folder: Path, clock: object) -> float:
         if peers >= 165:
-            raise ReferenceFailedError(f"the reference was killed by SIGABRT at {peers} peers")
+            raise ReferenceFailedError(
+                f"the reference was killed by SIGABRT when run with {peers} peers"
+            )
         seconds = self.base + self.each * self.inserts
         assert isinstance(clock, FakeClock)
         clock.now += seconds
@@ -162,7 +164,7 @@ def test_ratio_above_1_means_that_ringscope_is_faster(bench: Bench, seeds: list[
     assert len(set(compared)) == len(compared), "no run can live on what another left"
     [missing] = bench.missing
     assert (missing.name, figures["scenario.200"].median) == ("ratio.scenario.200", 0.6)
-    assert missing.why == "the reference was killed by SIGABRT at 200 peers"
+    assert missing.why == "the reference was killed by SIGABRT when run with 200 peers"
 
 
 @pytest.mark.usefixtures("seeds")

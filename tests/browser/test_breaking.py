@@ -199,7 +199,7 @@ def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> Non
 def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
     run = run_at(120)
     visit(page, f"{run}?tick=60")
-    expect_text(page, "This is a past tick. An action here creates a branch.")
+    expect_text(page, "This tick is in the past. An action here creates a branch.")
     page.locator('[data-peer="5"]').click()
     expect(action(page, "Crash")).to_have_attribute("title", "Adds AT 61 FAIL 5, in a branch")
     action(page, "Crash").click()

@@ -91,7 +91,7 @@ def test_plots_option_chooses_the_output_folder(
         (["--reference", "nowhere"], "nowhere does not exist; pass the path of the Application"),
         (["--reference", "."], "is a folder; pass the program in it, Application"),
         (["--reference-9000", "nowhere"], "nowhere does not exist"),
-        (["--only", "nothing"], "there is no benchmark nothing; there are scenario, store"),
+        (["--only", "nothing"], "there is no benchmark nothing; choose from scenario, store"),
         (["--against", "nowhere"], "cannot run nowhere; pass the path of the other installation's"),
         (["--document", __file__.replace("test_bench", "conftest")], "has no <!-- figures -->"),
         (["--repeat", "0"], "0 is not in the range"),
@@ -111,7 +111,7 @@ def test_a_program_that_is_not_the_reference_is_refused(invoke: Invoke, applicat
     application.write_text("#!/bin/sh\nexit 9\n")
     result = invoke("--reference", str(application))
     assert result.exit_code == 2
-    assert result.output == "Error: the reference ended with exit code 9 at 10 peers\n"
+    assert result.output == "Error: the reference ended with exit code 9 when run with 10 peers\n"
 
 
 def test_reference_9000_is_refused_if_built_with_fewer_creates(
@@ -120,7 +120,8 @@ def test_reference_9000_is_refused_if_built_with_fewer_creates(
     arguments = ["--reference", str(application), "--reference-9000", str(application)]
     result = invoke(*arguments)
     assert result.exit_code == 2
-    assert "has logged only 100 creates, so it was not built with 9000" in result.output
+    complaint = "logged only 100 creates, so it was not built with NUMBER_OF_INSERTS set to 9000"
+    assert complaint in result.output
 
 
 def test_options_choose_the_benchmark_scale(
@@ -173,7 +174,7 @@ def test_missed_target_is_reported_but_exits_with_0(
     monkeypatch.setattr(suite, "run_suite", lambda *_: results)
     result = invoke()
     assert result.exit_code == 0
-    assert "How many times as fast as the reference" in result.stdout
+    assert "Speed-up compared with the reference program" in result.stdout
     assert "0.35 s" in result.stdout
     assert "[help]" in result.stdout
     assert "kernels not compiled" in result.stdout

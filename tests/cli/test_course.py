@@ -43,7 +43,8 @@ def test_lost_points_exit_with_1_and_say_why(invoke: Invoke, losing: Path) -> No
     assert result.exit_code == 1
     assert "create.1" in result.output
     assert "0/3" in result.output
-    assert "Expected 20 create success lines, 4 for each of 5 creates, saw " in result.output
+    expected = "Expected 20 create success lines, 4 for each of 5 create operations, saw "
+    assert expected in result.output
     assert "\x1b" not in result.output
 
 

@@ -117,7 +117,7 @@ def test_grade_log_writes_a_table_for_canvas(invoke):
     result = invoke("grade-log", "class", "--format", "canvas")
     assert [*imported_by_canvas(result.stdout, [101])] == [(101, "MP2")]
     assert (result.exit_code, "no student: notes.txt" in result.stderr) == (2, True)
-    assert "bakerbob, since their grades are in doubt" in result.stderr
+    assert "bakerbob. The reason is that their grades are in doubt" in result.stderr
 
 
 def test_dated_log_names_are_not_mistaken_for_canvas_names(invoke):

@@ -111,7 +111,7 @@ def test_ungradable_submission_exits_with_2_but_the_report_is_written(
         (["dbg.log"], "Error: dbg.log: the log's scenario is not known; specify it"),
         (["dbg.log", "--conf", "nothing"], "Error: nothing"),
         (["class", "--format", "gradescope"], "choose a folder for these files with --out"),
-        (["broken.zip"], "Error: broken.zip: it cannot be read as a zip file"),
+        (["broken.zip"], "Error: broken.zip: this file cannot be read as a zip file"),
         (["good", "--out", "no/where"], f"Error: {Path('no/where')}: No such file or directory"),
     ],
 )
@@ -149,9 +149,10 @@ def test_class_report_has_a_row_per_submission_and_a_summary(
     assert "delete.1 delete.2" in rows[1]
     assert "not graded" in rows[3]
     assert (
-        "3 log sets, 1 with full marks; mean 86.7 of 90, median 87, from 83 to 90" in result.stdout
+        "3 log sets, 1 with full marks; mean 86.7 of 90, median 87, range 83 to 90" in result.stdout
     )
-    assert "create.1 lost points in 1 of 3: Create three replicas of every key" in result.stdout
+    lost = "create.1 lost points in 1 of 3 log sets: Create three replicas of every key"
+    assert lost in result.stdout
 
 
 @pytest.mark.slow
@@ -258,7 +259,7 @@ def test_gradescope_results_have_scores_statuses_and_explanations(
     assert "Rule: " in lost["output"]
     strict = next(test for test in results["tests"] if test["number"] == "strict.delete.replicas")
     assert (strict["max_score"], strict["status"]) == (0, "failed")
-    assert "delete: no log" in results["output"]
+    assert "delete: there is no log" in results["output"]
 
 
 @pytest.mark.parametrize("out", ["results", "results/results.json"])

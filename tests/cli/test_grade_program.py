@@ -73,8 +73,9 @@ def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     assert "cid (MP2): not graded: make failed with exit code 2" in result.output
     assert "    error in MP2Node.cpp" in result.output
     assert "read.1 (0/1), read.2 (0/1)" in result.output
-    assert "3 submissions, 2 of them built. Median points: 90 (1×), 50 (1×), 0 (1×)" in (
-        result.output
+    assert (
+        "3 submissions, 2 of them built successfully. Median points: 90 (1×), 50 (1×), 0 (1×)"
+        in (result.output)
     )
 
 
@@ -208,7 +209,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     hand_in("=Bob_12_assignsubmission_file_", makefile=BROKEN)
     Path("class/Cid_13_assignsubmission_file_essay.txt").write_text("sorry")
     shutil.make_archive("class", "zip", "class")
-    assert "The median of 1 run counts" in invoke("class.zip", "--runs", "1").output
+    assert "The grade is based on the median of 1 run." in invoke("class.zip", "--runs", "1").output
     assert rows("student", "id", "mp1", "mp2", "total") == [
         ("'=Bob", "12", "", "0", "0"),
         ("Ann Lee", "11", "90", "90", "180"),
@@ -278,7 +279,7 @@ def test_platforms_get_the_error_of_the_compiler(invoke: Invoke) -> None:
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nAT 9 FAIL 2", "add nodes = true"),
     ("secret.conf", "MAX_NNB: 10\nCRUD_TEST: READ\nKEYS: 5", "add nodes = true"),
     ("tests.toml", TESTS.replace("points", "point"), "unknown field `point`"),
-    ("tests.toml", TESTS.replace("again", "read"), "needs a unique name"),
+    ("tests.toml", TESTS.replace("again", "read"), "needs a different name"),
     ("tests.toml", TESTS.replace("again", "gone"), "gone.conf: "),
 ])  # fmt: skip
 def test_custom_tests_that_would_not_run_as_written_are_refused(

@@ -84,7 +84,7 @@ def test_why_explains_all_failed_operations_as_json(conf: str) -> None:
     ("words", "complaint"),
     [
         ((), "choose what to explain"),
-        (("--suspect", "3"), "also need the observing peer"),
+        (("--suspect", "3"), "also need --by, the peer whose member list"),
         (("--suspect", "3", "--by", "9"), "there is no peer 9"),
         (("--operation", "7"), "there is no operation 7"),
         (("--message", "x"), "is not a message id"),

@@ -85,7 +85,7 @@ def test_every_option_tries_a_crash_of_each_peer_at_each_tick(invoke: Invoke, sm
         (["--every", "FAIL", "--ticks", "9-1"], "did you mean 1-9?"),
         (["--every", "FAIL", "--ticks", "500-600"], "ends at tick 199"),
         (["--ticks", "1-9"], "add for example --every FAIL"),
-        (["--promise", "luck"], "no property 'luck'; there are replicas"),
+        (["--promise", "luck"], "no property 'luck'; the properties are replicas"),
         (["--rules", "5"], "RULES must be a whole number from 6"),
         (["nowhere.conf"], "does not exist"),
     ],

@@ -123,11 +123,12 @@ def test_verify_reports_a_difference_with_exit_code_1(
     invoke: Invoke, small: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(
-        "ringscope.cli.run.first_difference", lambda *_: "events.jsonl differs first on line 9"
+        "ringscope.cli.run.first_difference",
+        lambda *_: "the first difference in events.jsonl is on line 9",
     )
     result = invoke("verify", str(small))
     assert result.exit_code == 1
-    assert result.output == "small, seed 7: events.jsonl differs first on line 9\n"
+    assert result.output == "small, seed 7: the first difference in events.jsonl is on line 9\n"
 
 
 def test_run_says_which_properties_hold(invoke: Invoke, small: Path) -> None:
@@ -208,7 +209,9 @@ def test_the_first_differing_event_is_named(folders: tuple[Path, Path]) -> None:
     (folders[1] / "events.jsonl").write_bytes(SAME.replace(b'"sent":3', b'"sent":4'))
     difference = first_difference(*folders)
     assert difference is not None
-    assert difference.startswith("events.jsonl differs first on line 2 (TickEnded at tick 151): ")
+    assert difference.startswith(
+        "the first difference in events.jsonl is on line 2 (TickEnded at tick 151): "
+    )
     assert '"sent":3' in difference
     assert '"sent":4' in difference
 
@@ -221,7 +224,9 @@ def test_shorter_recording_differs_at_its_first_missing_line(folders: tuple[Path
 
 def test_first_difference_also_compares_the_logs(folders: tuple[Path, Path]) -> None:
     (folders[0] / "dbg.log").write_bytes(b"131\n\xff")
-    assert (first_difference(*folders) or "").startswith("dbg.log differs first on line 1")
+    assert (first_difference(*folders) or "").startswith(
+        "the first difference in dbg.log is on line 1"
+    )
 
 
 def test_progress_bar_appears_only_for_a_slow_run(monkeypatch, capsys) -> None:

@@ -52,7 +52,7 @@ def test_scenario_too_large_for_the_memory_is_refused_with_advice(
         scenarios.announce([LARGE], at_once=2, graded=True)
     assert str(caught.value) == (
         "large: 30,000 peers need about 824.4 GB of memory for the member lists and the log, in 2 "
-        "processes together, and this machine has 8.0 GB; lower MAX_NNB or --jobs"
+        "processes together, but this machine has 8.0 GB; lower MAX_NNB or --jobs"
     )
 
 

@@ -313,7 +313,8 @@ def test_the_reason_of_a_lost_point_states_what_was_expected_and_seen(
     lines = drop(lambda line: "create success" in line, times=1)(perfect["create"])
     check = checks("create", lines)["create.1"]
     assert check.passed is False
-    assert "Expected 400 create success lines, 4 for each of 100 creates, saw 399" in check.reason
+    expected = "Expected 400 create success lines, 4 for each of 100 create operations, saw 399"
+    assert expected in check.reason
     assert re.search(r"key \w{5} has 3\.$", check.reason)
     check = checks("read", cut_before(perfect["read"], 225))["read.3.2"]
     assert check.reason.startswith("Expected six read operations in the log, saw 2")

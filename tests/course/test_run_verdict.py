@@ -67,4 +67,4 @@ def test_properties_option_bases_the_exit_code_on_properties_alone_and_prints_a_
     _, reason, verdict = graded.stdout.splitlines()
     assert summary.startswith(verdict)
     assert summary.endswith(reason.partition(": ")[2])
-    assert remark.endswith("only on the properties, and their verdict is passed.")
+    assert "depends only on the verdict for the properties (passed)." in remark

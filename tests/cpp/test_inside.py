@@ -144,7 +144,7 @@ def test_server_shows_variables_a_review_and_the_debug_command(tmp_path: Path, i
     [
         (["read"], "no C++ code to debug"),
         ([str(SOLUTION)], "does not crash in this run"),
-        ([str(SOLUTION), "--tick", "3"], "use --tick together with --peer"),
+        ([str(SOLUTION), "--tick", "3"], "use --tick with --peer"),
         ([str(SOLUTION), "--tick", "250", "--peer", "1"], "choose a tick from 0 to 249"),
         ([str(SOLUTION), "--message", "20s0"], "no message with this id"),
     ],

@@ -45,8 +45,9 @@ IN_MP1 = {
     "single.join joined not-in-group": (
         "gets JOINREP from peer 1", "::recvCallBack", ("inGroup = true", "inGroup = false")),
     "single.accuracy raised not-raised": (
-        "no increasing number except the time", "::nodeLoopOps", ("heartbeat++;", "")),
-    "single.accuracy raised own-entry": ("its own entry", "::nodeLoopOps", *OWN_ENTRY),
+        "the current time is the only number that increases", "::nodeLoopOps",
+        ("heartbeat++;", "")),
+    "single.accuracy raised own-entry": ("the entry for itself", "::nodeLoopOps", *OWN_ENTRY),
     "single.completeness raised raised-by-others": (
         "own heartbeat has only reached", "::nodeLoopOps",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
@@ -92,7 +93,7 @@ IN_MP1 = {
         ("  memberNode->memberList.push_back",
          "  if (heard.id == 7) return;\n  memberNode->memberList.push_back")),
     "single.join stored overwritten": (
-        "Afterwards it has", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
+        "Now it contains", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
     "single.accuracy stored stranger": (
         "the id 0. No peer has this id", "logNodeAdd",
         ("i < message->count", "i < message->count + (message->sender == 4)")),
@@ -105,7 +106,7 @@ IN_MP1 = {
     "single.completeness timed-out not-timed-out": (
         "does not run on peer", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
     "multi.completeness timed-out not-everywhere": (
-        "number 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
+        "at position 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
         ("memberNode->memberList.push_back(heard);",
          "memberNode->memberList.insert(memberNode->memberList.begin(), heard);")),
     "multi.accuracy removed comes-back": ("and adds peer", "logNodeAdd", MENDED[::-1]),
@@ -125,10 +126,10 @@ IN_MP1 = {
     "single.completeness logged removal-unlogged": (
         "does not log the removal", "::nodeLoopOps", (REMOVE, "")),
     "single.completeness logged wrong-removed": (
-        "It erases peer 10", "logNodeRemove",
+        "It erases the entry for peer 10", "logNodeRemove",
         ("Address address(list[i].id);", "Address address(i + 1);")),
     "multi.accuracy logged logged-twice": (
-        "not erased until later", "logNodeRemove",
+        "the entry is still in the member list", "logNodeRemove",
         (ERASE, f"if ({NOW} - list[i].timestamp > TREMOVE + 1) {ERASE}")),
 }  # fmt: skip
 REPLY = '  send(from, id, REPLY, ok ? "1" : "0", value);'
@@ -207,7 +208,7 @@ IN_MP2 = {
     "read.3.2 repaired copy-not-kept": (
         "did not store the key", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
     "read.3.2 repaired copy-spoilt": (
-        "without that value", "::stabilizationProtocol",
+        "without the correct value", "::stabilizationProtocol",
         ("pair.first, pair.second", 'pair.first, "x"')),
     "read.3.2 repaired copy-erased": (
         "but erased it", "::stabilizationProtocol",
@@ -308,7 +309,7 @@ def test_overwritten_list_entry_is_not_reported_as_removed(tmp_path):
     for file in folder.glob("MP2Node.*"):
         file.unlink()
     assert_link(
-        folder, "MP1Node.cpp", "single.join stored overwritten", "Afterwards it has", "::nodeLoop"
+        folder, "MP1Node.cpp", "single.join stored overwritten", "Now it contains", "::nodeLoop"
     )
 
 

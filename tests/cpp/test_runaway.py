@@ -57,7 +57,8 @@ def test_a_flood_is_named_with_the_message_that_multiplies(flood: Path) -> None:
     standing = standing_of(node_code(flood))
     cause, line = standing.next, line_of(flood, "for (auto &to", "MP1Node.cpp")
     assert (cause.id, cause.place, cause.tick) == ("flood", f"MP1Node.cpp:{line}", 6)
-    assert "arriving GOSSIP, each of which caused 10" in cause.finding
+    growth = "incoming GOSSIP. The number of new messages for each incoming message was 10"
+    assert growth in cause.finding
     assert "grew from 6 in tick 1 to 30,000 in tick 6" in cause.finding
     assert "before it is stopped" in standing.heading
     assert "grade-program" in cause.finding

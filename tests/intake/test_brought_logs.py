@@ -88,7 +88,7 @@ def test_notes_give_the_points_of_both_the_restored_and_the_unchanged_log(tmp_pa
 
 def test_pasted_log_that_cannot_be_restored_gets_a_note(tmp_path: Path) -> None:
     [grade] = graded(tmp_path, {"read.log": READ.replace(" ", "+")})
-    assert "if it is a copy, use the original dbg.log" in grade.notes[0]
+    assert "if you copied this text from a log, use the original dbg.log" in grade.notes[0]
 
 
 @pytest.mark.parametrize("sign", ",;")

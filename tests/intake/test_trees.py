@@ -91,8 +91,8 @@ def test_unreadable_inner_archive_does_not_affect_the_other_archives(opened: Ope
     tree = opened(zipped(inner), unpacked=100_000)
     assert contents(tree) == {"ann/a.log": b"a"}
     assert "it is a rar archive" in tree.problems["bob"]
-    assert "has a path outside the archive" in tree.problems["cyd"]
-    assert "more than 100,000" in tree.problems["eve"]
+    assert "the path '../a.log' in the archive points outside the archive" in tree.problems["cyd"]
+    assert "the limit is 100,000" in tree.problems["eve"]
 
 
 def test_archive_limits_apply_to_all_nesting_levels_together(opened: Opened) -> None:
