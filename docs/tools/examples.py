@@ -9,7 +9,7 @@ The examples of a page run in order, in one empty folder: first the commands, th
 A comment on the line above a block says more about it:
 
 - `<!-- file NAME -->`, `<!-- append NAME -->`: the reader saves the block in that file.
-- `<!-- folder NAME PATH... -->`: the reader has a folder with what these PATHs of ours hold.
+- `<!-- folder NAME PATH... -->`: the reader has a folder with the files at these PATHs.
 - `<!-- lines :6 -2: -->`: show only these slices of the last command's output.
 - `<!-- refused -->`: the commands are meant to end with exit code 2.
 """

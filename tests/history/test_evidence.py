@@ -1,6 +1,5 @@
 """A property holds only if the run has put it to the test, and its verdict says how often."""
 
-import re
 
 import pytest
 from click.testing import CliRunner
@@ -169,7 +168,7 @@ def test_text_of_a_holding_verdict_includes_the_number_of_checks():
     assert {name: verdict.checked for name, verdict in of_node.items()} == {
         "code": 200, "consistency": 2, "progress": 3,
     }  # fmt: skip
-    assert all(re.search(rf" {one.checked}( |\.$)", one.text) for one in of_node.values())
+    assert all(f" {verdict.checked} " in verdict.text for verdict in of_node.values())
 
 
 def test_violated_and_open_verdicts_have_a_number_of_checks():

@@ -197,7 +197,7 @@ class Progress(CalmProperty):
         if self.context.answers_are_empty:
             return unchecked(f"Clients have received answers, but {EMPTY_ANSWERS}.")
         text = "Clients have received answers since the last start or stop of any fault or peer"
-        text = f"{text}. In total, they have received {self._answers:,}."
+        text = f"{text}. They have received {self._answers:,} in total."
         for op in islice(chain(*self._unanswered.values(), pending), 1):
             text += (
                 f" The {_name(op)} has a valid reason to wait, so it does not need an answer yet."
