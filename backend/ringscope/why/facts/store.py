@@ -263,8 +263,8 @@ class RoundTally(Fact, frozen=True):
             return f"The operation is still running: {clause}."
         if self.outcome == "failure":  # Only a buggy store fails without a quorum.
             return (
-                f"The operation had no quorum by tick {self.tick}: {clause}. Even so, the store "
-                "reported that the operation had failed."
+                f"The operation had no quorum by tick {self.tick}: {clause}. It should have "
+                "timed out, but the store reported that it had failed."
             )
         # Only a buggy store succeeds without a quorum.
         if self.outcome == "success" and len(self.replied) < self.quorum:
