@@ -337,3 +337,13 @@ def test_each_defect_found_by_a_step_names_its_step():
     }
     assert len(used) > 50
     assert [defect.id for defect in used if defect.link is None] == []
+
+
+@pytest.mark.slow
+def test_a_log_call_of_mp1_is_found_when_a_test_of_mp2_fails(tmp_path):
+    folder = edited(tmp_path / "mp2", "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 2000")
+    read = next(test for test in course_scenarios(node_code(folder)) if test.name == "read")
+    cause = causes_of_check(RunInputs.of(read), "read.3.2")[0]
+    assert cause.id == defects.NOT_TIMED_OUT.id
+    assert "no call to logNodeRemove" not in cause.finding
+    assert cause.place == f"MP1Node.cpp:{line_of(folder, '> TREMOVE', 'MP1Node.cpp')}"

@@ -5,7 +5,6 @@ from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 from itertools import pairwise
-from posixpath import basename
 from typing import ClassVar
 
 from ringscope.course.official import course_test
@@ -230,14 +229,12 @@ class LiveCppRun(LiveRun):
     def lines_with(self, pattern: str) -> Sequence[Line]:
         """Return the student's source lines that match the regular expression `pattern`.
 
-        The files of the layer that is not being tested (`MP1Node` or `MP2Node`) are skipped.
+        All files are searched, because a test of MP2 can fail due to a mistake in MP1.
         """
-        other = "MP2Node" if self.log.test in MEMBERSHIP_TESTS else "MP1Node"
         lines = self.code.lines
         return [
             Line(str(place), lines.quote(place))
             for file, text in self._source_texts.items()
-            if not basename(file).startswith(other)
             for number, line in enumerate(text.split("\n"), 1)
             if re.search(pattern, line) and (place := lines.own(file, number))
         ]
