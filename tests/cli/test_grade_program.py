@@ -74,8 +74,8 @@ def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     assert "    error in MP2Node.cpp" in result.output
     assert "read.1 (0/1), read.2 (0/1)" in result.output
     assert (
-        "3 submissions, 2 of them built successfully. Median points: 90 (1×), 50 (1×), 0 (1×)"
-        in (result.output)
+        "3 submissions, 2 of them built successfully. Points of each submission's median run: "
+        "90 (1×), 50 (1×), 0 (1×)" in (result.output)
     )
 
 

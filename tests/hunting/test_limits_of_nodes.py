@@ -121,7 +121,8 @@ class Register(rs.Node):
     monkeypatch.chdir(tmp_path)
     (tmp_path / "hard.py").write_text(source)
     said = CliRunner().invoke(main, "hunt hard.py --schedules 8 --jobs 1").output
-    assert "consistency: checked in 0 of 8 schedules; in 8, too many operations were" in said
+    checked = "consistency: checked in 0 of 8 schedules; in 8 schedules, too many operations were"
+    assert checked in said
 
 
 @pytest.mark.slow

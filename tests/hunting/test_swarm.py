@@ -198,7 +198,7 @@ def test_search_without_a_finding_reports_reached_handlers_roles_and_messages(tm
         "Roles reached: role = king and role = subject.",
         "Messages reached: decree. Never reached: petition.",
     ]
-    assert states.startswith(f"{found.coverage.states} abstract states, ")
+    assert states.startswith(f"The search reached {found.coverage.states} abstract states, ")
 
 
 def test_coverage_reports_unreached_roles_and_whether_new_states_still_appear(tmp_path):

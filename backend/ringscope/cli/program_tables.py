@@ -142,9 +142,9 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
     counts = Counter(grade.points for grade in grades if not (grade.doubt or grade.is_superseded))
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
     built = sum(grade.built for grade in grades)
-    counted = grades[0].counted.capitalize()
     console.print(
-        f"{len(grades)} submissions, {built} of them built successfully. {counted} points: {spread}"
+        f"{len(grades)} submissions, {built} of them built successfully. Points of each "
+        f"submission's {grades[0].counted} run: {spread}"
     )
 
 

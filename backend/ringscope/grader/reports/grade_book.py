@@ -47,7 +47,6 @@ from ringscope.grader.reports.platform_tables import platform_tables, write_plat
 from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
 from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.files import head_of
-from ringscope.phrasing import pluralize
 
 #: How many bytes at the start of a solution are used in the similarity check.
 _MAX_COMPARED_BYTES = 1 << 18
@@ -179,7 +178,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
         It names the run that counts, the edition of the course's grading scripts, and any compiler.
         """
-        runs = pluralize(self.runs, "run")
+        runs = f"up to {self.runs} runs" if self.runs > 1 else "1 run"
         rule = (
             f"The grade is based on the {self.counted} of {runs}. The grading scripts are from "
             f"edition {self.edition}"
