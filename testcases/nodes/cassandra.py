@@ -95,9 +95,7 @@ class Cassandra(Node):
 
     def start(self):
         self.store = self.disk.setdefault("copies", {})
-        self.hints = self.disk.setdefault(
-            "hints", {}
-        )  # For each (replica, key), the copy to resend.
+        self.hints = self.disk.setdefault("hints", {})  # Maps (replica, key) to a copy to resend.
         self.calls = {}  # For each waiting client, the state of its request.
         self.heard = {}  # For each client of a recent read, the copy that each replica sent.
         self.ignored = {}  # For each key, the last write that was too old. Only used for drawing.

@@ -50,9 +50,8 @@ class Paxos(Node):
         return self.disk["accepted"]
 
     def is_majority(self, peers):
-        return (
-            len(peers) == len(self.peers) // 2 + 1
-        )  # True only once, when the majority is reached.
+        # This is true only once, at the moment when the majority is reached.
+        return len(peers) == len(self.peers) // 2 + 1
 
     # --- the proposer: the peer that the client asks ---
 

@@ -345,7 +345,7 @@ def test_an_example_sends_the_same_messages_as_its_earlier_version(old: str) -> 
 def test_links_to_every_published_version_still_work() -> None:
     published = {
         "abd@d6cd6d287971",
-        "cassandra@2a03415d5eb7",
+        "cassandra@f7012d4801b2",
         "cassandra@b3a702ce4e5d",
         "chord@2fee366fdd40",
         "chord@3666cbb55dd1",
@@ -357,7 +357,7 @@ def test_links_to_every_published_version_still_work() -> None:
         "gossip@3b5bf2762f88",
         "gossip@44313308d313",
         "paxos@61cee18101b3",
-        "paxos@f5394f807062",
+        "paxos@a7b4ed2f16c1",
         "raft@97b464ce2191",
         "raft@e4da763aa0d5",
         "store@52e5d11648d7",

@@ -31,4 +31,4 @@ export function shortNameOf({ id, title }: Check): string {
  * undecided after the answer has arrived, and its note explains why.
  */
 export const describeNext = ({ id, tick }: Check): string =>
-  /^(read|update)\./.test(id) ? `Next check: it uses the log up to tick ${tick}` : "Next";
+  /^(read|update)\./.test(id) ? `Next: reads the log until ${tick}` : "Next";
