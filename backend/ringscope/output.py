@@ -51,7 +51,7 @@ _OUTPUT_PATTERNS: dict[str, bytes] = {
     "text": (
         rb"\A\s*\d+ log sets\s+\xe2\x94\x8f"
         rb"|\A.*\n\s*\S.*, (official|strict) rubric\s+\xe2\x94\x8f"
-        rb"|No\s+protection\s+from\s+an\s+attacker\.\s*\Z"
+        rb"|(No\s+protection\s+from|does\s+not\s+protect\s+against)\s+an\s+attacker\.\s*\Z"
     ),
     "trace": rb'\A\{"displayTimeUnit":"ms",(?:"otherData":\{"run_id":"[0-9a-f]{16}","conf":|'
     rb'"traceEvents":\[\s*\{"ph":"M","name":"process_name")',

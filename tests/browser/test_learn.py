@@ -124,7 +124,7 @@ def test_detective_lesson_finds_and_shows_the_violated_guarantee(
     page = open_page("/", **STILL)
     page.get_by_role("link", name=re.compile("Learn")).first.click()
     page.get_by_role("link", name=re.compile("Detective")).click()
-    arrive(page, "All is well")
+    arrive(page, "Without faults, everything works")
     go_on(page, "The first case.")
     press(page, "Find a failure")
     page.get_by_role("dialog").get_by_role("button", name=re.compile("See tick")).first.click()
@@ -200,7 +200,9 @@ def test_story_can_be_edited_in_place_and_shared(
     page.reload()
     press(page, "Edit draft")  # even a caption with a mistake is kept
     expect(caption).to_have_value("Good {morning}.")
-    expect(page.get_by_role("main").get_by_role("alert")).to_contain_text("Scene 1: {morning}")
+    expect(page.get_by_role("main").get_by_role("alert")).to_contain_text(
+        "Scene 1: the placeholder {morning}"
+    )
     caption.fill("Good morning.")
 
     press(page, "Add a question")

@@ -96,7 +96,7 @@ def test_a_program_can_opt_out_of_detector_checks_with_keeps_members(detector, v
 
 @pytest.mark.parametrize(
     ("bounds", "missed", "at_tick"),
-    [("3, 7", "", None), ("7", "", None), ("1, 7", "the first one is 1 s", 10),
+    [("3, 7", "", None), ("7", "", None), ("1, 7", "first removal is 1 s", 10),
      ("3, 5", "all lists is 5 s", 50)],
 )  # fmt: skip
 def test_a_missed_bound_fails_the_run_although_the_lists_recover(detector, bounds, missed, at_tick):

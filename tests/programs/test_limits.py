@@ -15,10 +15,10 @@ from ringscope.cli import main
         ("socket.socketpair()[0].send(b'!', socket.MSG_OOB)", "use the flag MSG_OOB"),
         ("socket.socket(socket.AF_UNIX)", "only UDP and TCP over IPv4"),
         ("socket.socket(socket.AF_INET6)", "only UDP and TCP over IPv4"),
-        ("socket.socket().sendmsg([])", "has no sendmsg"),
+        ("socket.socket().sendmsg([])", "cannot use sendmsg"),
         ("one = socket.socket(); os.write(one.fileno(), b'x')", "call os.write on a socket"),
         ("open(0, closefd=False)", "open a socket or its input as a file"),
-        ("sys.stdin.buffer", "has no buffer"),
+        ("sys.stdin.buffer", "cannot use buffer"),
         ("time.clock_gettime(99)", "read the clock 99"),
         ("__import__('signal').signal(13, 0); socket.socket().send(b'x')", "signal SIGPIPE"),
         ("__import__('pty').fork()", "start a process"),
@@ -41,7 +41,7 @@ def test_an_unsupported_call_is_reported_even_if_the_program_catches_everything(
     ],
 )
 def test_use_of_epoll_is_reported_inside_suppress_a_task_or_an_import(write, program):
-    with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer has no epoll"):
+    with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer cannot use epoll"):
         _ = rs.run(write(program, "member_list = 'members'", peers=2)).history
 
 

@@ -186,7 +186,7 @@ def test_every_tick_has_a_grade(client: FlaskClient) -> None:
 def test_the_grade_has_a_note_about_injected_actions(client: FlaskClient) -> None:
     run = start(client)
     client.post(f"/api/runs/{run.id}/actions", json={"line": "FAIL 3"})
-    assert "injected actions" in client.get(f"/api/runs/{run.id}/grade").text
+    assert "actions that were injected" in client.get(f"/api/runs/{run.id}/grade").text
 
 
 @pytest.mark.slow
