@@ -301,5 +301,5 @@ def test_one_click_creates_a_branch_in_which_a_message_is_lost(
     page.get_by_role("button", name="Lose it").click()
     expect(page).not_to_have_url(re.compile(re.escape(run)))
     expect(
-        page.get_by_text("the next 'create' from peer 1 to peer 3 is lost").first
+        page.get_by_text("the next 'create' message from peer 1 to peer 3 is lost").first
     ).to_be_attached()

@@ -321,11 +321,7 @@ def test_a_key_that_is_missing_is_followed_back_to_its_create(tmp_path):
     runs = RunName(node_code(folder), membership="gossip").course_tests()
     delete = next(run.scenario for run in runs if run.scenario.name == "delete")
     (cause,) = causes_of_check(RunInputs.of(delete), "delete.1")
-    assert (cause.id, cause.tick, "The create operation for" in cause.finding) == (
-        "wrong-targets",
-        100,
-        True,
-    )
+    assert (cause.id, cause.tick, "the create of" in cause.finding) == ("wrong-targets", 100, True)
 
 
 def test_each_defect_found_by_a_step_names_its_step():
