@@ -169,7 +169,7 @@ def a_rejected_fault_is_reported_in_its_form(page: Page) -> None:
     form.get_by_label("From").fill("3")
     form.get_by_label("To").fill("3")
     form.get_by_role("button", name="Inject").click()
-    expect(form.get_by_role("alert")).to_contain_text("peers in both fields")
+    expect(form.get_by_role("alert")).to_contain_text("both sides")
     form.get_by_label("To").fill("4")
     expect(form.get_by_role("alert")).to_have_count(0)
 

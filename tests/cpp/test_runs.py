@@ -269,7 +269,7 @@ def test_output_is_reported_by_peer_and_tick(faulty: Path) -> None:
     scenario = scenario_of(faulty, "AT 55 READ print VIA 2\nAT 56 READ large VIA 3", 60)
     said = [event for event in events_of(scenario, NodePrinted, NodeSaid) if event.tick >= 55]
     assert said[:2] == [NodePrinted(55, 2, "one line"), NodePrinted(55, 2, "and a half")]
-    assert said[2].text.startswith("The message of MP2Node.cpp:8 is lost: it has 4,0")
+    assert said[2].text.startswith("The message sent at MP2Node.cpp:8 is lost: it has 4,0")
 
 
 # --- repeating --------------------------------------------------------------------------------

@@ -1,6 +1,5 @@
 """A property holds only if the run has put it to the test, and its verdict says how often."""
 
-
 import pytest
 from click.testing import CliRunner
 

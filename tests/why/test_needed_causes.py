@@ -50,7 +50,7 @@ def test_a_cut_that_still_blocks_a_hand_over_is_named():
     told = WhyOperation(2).answer(rerun)
     assert {"AT 40 CUT FROM 2 TO 4,5", "AT 50 FAIL 4", "AT 150 FAIL 5"} <= root_lines(told)
     assert (
-        "Of the faults that caused the timeout, only AT 40 CUT FROM 2 TO 4,5 was still active."
+        "Several faults caused the timeout, but only AT 40 CUT FROM 2 TO 4,5 was still active."
         in told.notes
     )
     assert "came back; no message gets through from peer 2 to peers 4 and 5. Without" in story(

@@ -1,6 +1,5 @@
 """Why operations ended as they did."""
 
-import re
 from dataclasses import replace
 from itertools import count
 
@@ -242,11 +241,9 @@ def test_restarted_peers_wait_for_the_rest_of_their_group() -> None:
     down = "".join(f"AT 40 FAIL {peer}\n" for peer in range(1, 7))
     back = "".join(f"AT 45 RESTART {peer} KEEP\n" for peer in range(1, 5))
     answer = explain(f"AT 30 CREATE tea hot\n{down}{back}AT 110 READ tea VIA 1\n", 2)
-    assert re.search(
-        r"did not reply: (it was|they were) waiting for peers 5 and 6, which may have newer "
-        r"copies from earlier client requests\.",
-        repr(answer),
-    )
+    waiting = "for peers 5 and 6, which may have newer copies"
+    assert f"did not reply: they were waiting {waiting} from earlier" in answer.in_full()
+    assert f"The store waits {waiting}." in repr(answer)
 
 
 # --- faults ---------------------------------------------------------------------------------------
