@@ -68,7 +68,7 @@ def test_suggested_crash_and_restart_work_and_back_returns_to_the_story(
     suggestion.filter(has_text="Restart peer 4").click()
     expect(peer).to_have_attribute("data-status", "alive")
     page.go_back()
-    expect(page.get_by_role("heading", level=1)).to_contain_text("At the end six peers")
+    expect(page.get_by_role("heading", level=1)).to_contain_text("At the end, six peers")
 
 
 def test_a_graded_story_ends_on_its_grade_also_in_its_html_file(
@@ -139,7 +139,7 @@ def test_story_has_no_serious_accessibility_violations(
 
     page.keyboard.press("g")
     page.keyboard.press("PageDown")
-    expect_text(page, "a single answer could be out of date")
+    expect_text(page, "a single peer could be out of date")
     page.keyboard.press("PageDown")
     expect(page.get_by_role("heading", level=1)).to_have_text("What answer will the client get?")
     assert serious(page) == []

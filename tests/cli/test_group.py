@@ -165,7 +165,7 @@ def test_grading_stopped_by_ctrl_c_prints_one_line_and_exits_with_130(small: Pat
     os.killpg(child.pid, signal.SIGINT)
     _, complaint = child.communicate()
     assert child.returncode == 130
-    assert complaint == b"Error: stopped by Ctrl-C; what is written so far is incomplete\n"
+    assert complaint == b"Error: stopped by Ctrl-C; the output written so far is incomplete\n"
 
 
 @pytest.mark.slow

@@ -30,7 +30,7 @@ def before_the_timeout(line: str) -> list[tuple[str, str]]:
 #: By mistake: words of the advice, words of the line that it names, and the changes.
 IN_MP1 = {
     "negative age": (
-        "`list[i].timestamp - par->getcurrtime()` from -2", "> TREMOVE",
+        "`list[i].timestamp - par->getcurrtime()` ranging from -2", "> TREMOVE",
         (f"{AGE} >", "list[i].timestamp - par->getcurrtime() >")),
     "break in every pass": (
         "is true, with `list[i].id` = 10, so the `break`", "break;",

@@ -46,7 +46,7 @@ def test_several_solutions_or_none_are_refused(tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match=r"has no MP1Node.cpp; pass the folder"):
         node_code(shutil.make_archive(str(tmp_path / "logs"), "zip", tmp_path / "logs"))
     edited(tmp_path / "ann"), edited(tmp_path / "bob")
-    with pytest.raises(ScenarioError, match="has several solutions, such as ann and bob; name"):
+    with pytest.raises(ScenarioError, match="has several solutions, such as ann and bob; pass"):
         node_code(tmp_path)
 
 

@@ -76,7 +76,9 @@ def test_library_warns_of_uninitialised_memory_after_the_run(faulty: Path, monke
 
 @pytest.mark.parametrize("line", ["REPLICAS: 5", "VIRTUAL_NODES: 2"])
 def test_settings_that_the_solution_would_ignore_are_refused(line: str) -> None:
-    with pytest.raises(rs.ScenarioError, match=f"solution .*; remove .*{line.partition(':')[0]}"):
+    setting = line.partition(":")[0]
+    message = f"solution .*({setting}.*; remove|; remove .*{setting})"
+    with pytest.raises(rs.ScenarioError, match=message):
         rs.run(f"MAX_NNB: 6\n{line}", node=SOLUTION)
 
 

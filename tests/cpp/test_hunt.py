@@ -12,7 +12,10 @@ from ringscope.hunting.demands import judge_finding
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.recorded import load_run
 
-BROKEN, ALLOWED = "This breaks a requirement of the assignment", "The assignment allows this"
+BROKEN, ALLOWED = (
+    "This breaks a requirement of the assignment",
+    "The assignment allows this behaviour",
+)
 
 
 def verdict_on(scenario) -> tuple[str, str]:

@@ -124,9 +124,9 @@ IN_MP1 = {
         "'Node 3.0.0.0:0 joined", "logNodeAdd",
         ("Address address(heard.id);", "Address address(heard.id + 1);")),
     "single.completeness logged removal-unlogged": (
-        "does not log the removal", "::nodeLoopOps", (REMOVE, "")),
+        "does not log this removal", "::nodeLoopOps", (REMOVE, "")),
     "single.completeness logged wrong-removed": (
-        "It erases the entry for peer 10", "logNodeRemove",
+        "It erases peer 10", "logNodeRemove",
         ("Address address(list[i].id);", "Address address(i + 1);")),
     "multi.accuracy logged logged-twice": (
         "the entry is still in the member list", "logNodeRemove",
