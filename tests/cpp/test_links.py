@@ -142,7 +142,8 @@ IN_MP2 = {
     "create.1 sent wrong-targets": (
         "3 different replicas", "g_transID, type", ("i < 3 &&", "i < 2 &&")),
     "read.1 sent wrong-request": (
-        "but as DELETE", "::clientRead", ("ask(READ, key", "ask(DELETE, key")),
+        "but the message has the type DELETE",
+        "::clientRead", ("ask(READ, key", "ask(DELETE, key")),
     "delete.1 sent different-rings": (
         "When the key was created, peer", "::updateRing",
         ("  sort(ring.begin(), ring.end());", "")),
@@ -153,7 +154,8 @@ IN_MP2 = {
         "does not log or send", "::checkMessages",
         ("    else serve(", "    else if (type != READ) serve(")),
     "read.1 stored not-kept": (
-        "No hash table ever", "::checkMessages", ("  else if (ok) table[key] = value;", "")),
+        "No peer ever has a key in its hash table",
+        "::checkMessages", ("  else if (ok) table[key] = value;", "")),
     "read.1 stored wrong-copy": (
         "for that key, but the correct value is", "::checkMessages",
         ("table[key] = value;", "table[key] = key;")),
