@@ -43,4 +43,5 @@ RELEASES = [
     Release("0.9", "7d3e02d3", 8),
     Release("0.10", "046e9d3c", 9),
     Release("0.11", "4d0fc46e", 10),
+    Release("0.12", "5561f04e", 11),
 ]

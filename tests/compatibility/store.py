@@ -1,10 +1,10 @@
 """Store one of everything that a release can store, and what it shows of it.
 
-Run with the environment of that release, here 0.11.0.  This file in each release stores the one
+Run with the environment of that release, here 0.12.0.  This file in each release stores the one
 before it::
 
-    git worktree add old 4d0fc46e && make -C old setup .venv/test-installed
-    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.11
+    git worktree add old v0.12.0 && make -C old setup .venv/test-installed
+    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.12
 """
 
 import gzip
@@ -166,6 +166,7 @@ def main(folder: Path, work: Path) -> None:
         work / "tally.py",
         work / "heartbeat.py",
         Path(shutil.copy(Path(__file__).with_name("users") / "detector.py", work)),
+        Path(shutil.copy(Path(__file__).with_name("users") / "steady.py", work)),
         Path(shutil.copytree(ROOT / "tests/cpp/solution", work / "cpp")),
     )
     app = create_app(Config(folder / "instance", limits=limits, files=files))
@@ -210,6 +211,7 @@ def main(folder: Path, work: Path) -> None:
     runs += [run(260, text=SURVIVOR, name="survivor"), run(80, scenario="heartbeat")]
     runs += [run(100, text=TUNED, name="tuned"), run(60, scenario="chord")]
     runs.append(run(60, scenario="own", of_lesson=True))
+    runs += [run(80, scenario="steady"), run(60, scenario="cassandra")]
     of_cpp = [run(150, scenario="cpp"), run(120, text=ON_GOSSIP, name="on-gossip")]
 
     shell("hunt", "tally.py", "--allow=loss", "--faults=loss", "--jobs=1")
