@@ -182,7 +182,8 @@ def judge_operation(
         )
         others = {str(fault) for fault in faults if fault.tick <= result.ended} - lines
         left_out = (line for line in sorted(others) if f"without {line}" not in repr(told))
-        if "or without any one of" not in repr(told):  # which does not name them all
+        # These two endings mean that the explanation does not name all the lines.
+        if not re.search("or without (any one of|one other line)", repr(told)):
             yield Judgement(
                 "complete", not any(ends_better(frozenset([n])) for n in left_out), told
             )
