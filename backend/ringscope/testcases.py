@@ -36,6 +36,8 @@ _IN_C = "mp1_node.c"
 _CPP_ENDINGS = (".cpp", ".cc", ".cxx", ".c", ".h", ".hpp")
 #: The folder of the example nodes.
 NODES_DIR = TESTCASES_DIR / "nodes"
+#: The earlier versions of the examples, as `NAME@DIGEST.py`. Stored runs and links need them.
+LEGACY_NODES_DIR = NODES_DIR / "legacy"
 
 
 def shipped() -> dict[str, Path]:
@@ -49,7 +51,7 @@ def shipped() -> dict[str, Path]:
 
 def shipped_nodes() -> dict[str, Path]:
     """Return the file of each shipped example node by name."""
-    return {path.stem: path for path in sorted(NODES_DIR.glob("*.py")) if "@" not in path.stem}
+    return {path.stem: path for path in sorted(NODES_DIR.glob("*.py"))}
 
 
 def is_node_file(path: Path) -> bool:

@@ -135,7 +135,10 @@ def test_raft_without_a_leader_violates_progress_without_a_declared_condition(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("example", sorted(path.stem for path in NODES_DIR.glob("*.py")))
+@pytest.mark.parametrize(
+    "example",
+    sorted(path.stem for files in ("*.py", "legacy/*.py") for path in NODES_DIR.glob(files)),
+)
 def test_no_example_node_violates_a_liveness_property(example):
     changes = rs.run(str(NODES_DIR / f"{example}.py")).history.properties
     liveness = [

@@ -1,6 +1,7 @@
 """Who offers what to whom, who answers what, and when a copy may go."""
 
 from msgspec.structs import replace
+from ringscope.protocol.store.rules6 import Stabiliser6
 
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.messages import (
@@ -12,7 +13,6 @@ from ringscope.protocol.store.messages import (
     Transfer,
 )
 from ringscope.protocol.store.replica import Replica
-from ringscope.protocol.store.rules6 import Stabiliser6
 from ringscope.protocol.store.stabilisation import (
     OFFER_RETRY_TICKS,
     SWEEP_TICKS,

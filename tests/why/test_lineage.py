@@ -142,7 +142,7 @@ def test_a_removal_names_its_handler_and_its_cause(fault, verdict):
 
 @pytest.mark.slow
 def test_raft_story_mentions_leaders_and_terms_but_no_store_concepts():
-    silent = str(NODES_DIR / "raft@97b464ce2191.py")  # a version that says nothing itself
+    silent = str(NODES_DIR / "legacy/raft@97b464ce2191.py")  # a version that says nothing itself
     text = story(played(silent, "AT 210 PARTITION 1-3 | 4,5 UNTIL 295"))
     assert re.search(r"now has `role = leader`.\s+.*`term = 2`", text)
     assert "had `role = leader`" in text

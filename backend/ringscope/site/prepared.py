@@ -44,7 +44,6 @@ def node_sources() -> dict[str, dict[str, str]]:
         kind: {
             path.stem: _HOW_TO_SERVE.sub("", path.read_text("utf-8"))
             for path in sorted(folder.glob("*.py"))
-            if "@" not in path.stem  # Skip earlier versions, which are kept for old links.
         }
         for kind, folder in (("skeletons", NODES_DIR / "skeletons"), ("examples", NODES_DIR))
     }

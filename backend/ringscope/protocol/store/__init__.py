@@ -8,6 +8,6 @@ of the `messages` to one of its parts:
 - `stabilisation` and `settling` repair copies in the background.
 - `decommission` passes on the copies of a peer that leaves.
 
-`rules6` to `rules10` keep earlier versions of the protocol, so that stored runs can be reproduced.
+`legacy` keeps earlier versions of the protocol for stored runs, and `versions` lists them all.
 `buggy_stores` has deliberately broken variants for teaching.
 """

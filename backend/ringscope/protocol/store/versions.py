@@ -1,0 +1,18 @@
+"""The version of the correct store that each rules number uses."""
+
+from ringscope.protocol.store.legacy.rules6 import KeyValueNode6
+from ringscope.protocol.store.legacy.rules7 import KeyValueNode7
+from ringscope.protocol.store.legacy.rules8 import KeyValueNode8
+from ringscope.protocol.store.legacy.rules9 import KeyValueNode9
+from ringscope.protocol.store.legacy.rules10 import KeyValueNode10
+from ringscope.protocol.store.node import KeyValueNode
+
+#: The node classes, by the first rules number that uses them.
+SOUND_STORES: dict[int, type[KeyValueNode]] = {
+    6: KeyValueNode6,
+    7: KeyValueNode7,
+    8: KeyValueNode8,
+    9: KeyValueNode9,
+    10: KeyValueNode10,
+    11: KeyValueNode,
+}

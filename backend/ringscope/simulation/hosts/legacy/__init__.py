@@ -1,0 +1,1 @@
+"""The hosts that run the stores in `protocol.store.legacy`, where today's host cannot."""
