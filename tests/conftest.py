@@ -47,7 +47,7 @@ POSIX_BY_PLACE = {
     "programs with sockets": ("tests/programs/",),
     "the sandbox": tuple(
         f"tests/grader/programs/test_{name}.py"
-        for name in ("mishaps", "object_cache", "program", "sandbox")
+        for name in ("machine_failures", "object_cache", "program", "sandbox")
     ),
     "sh and flock": ("tests/test_package.py",),
     "Wine": ("tests/windows/",),

@@ -8,7 +8,7 @@ from ringscope.events import OperationStarted
 from ringscope.faults.fault import Fault
 from ringscope.hunting import RandomSchedules, hunt
 from ringscope.hunting.assignment import is_contended
-from ringscope.hunting.demands import judge_finding
+from ringscope.hunting.cpp_requirements import judge_finding
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario.recorded import load_run
 

@@ -8,7 +8,7 @@ from ringscope.cli import main
 from ringscope.history.properties import judge_run
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.facts.otherwise import WithMoreTime
+from ringscope.why.facts.counterfactuals import WithMoreTime
 from ringscope.why.queries import WhyOperation
 
 WRITES = "30 CREATE tea hot; 60 UPDATE tea cold; 90 READ tea"

@@ -11,7 +11,7 @@ from ringscope.hunting.swarm import Swarm
 from ringscope.scenario import ScenarioError
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher
-from ringscope.why.deeds import deed_of
+from ringscope.why.action_phrases import deed_of
 
 SCENARIO = "MAX_NNB: 4\nTICKS: 30\n"
 

@@ -16,7 +16,7 @@ from ringscope import events as e
 from ringscope.nodes.values import describe
 from ringscope.protocol.store.buggy_stores import BUGGY_STORES
 from ringscope.why.facts import clients, code, incidents, membership, messages, store, verdicts
-from ringscope.why.facts import otherwise as other
+from ringscope.why.facts import counterfactuals as other
 
 LIVES = {
     "started": e.PeerStarted, "joined": e.PeerStarted, "returned": e.PeerStarted,

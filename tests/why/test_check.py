@@ -13,9 +13,9 @@ from ringscope.why.check import explain_check
 from ringscope.why.explanation import new_explanation
 from ringscope.why.facts.clients import NoCopySent
 from ringscope.why.facts.code import PeerWaits
+from ringscope.why.facts.counterfactuals import CheckOtherwise
 from ringscope.why.facts.incidents import PeersChanged
 from ringscope.why.facts.membership import LastHeartbeat, LastNews, MemberDetected
-from ringscope.why.facts.otherwise import CheckOtherwise
 from ringscope.why.facts.verdicts import CheckOutgrown, DefectFound
 from ringscope.why.incident import WhyIncident
 from ringscope.why.operation import WhyOperation

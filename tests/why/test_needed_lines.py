@@ -16,7 +16,7 @@ from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.scenario.with_node import parse_with_node
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.facts.otherwise import MaybeLuck
+from ringscope.why.facts.counterfactuals import MaybeLuck
 from ringscope.why.queries import WhyDetection, WhyOperation, WhyProperty
 
 CASES = Path(__file__).with_name("cases")

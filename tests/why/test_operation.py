@@ -13,7 +13,7 @@ from ringscope.scenario import load_scenario, shipped
 from ringscope.simulation.rerun import QueryError
 from ringscope.why import operation
 from ringscope.why.explanation import Explanation
-from ringscope.why.facts.otherwise import WithMoreTime
+from ringscope.why.facts.counterfactuals import WithMoreTime
 from ringscope.why.facts.store import RoundTally, WriteState
 from ringscope.why.operation import WhyOperation
 

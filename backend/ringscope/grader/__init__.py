@@ -16,7 +16,6 @@ from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.lazy import lazy_names
 
 if TYPE_CHECKING:
-    from ringscope.grader.at_once import grade_at_once
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
     from ringscope.grader.confirming.grading import (
@@ -47,9 +46,10 @@ if TYPE_CHECKING:
     from ringscope.grader.logs.logged_run import LoggedRun, logged_run
     from ringscope.grader.logs.replay import Replay
     from ringscope.grader.maximum import compute_maxima
+    from ringscope.grader.parallel_grading import grade_at_once
     from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
     from ringscope.grader.programs.janitor import Janitor
-    from ringscope.grader.programs.mishaps import GraderError
+    from ringscope.grader.programs.machine_failures import GraderError
     from ringscope.grader.programs.own_tests import OwnTests, read_own_tests
     from ringscope.grader.programs.program_grade import (
         CheckRate,
@@ -204,9 +204,10 @@ CannotGradeError, LogFile = IntakeError, UserFile
 #: The submodules that are imported, in this order, until one has the requested name. `standing` is
 #: first because every run of a student's code needs it. Only staff need the later ones.
 _MODULES = (
-    "standing", "at_once", "confirming.grading",
+    "standing", "parallel_grading", "confirming.grading",
     "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
-    "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor", "programs.mishaps",
+    "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor",
+    "programs.machine_failures",
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",

@@ -23,13 +23,13 @@ from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause, Check, Report, Section
 from ringscope.course.stopped_run import cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
-from ringscope.grader.at_once import grade_at_once
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
 from ringscope.grader.confirming.result import Confirmation
 from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
+from ringscope.grader.parallel_grading import grade_at_once
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.with_node import course_scenarios

@@ -8,8 +8,8 @@ import msgspec
 
 from ringscope.actions.operations import ClientOperation
 from ringscope.hunting.guarantees import ALWAYS_COUNTED
-from ringscope.hunting.needs import Need, describe_needs
 from ringscope.hunting.profiles import profile_of
+from ringscope.hunting.required_faults import Need, describe_needs
 from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value

@@ -17,8 +17,8 @@ from ringscope.hunting.attempts import LIVENESS, Violated, attempt, find_violati
 from ringscope.hunting.confinement import Confinement
 from ringscope.hunting.coverage import Reached
 from ringscope.hunting.guarantees import violation_kind
-from ringscope.hunting.needs import Need
 from ringscope.hunting.profiles import profile_of
+from ringscope.hunting.required_faults import Need
 from ringscope.hunting.schedules import RandomSchedules
 from ringscope.hunting.shrink import FindViolation, ShrinkState
 from ringscope.hunting.survey import bare_scenario, has_only_demo_lines

@@ -14,7 +14,7 @@ from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.scenario.with_node import can_be_graded
 from ringscope.simulation.inputs import RunInputs
-from ringscope.why.deeds import deed_before_peers, deed_of, peers_of
+from ringscope.why.action_phrases import deed_before_peers, deed_of, peers_of
 from ringscope.workloads.declared import DeclaredWorkload
 
 RunState = Literal["running", "paused", "finished", "broken"]

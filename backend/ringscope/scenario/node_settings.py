@@ -20,7 +20,7 @@ from ringscope.lazy import lazy_pattern
 from ringscope.nodes.constants import WORD, Constant, NodeConstants
 from ringscope.scenario.capabilities.python import settable_constants
 from ringscope.scenario.conf_syntax import MAX_ERRORS, ErrorCollector, parse_entries
-from ringscope.scenario.idle_words import find_constant
+from ringscope.scenario.ineffective_lines import find_constant
 from ringscope.scenario.rules import NEWEST_RULES, NODE_SETTINGS
 from ringscope.scenario.settings import SETTINGS, Setting, is_free_name, word_of
 from ringscope.scenario.spelling import respell

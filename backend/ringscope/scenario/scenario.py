@@ -41,7 +41,7 @@ from ringscope.scenario.conf_syntax import (
     with_timeline,
     with_value,
 )
-from ringscope.scenario.idle_words import IdleWords, is_level
+from ringscope.scenario.ineffective_lines import IdleWords, is_level
 from ringscope.scenario.node_settings import settings_in, settings_with
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import (

@@ -24,9 +24,9 @@ from ringscope.scenario.course_driver import INVALID_KEY
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
+from ringscope.why.action_phrases import deed_of
 from ringscope.why.causes import incident_steps
 from ringscope.why.check_subjects import Pair, PairTracker, needs_success, operation_behind
-from ringscope.why.deeds import deed_of
 from ringscope.why.detection import WhyDetection
 from ringscope.why.explanation import (
     Explanation,
@@ -37,9 +37,9 @@ from ringscope.why.explanation import (
     without_roots,
 )
 from ringscope.why.facts import AnyFact
+from ringscope.why.facts.counterfactuals import CauseUnknown, CheckOtherwise, FailsAnyway
 from ringscope.why.facts.incidents import LineApplied
 from ringscope.why.facts.membership import DetectionJudged
-from ringscope.why.facts.otherwise import CauseUnknown, CheckOtherwise, FailsAnyway
 from ringscope.why.facts.verdicts import (
     CheckJudged,
     CheckOutgrown,
@@ -50,9 +50,9 @@ from ringscope.why.facts.verdicts import (
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing
 from ringscope.why.minimal_causes import Actions, Causes, minimal_actions, takes_all
-from ringscope.why.misfit import explain_misfit
 from ringscope.why.operation import outcome_of, running_operation
 from ringscope.why.traced_operation import TracedRun
+from ringscope.why.unexpected_actions import explain_misfit
 
 #: Takes a run and a check id, and returns the defects in the peers' code that fail that check.
 Advise: TypeAlias = Callable[[RunInputs, str], Sequence[Cause]]

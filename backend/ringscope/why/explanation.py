@@ -10,7 +10,7 @@ from ringscope import phrasing
 from ringscope.actions.action import Action
 from ringscope.history.message_tracker import TracedMessage
 from ringscope.simulation.rerun import Rerun
-from ringscope.why.deeds import deed_of
+from ringscope.why.action_phrases import deed_of
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.fact import Fact
 from ringscope.why.facts.headline import Headline

@@ -14,8 +14,8 @@ from ringscope.why.causes import fault_fact, incident_steps, notice_facts
 from ringscope.why.explanation import Explanation, in_order, new_explanation, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CopiesRestored
+from ringscope.why.facts.counterfactuals import OperationsUnchanged
 from ringscope.why.facts.incidents import FaultOver, IncidentOrigin
-from ringscope.why.facts.otherwise import OperationsUnchanged
 from ringscope.why.minimal_causes import Actions, actions_of
 
 #: The most operations with a changed outcome that get a step.

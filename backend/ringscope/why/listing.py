@@ -19,8 +19,8 @@ from ringscope.why.explanation import (
 )
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.code import TrailEnded
+from ringscope.why.facts.counterfactuals import ListOtherwise
 from ringscope.why.facts.membership import ListChanged, ListSeen, ListState
-from ringscope.why.facts.otherwise import ListOtherwise
 from ringscope.why.minimal_causes import Actions, minimal_causes
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, changed_members

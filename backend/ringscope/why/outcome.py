@@ -21,7 +21,7 @@ from ringscope.why.causes import doubt_facts, incident_steps, is_random_fault, l
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
 from ringscope.why.facts.clients import ClientGot, CoordinatorLost, WrongResult
-from ringscope.why.facts.otherwise import (
+from ringscope.why.facts.counterfactuals import (
     LongOver,
     OperationOtherwise,
     StillInForce,

@@ -32,8 +32,8 @@ from ringscope.why.explanation import (
     without_roots,
 )
 from ringscope.why.facts import AnyFact
+from ringscope.why.facts.counterfactuals import PropertyOtherwise, ViolatedAnyway
 from ringscope.why.facts.incidents import NoFaultYet
-from ringscope.why.facts.otherwise import PropertyOtherwise, ViolatedAnyway
 from ringscope.why.facts.verdicts import PropertyViolated
 from ringscope.why.key_copies import KeyCopies
 from ringscope.why.listing import Listing

@@ -26,7 +26,7 @@ from ringscope.grader.confirming.official_runs import (
     pad_seeds,
 )
 from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.programs.mishaps import GraderError
+from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram

@@ -34,7 +34,7 @@ from ringscope.grader.causes import defects
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.crash import find_crash
 from ringscope.grader.programs.janitor import Janitor
-from ringscope.grader.programs.mishaps import (
+from ringscope.grader.programs.machine_failures import (
     MIN_FREE_BYTES,
     NOT_STARTED,
     DisturbedError,

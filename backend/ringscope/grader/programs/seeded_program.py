@@ -19,7 +19,7 @@ from ringscope.course.editions import NEWEST_EDITION
 from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.crash import SANITIZERS, CrashReport, find_crash
 from ringscope.grader.programs.janitor import Janitor
-from ringscope.grader.programs.mishaps import (
+from ringscope.grader.programs.machine_failures import (
     NOT_STARTED,
     GraderError,
     check_disk_space,

@@ -11,7 +11,7 @@ from contextlib import suppress
 from pathlib import Path
 from threading import Lock
 
-from ringscope.grader.programs.mishaps import GraderError
+from ringscope.grader.programs.machine_failures import GraderError
 
 #: The user ids to choose from. They are unused according to systemd's list of user ids.
 USERS = range(60600, 61112)

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Sequence
 from ringscope.actions.action import Action
 from ringscope.hunting import assignment
 from ringscope.hunting.aimed import STORE_CLASSES
-from ringscope.hunting.demands import judge_finding
+from ringscope.hunting.cpp_requirements import judge_finding
 from ringscope.hunting.profiles.profile import SearchProfile
 from ringscope.hunting.profiles.python import RELIED_ON
 from ringscope.hunting.values import RandBelow

@@ -6,8 +6,8 @@ from typing import TYPE_CHECKING, cast
 
 from ringscope.actions.action import Action
 from ringscope.faults.peers import Fail, Join, Kill
-from ringscope.hunting.needs import POWER_CUT, Need
 from ringscope.hunting.profiles.python import RELIED_ON, PythonProfile, passes_property
+from ringscope.hunting.required_faults import POWER_CUT, Need
 from ringscope.hunting.violation import Violation
 
 if TYPE_CHECKING:

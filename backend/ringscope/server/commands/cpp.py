@@ -9,7 +9,12 @@ from msgspec import Meta
 from ringscope.output import replace_file
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import rest
-from ringscope.server.jobs.cpp_looks import Remarks, Variables, read_peer_variables, review_node
+from ringscope.server.jobs.cpp_inspection import (
+    Remarks,
+    Variables,
+    read_peer_variables,
+    review_node,
+)
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.simulation.run_name import RunName

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from ringscope.history.node_states import StateChange
 from ringscope.phrasing import capitalize, count, join_words, name_peers, verb
 from ringscope.teaching.story.facts import GroupChange, StoryFacts
-from ringscope.teaching.story.said_scenes import said_scenes
+from ringscope.teaching.story.narration_scenes import said_scenes
 from ringscope.teaching.story.scene import MAJOR, MINOR, Scene, StoryContext, highlight_peers
 
 #: The number of state change scenes that are always kept, and the maximum number.

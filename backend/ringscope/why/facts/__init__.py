@@ -14,10 +14,10 @@ from typing import TypeAlias
 from ringscope.why.facts import (
     clients,
     code,
+    counterfactuals,
     incidents,
     membership,
     messages,
-    otherwise,
     programs,
     store,
     verdicts,
@@ -30,19 +30,19 @@ AnyFact: TypeAlias = (
     | incidents.LineApplied
     | incidents.NoFaultYet
     | incidents.IncidentOrigin
-    | otherwise.OperationOtherwise
-    | otherwise.OperationsUnchanged
-    | otherwise.PropertyOtherwise
-    | otherwise.ViolatedAnyway
-    | otherwise.ListOtherwise
-    | otherwise.CheckOtherwise
-    | otherwise.MaybeLuck
-    | otherwise.WithMoreTime
-    | otherwise.WithDisks
-    | otherwise.StillInForce
-    | otherwise.LongOver
-    | otherwise.CauseUnknown
-    | otherwise.FailsAnyway
+    | counterfactuals.OperationOtherwise
+    | counterfactuals.OperationsUnchanged
+    | counterfactuals.PropertyOtherwise
+    | counterfactuals.ViolatedAnyway
+    | counterfactuals.ListOtherwise
+    | counterfactuals.CheckOtherwise
+    | counterfactuals.MaybeLuck
+    | counterfactuals.WithMoreTime
+    | counterfactuals.WithDisks
+    | counterfactuals.StillInForce
+    | counterfactuals.LongOver
+    | counterfactuals.CauseUnknown
+    | counterfactuals.FailsAnyway
     | clients.ClientAsked
     | clients.ClientGot
     | clients.WrongResult

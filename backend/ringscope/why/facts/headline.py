@@ -22,10 +22,10 @@ from ringscope.phrasing import (
 )
 from ringscope.why.facts.clients import CoordinatorLost, KeyInTheWay, NeverWritten, WrongResult
 from ringscope.why.facts.code import NoResult, PeerAnswered, ReplicasLogged, Trigger
+from ringscope.why.facts.counterfactuals import FailsAnyway, LongOver, ViolatedAnyway, WithMoreTime
 from ringscope.why.facts.fact import Fact
 from ringscope.why.facts.incidents import FaultActive, LineApplied, NoFaultYet, PeersChanged
 from ringscope.why.facts.membership import DetectionJudged, ListState, MemberDetected, MemberSilent
-from ringscope.why.facts.otherwise import FailsAnyway, LongOver, ViolatedAnyway, WithMoreTime
 from ringscope.why.facts.store import (
     NoTimeLeft,
     OperationSlow,

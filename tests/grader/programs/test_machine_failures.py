@@ -17,7 +17,7 @@ from tests.waiting import ENDLESS_SECONDS
 from ringscope.grader import Batch, GraderError, find_submissions
 from ringscope.grader.programs import sandbox as sandbox_module
 from ringscope.grader.programs.janitor import remove
-from ringscope.grader.programs.mishaps import find_machine_problem
+from ringscope.grader.programs.machine_failures import find_machine_problem
 from ringscope.grader.programs.sandbox import Sandboxes, new_sandbox
 from ringscope.grader.programs.users import Users
 from ringscope.grader.programs.visible import Visible
