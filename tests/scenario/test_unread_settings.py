@@ -110,10 +110,6 @@ def played(scenario: Scenario):
     return events[1:], verdicts
 
 
-def test_the_tables_of_this_module_cover_every_setting():
-    assert {*VALUES, *OF_THE_RUN} == {*SETTINGS}
-
-
 @pytest.mark.parametrize("host", each_host(HOSTS))
 def test_a_setting_noted_as_unread_changes_no_event_and_any_other_has_an_effect(
     host, folder, monkeypatch

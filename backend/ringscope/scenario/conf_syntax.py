@@ -21,7 +21,7 @@ import msgspec
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake.values import folded, shown, suggest
 from ringscope.lazy import lazy_pattern
-from ringscope.scenario.settings import SETTINGS, Setting
+from ringscope.scenario.settings import RESERVED_SETTINGS, SETTINGS, Setting
 
 #: The course's settings, in the order in which its program reads them.
 COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST")
@@ -38,6 +38,8 @@ _AMBIGUOUS = {
     "QUORUM": ("READ_QUORUM", "WRITE_QUORUM"),
     "TIMEOUT": ("OPERATION_TIMEOUT", "T_FAIL"),
 }
+#: Settings whose names may occur in the remarks of files that were written before they existed.
+LATER_KEYS = {"RULES", "NODE", *(SETTINGS.keys() - RESERVED_SETTINGS.keys())}
 #: Parsing stops after this many errors in one file.
 MAX_ERRORS = 100
 
@@ -239,18 +241,15 @@ def _comes_next(name: str, seen: dict[str, int]) -> bool:
 def _is_remark(text: str, position: int) -> bool:
     """Return whether the text at `position` is clearly a remark, and not a mistyped setting."""
     keylike = _KEYLIKE.match(text, position)
-    # Remarks in the course's files may contain the words "rules" and "node", which became settings
-    # only later.
-    younger = {"RULES", "NODE"}
     # We avoid `suggest_key`, because improving its hints must never invalidate a stored text.
     if keylike:
         name = re.sub(r"[\s-]+", "_", keylike[1]).upper()
         from difflib import get_close_matches
 
-        if keylike[1].isupper() or {*get_close_matches(name, SETTINGS, 1, 0.7)} - younger:
+        if keylike[1].isupper() or {*get_close_matches(name, SETTINGS, 1, 0.7)} - LATER_KEYS:
             return False
     word = _WORD.match(text, position)
-    return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - younger
+    return word is None or word[0].strip(":").upper() not in SETTINGS.keys() - LATER_KEYS
 
 
 def _given_twice(name: str, first_line: int) -> ScenarioError:

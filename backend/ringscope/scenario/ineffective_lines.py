@@ -19,7 +19,7 @@ from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES
 from ringscope.phrasing import join_words, pluralize
 from ringscope.scenario.capabilities import Capabilities
-from ringscope.scenario.settings import SETTINGS, ScenarioSettings
+from ringscope.scenario.settings import RESERVED_SETTINGS, SETTINGS, ScenarioSettings
 
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
@@ -137,7 +137,7 @@ class IdleWords(NamedTuple):
                     f"but {location} still uses the value defined in the class; write self.{name} "
                     "there to get the scenario's value"
                 )
-            elif not constant.is_read and name not in SETTINGS:
+            elif not constant.is_read and name not in RESERVED_SETTINGS:
                 unread[name] = f"which {offered.name} never reads"
         aims_at_replicas = self.settings.crud_test in ("READ", "UPDATE") or any(
             isinstance(action, FailReplicas | FailBystander) for action in self.timeline

@@ -22,7 +22,7 @@ from ringscope.scenario.capabilities.python import settable_constants
 from ringscope.scenario.conf_syntax import MAX_ERRORS, ErrorCollector, parse_entries
 from ringscope.scenario.ineffective_lines import find_constant
 from ringscope.scenario.rules import NEWEST_RULES, NODE_SETTINGS
-from ringscope.scenario.settings import SETTINGS, Setting, is_free_name, word_of
+from ringscope.scenario.settings import RESERVED_SETTINGS, SETTINGS, Setting, is_free_name, word_of
 from ringscope.scenario.spelling import respell
 
 if TYPE_CHECKING:
@@ -69,14 +69,18 @@ def node_settings(
 def settings_with(constants: NodeConstants) -> Mapping[str, Setting]:
     """Return the built-in settings plus one setting for each of the node's `constants`.
 
-    If a constant has the name of a built-in setting, the built-in setting is used to parse it.
+    A constant with the name of one of `RESERVED_SETTINGS` is parsed by that setting. A constant
+    replaces any other built-in setting of its name, which then keeps its default.
     """
-    extra = (
-        _setting(constant, constants.words)
-        for constant in constants.values()
-        if constant.name not in SETTINGS
-    )
-    return {**SETTINGS, **{setting.name: setting for setting in extra}} if constants else SETTINGS
+    if not constants:
+        return SETTINGS
+    # The order matters too: if two names differ only in underscores, the parser prefers the first.
+    settings = dict(RESERVED_SETTINGS)
+    for name, constant in constants.items():
+        settings.setdefault(name, _setting(constant, constants.words))
+    for name, setting in SETTINGS.items():
+        settings.setdefault(name, setting)
+    return settings
 
 
 def settings_for(code: "NodeCode", rules: int = NEWEST_RULES) -> Mapping[str, Setting]:

@@ -48,6 +48,7 @@ from ringscope.scenario.settings import (
     MAX_NODE_PEERS,
     MAX_PEERS,
     MAX_POSITIONS,
+    RESERVED_SETTINGS,
     SETTINGS,
     ScenarioSettings,
     Setting,
@@ -323,7 +324,9 @@ class Scenario(ScenarioSettings):
                     values[key.field] = key.read(entry.value)
         by_name = {name: values[key.field] for name, key in settings.items() if key.field in values}
         values = {
-            SETTINGS[name].field: value for name, value in by_name.items() if name in SETTINGS
+            SETTINGS[name].field: value
+            for name, value in by_name.items()
+            if settings[name] is SETTINGS.get(name)  # A node's constant may have replaced it.
         }
         if "peers" not in lines and not any("MAX_NNB" in error.keys for error in complaints.errors):
             advice = "add a line such as MAX_NNB: 10"
@@ -401,7 +404,7 @@ class Scenario(ScenarioSettings):
                 ScenarioError(f"with these values, {error}"), _last_line_of(lines, given)
             )
             return
-        for name in changed.keys() & constants.keys() & SETTINGS.keys():
+        for name in changed.keys() & constants.keys() & RESERVED_SETTINGS.keys():
             # A formula in the class may give a fraction, which the setting rejects.
             with suppress(ScenarioError):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))

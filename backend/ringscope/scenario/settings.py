@@ -1,7 +1,10 @@
 """The table of the settings that a `.conf` can have.
 
-To add a setting, add a field to `ScenarioSettings`. The parser, the editor, `Scenario` and the run
-id pick it up from there. Also add it to the table in `docs/reference/scenarios.md`.
+To add a setting, add a field to `ScenarioSettings` whose default is today's behaviour. The parser,
+the editor and `Scenario` pick it up from there, and `make test` names the lists that still lack it.
+Existing runs keep their ids, and a node's constant of the same name keeps its meaning.
+
+Never change the default of a released setting or the order of the fields. Stored runs rely on both.
 """
 
 from collections.abc import Callable, Iterable
@@ -216,10 +219,22 @@ SETTINGS: dict[str, Setting] = {}
 for _field in fields(ScenarioSettings):
     _name = _field.metadata["name"] or _field.name.upper()
     SETTINGS[_name] = Setting(**{**_field.metadata, "name": _name, "field": _field.name})
+#: The settings that existed when a scenario could first set a node's constants. Never extend this
+#: table: users may already have any other name as a constant, or in a remark of a `.conf`.
+RESERVED_SETTINGS = {
+    name: SETTINGS[name]
+    for name in (
+        "MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST", "SEED", "TICKS",
+        "STARTS_PER_TICK", "MEMBERSHIP", "STORE", "NODE", "ALLOW", "FANOUT", "T_FAIL", "T_CLEANUP",
+        "REPLICAS", "VIRTUAL_NODES", "READ_QUORUM", "WRITE_QUORUM", "KEYS", "OPERATION_TIMEOUT",
+        "RULES",
+    )
+}  # fmt: skip
 #: Lower-case names that a node's constant cannot use as a setting, because they are already
 #: settings or keyword arguments of the library.
 _RESERVED_NAMES = {
-    *(entry.field for entry in SETTINGS.values()), *map(str.lower, (*SETTINGS, *OTHER_NAMES)),
+    *(entry.field for entry in RESERVED_SETTINGS.values()),
+    *map(str.lower, (*RESERVED_SETTINGS, *OTHER_NAMES)),
     "at", "executor", "name", "resume", "scenario", "seeds", "timeline",
 }  # fmt: skip
 

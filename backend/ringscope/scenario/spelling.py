@@ -20,18 +20,19 @@ from ringscope.intake.values import QUOTES, ZERO_WIDTH, folded, normalize, read_
 from ringscope.lazy import lazy_pattern
 from ringscope.nodes.assumptions import ASSUMPTION_NAMES
 from ringscope.scenario.conf_syntax import (
+    LATER_KEYS,
     ErrorCollector,
     normalize_text,
     suggest_key,
     unknown_key,
 )
-from ringscope.scenario.settings import OTHER_NAMES, SETTINGS, Setting
+from ringscope.scenario.settings import OTHER_NAMES, RESERVED_SETTINGS, SETTINGS, Setting
 
 #: The maximum number of prose lines above the first setting that are accepted as a title. A file
 #: with more is probably not a scenario.
 MAX_TITLE = 12
 
-_NAMES = "|".join(sorted((*SETTINGS, *OTHER_NAMES), key=len, reverse=True))
+_NAMES = "|".join(sorted((*RESERVED_SETTINGS, *OTHER_NAMES), key=len, reverse=True))
 _GAP = r"(?:[-_ ]|\\_)?"  # A separator within a name. Markdown escapes underscores.
 _NAME = f"(?ai:{_NAMES})".replace("_", _GAP)
 _MARKS = "".join(QUOTES) + "」"
@@ -132,6 +133,8 @@ class _Speller:
         self, lines: list[str], complaints: ErrorCollector, settings: Mapping[str, Setting]
     ) -> None:
         self._known, self._keys = settings, _keys((*settings,))
+        # A node's constant may have replaced such a setting.
+        self._later = {name for name in LATER_KEYS if settings.get(name) is SETTINGS[name]}
         self.has_begun = False
         self.title: list[int] = []
         self._complaints = complaints
@@ -212,7 +215,7 @@ class _Speller:
             word = _one_word(value["value"])
             # Validate the original text, so that a blank in a node's value is not silently turned
             # into a hyphen.
-            if name not in SETTINGS:
+            if self._known[name] is not SETTINGS.get(name):
                 self._known[name].read(value["value"])
             if name == "ALLOW":
                 word = ",".join(re.findall(r"\b(?!and\b)\w+", value["value"])) or word
@@ -259,9 +262,9 @@ class _Speller:
         try:
             self._known[name].read(word)
         except ScenarioError:
-            if name not in SETTINGS and not word[0].isdecimal() and not self.has_begun:
+            if name not in RESERVED_SETTINGS and not word[0].isdecimal() and not self.has_begun:
                 return False  # A title such as "Period: long" may begin with a node's constant.
-            return word[0].isdecimal() or (has_sign and name != "RULES")
+            return word[0].isdecimal() or (has_sign and name not in self._later)
         return True
 
     def _action(self, text: str) -> str:
@@ -312,8 +315,8 @@ class _Speller:
             return
         if pair := _ASSIGNMENT.fullmatch(normalize(text[:200])):
             # A title may resemble a node's constant by chance.
-            known = self._known if self.has_begun or "=" in text else SETTINGS
-            is_near = suggest_key(pair[1], known) not in ("", "NODE", "RULES", *self._given)
+            known = self._known if self.has_begun or "=" in text else RESERVED_SETTINGS
+            is_near = suggest_key(pair[1], known) not in ("", *self._later, *self._given)
             if (is_near and re.search(r"=|\d", text)) or (pair[2] and pair[1].isupper()):
                 raise unknown_key(pair[1], self._known)
         if inner := re.search(rf"\b({_NAMES}|^{_NAME}) ?=", text):
