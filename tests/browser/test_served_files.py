@@ -13,6 +13,7 @@ from tests.browser.workbench import expect_text
 from tests.teaching.lessons.test_exercises import STEPS, solved
 
 from ringscope.benchmarks.browser import ask
+from ringscope.scenario.run_id import run_link
 
 OpenPage = Callable[..., Page]
 
@@ -57,6 +58,16 @@ def test_page_reruns_a_saved_file_and_stays_at_the_same_tick(
     expect(
         alerts.filter(has_text="uses randomness that does not come from the run's seed")
     ).to_be_visible()
+
+
+def test_link_to_another_version_of_a_served_node_offers_the_current_code(
+    open_page: OpenPage, file: Path
+) -> None:
+    file.write_text(solved("store", 0), "utf-8")
+    conf = "MAX_NNB: 3\nTICKS: 20\nNODE: store@0123456789ab\nRULES: 10\n"
+    page = open_page(run_link("old", conf, 5, "0" * 16))
+    page.get_by_role("button", name="Run it with the current code").click()
+    expect(page.get_by_role("group", name="Ring at tick 5")).to_be_visible()
 
 
 def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file: Path) -> None:

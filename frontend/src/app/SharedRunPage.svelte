@@ -4,7 +4,7 @@
   import { codeOf, type SharedCode, type SharedRun, decodeRun } from "../routing/shareLink";
   import { IS_SITE, parseUrl, ROOT, type RunRoute, runRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
-  import { checkText, problem, readRuns, ApiError, startRun } from "../run/api";
+  import { checkText, problem, readFiles, readRuns, ApiError, startRun } from "../run/api";
   import { download } from "../ui/download";
   import Header from "../ui/Header.svelte";
   import { showToast } from "../ui/toasts.svelte";
@@ -14,6 +14,8 @@
   let { encoded }: { encoded: string } = $props();
   let trouble: Problem | null = $state(null);
   let code = $state.raw<SharedCode | null>(null);
+  /** The link's run with today's version of its node, if the server has only that version. */
+  let renewed = $state.raw<SharedRun | null>(null);
   let closed = false;
 
   const BROKEN = problem(
@@ -48,15 +50,26 @@
         }
       : original;
 
+  function showError(error: unknown) {
+    if (!(error instanceof ApiError)) throw error;
+    trouble = withContext(error.problem);
+  }
+
+  async function findRenewed(shared: SharedRun): Promise<SharedRun | null> {
+    const [, reference, name] = /^[^#\n]*\bNODE: *(([\w-]+)@\w+)/m.exec(shared.conf) ?? [];
+    const listed = reference ? await readFiles().catch(() => null) : null;
+    const current = listed?.files.find(({ node }) => node?.startsWith(`${name}@`))?.node;
+    if (!reference || !current || current === reference) return null;
+    return { name: shared.name, view: shared.view, conf: shared.conf.replaceAll(reference, current) };
+  }
+
   onMount(() => {
     void (async () => {
       const shared = await decodeRun(encoded);
       if (!shared) return (trouble = BROKEN);
       code = codeOf(shared);
-      await play(shared).catch((error: unknown) => {
-        if (!(error instanceof ApiError)) throw error;
-        trouble = withContext(error.problem);
-      });
+      await play(shared).catch(showError);
+      if (trouble) renewed = await findRenewed(shared);
     })();
     return () => (closed = true);
   });
@@ -66,6 +79,9 @@
 <main class="message" aria-busy={trouble === null}>
   {#if trouble}
     <ErrorPanel problem={trouble} />
+    {#if renewed}
+      <button onclick={() => renewed && play(renewed).catch(showError)}>Run it with the current code</button>
+    {/if}
     {#if code && !IS_SITE}
       {@const { node, source } = code}
       <p>
