@@ -29,6 +29,16 @@ def extract_release(release: Release, folder: Path) -> Path:
     return folder
 
 
+def read_testcases(release: Release) -> dict[Path, str]:
+    """Return the text of each scenario and node that a release has shipped, by its path."""
+    with tarfile.open(fileobj=io.BytesIO(_git("archive", release.commit, "testcases"))) as archive:
+        return {
+            Path(member.name): content.read().decode().replace("\r\n", "\n")
+            for member in archive
+            if member.name.endswith((".conf", ".py")) and (content := archive.extractfile(member))
+        }
+
+
 def _git(*arguments: str) -> bytes:
     done = subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, check=False)
     if done.returncode:

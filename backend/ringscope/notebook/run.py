@@ -127,7 +127,8 @@ def load_quietly(
         scenario = scenario.with_(**values)  # type: ignore[arg-type]
     if timeline:
         text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
-        scenario = parse_scenario(text, scenario.name, rules=scenario.rules)
+        extended = parse_scenario(text, scenario.name, rules=scenario.rules)
+        scenario = extended._with_versions(scenario._versions, chooses=False)
     # Only the first parse has notes about spelling, because it normalizes the text.
     notes = dict.fromkeys(
         (*(note for note in original.notes if note not in original.idle_words), *scenario.notes)

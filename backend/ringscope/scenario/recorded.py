@@ -68,11 +68,14 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     return name, as_stored(conf)
 
 
-def load_run(path: Path | str, node: "NodeSource | NodeCode | None" = None) -> Scenario:
+def load_run(
+    path: Path | str, node: "NodeSource | NodeCode | None" = None, *, is_by_name: bool = False
+) -> Scenario:
     """Load a scenario from `path`, which may be a `.conf`, a recording or a node's code.
 
     If `node` is given, all peers run that code. Loading a node executes its code. Raises
-    `ScenarioError` if the file cannot be read or is invalid.
+    `ScenarioError` if the file cannot be read or is invalid. For `is_by_name`, see
+    `parse_with_node`.
     """
     path = Path(path)
     is_node = is_node_file(path)
@@ -94,7 +97,7 @@ def load_run(path: Path | str, node: "NodeSource | NodeCode | None" = None) -> S
     if node is not None:
         from ringscope.scenario.with_node import node_code, parse_with_node
 
-        return parse_with_node(conf, name, source, node_code(node))
+        return parse_with_node(conf, name, source, node_code(node), is_by_name=is_by_name)
     try:
         return parse_scenario(conf, name, source)
     except ScenarioError:

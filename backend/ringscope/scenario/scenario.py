@@ -9,7 +9,7 @@ from contextlib import suppress
 from dataclasses import InitVar, dataclass, field, fields
 from functools import lru_cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token
@@ -42,7 +42,7 @@ from ringscope.scenario.conf_syntax import (
     with_value,
 )
 from ringscope.scenario.ineffective_lines import IdleWords, is_level
-from ringscope.scenario.node_settings import settings_in, settings_with
+from ringscope.scenario.node_settings import _find_node_and_rules, settings_in, settings_with
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import (
     MAX_NODE_PEERS,
@@ -61,6 +61,7 @@ from ringscope.testcases import shipped
 if TYPE_CHECKING:
     from ringscope.faults.palette import ConfWord
     from ringscope.nodes.loading.code import NodeCode
+    from ringscope.nodes.loading.versions import NodeVersions
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The largest file that is read, in bytes.
@@ -82,6 +83,7 @@ class Scenario(ScenarioSettings):
     Args:
         text: The content of the `.conf`. It is stored in standard spelling, and `NODE: raft`
             becomes `NODE: raft@<hash of the code>`, so that it keeps referring to the same code.
+            With a `RULES` line, an example has the version that was released with these rules.
         name: The name of the scenario.
         source: The file name to show in errors. The default is `<name>.conf`.
         default_rules: The version of the simulator to use if the text has no `RULES` line.
@@ -110,6 +112,9 @@ class Scenario(ScenarioSettings):
     notes: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
     idle_words: tuple[str, ...] = field(default=(), init=False, repr=False, compare=False)
     supposed: Assumptions | None = field(default=None, init=False, repr=False)
+    #: The versions among which the rules choose. This is set on the instance if the user has named
+    #: the node without a digest. It is no field, because the text alone determines the run.
+    _versions: ClassVar[NodeVersions | None] = None
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
@@ -139,7 +144,39 @@ class Scenario(ScenarioSettings):
             text = with_timeline(text, map(str, timeline))
         rules = NEWEST_RULES if "rules" in values else self.rules
         changed = parse_scenario(text, name or self.name, rules=rules)
+        if self._versions and "node" not in values:
+            changed = changed._with_versions(self._versions, chooses="rules" in values)
         return changed.supposing(self.supposed) if self.supposed else changed
+
+    def _with_versions(self, versions: NodeVersions | None, *, chooses: bool = True) -> Scenario:
+        """Return a copy whose rules choose among `versions`, now or only when they next change."""
+        if versions is None:
+            return self
+        scenario = object.__new__(Scenario)
+        vars(scenario).update(vars(self), _versions=versions)
+        if chooses:
+            scenario._choose_version(versions)
+        return scenario
+
+    def _choose_version(self, versions: NodeVersions) -> bool:
+        """Switch to the version of the node for these rules, and return whether that is another.
+
+        Earlier releases ran their newest version under any rules. So a text may need a later
+        version, for example for its operations. The first version that fits the text is used.
+        """
+        is_newest = self.rules == NEWEST_RULES
+        for reference in [versions.current] if is_newest else versions.since(self.rules):
+            if reference == self.node:
+                break
+            with suppress(ScenarioError):
+                text = with_value(self.text, "NODE", reference)
+                other = parse_scenario(text, self.name, rules=self.rules)
+                # Only the first parse has the notes about spelling.
+                notes = [note for note in self.notes if note not in self.idle_words]
+                vars(self).update(vars(other), supposed=self.supposed, _versions=versions)
+                vars(self)["notes"] = tuple(dict.fromkeys((*notes, *other.notes)))
+                return True
+        return False
 
     def supposing(self, assumptions: Assumptions) -> Scenario:
         """Return a copy in which `assumptions` replace the node's own assumptions about faults.
@@ -296,6 +333,12 @@ class Scenario(ScenarioSettings):
             self._read(complaints)
         assumed = [note for _, note in sorted(complaints.notes.items())]
         vars(self)["notes"] = (*assumed[:_MAX_LISTED], *self.idle_words[:_MAX_LISTED])
+        # Without a RULES line, nothing shows which release the text was written for.
+        if self._versions and _find_node_and_rules(typed, NEWEST_RULES)[1] < NEWEST_RULES:
+            if complaints.errors:  # Correcting the spelling may have dropped a wrong line.
+                vars(self)["text"] = typed
+            if self._choose_version(self._versions):
+                return []
         if complaints.errors and (message := describe_if_code(typed)):
             return [ScenarioError(message).with_location(source)]
         return sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
@@ -522,18 +565,20 @@ def _node_settings(
 ) -> dict[str, object]:
     """Load the scenario's node, and check that the other settings are compatible with it.
 
-    Returns new values for the fields `code`, `node` and `membership`, or an empty dict if there is
-    no node. `names_membership` says whether the text has a `MEMBERSHIP` line.
+    Returns new values for `code`, `node`, `membership` and `_versions`, or an empty dict if there
+    is no node. `names_membership` says whether the text has a `MEMBERSHIP` line.
     """
     if scenario.node is None:
         if scenario.membership == "NODE":
             raise ScenarioError("MEMBERSHIP: NODE needs a node; add a line such as NODE: gossip")
         return {}
     from ringscope.nodes.loading.files import find_node
+    from ringscope.nodes.loading.versions import find_versions
 
-    code, membership = find_node(scenario.node), scenario.membership
+    code, membership, versions = find_node(scenario.node), scenario.membership, None
     if "@" not in scenario.node:
         code = code_for(code, entries)
+        versions = find_versions(code)
     if not (names_membership or node_capabilities(code, membership, scenario.rules).needs_protocol):
         membership = "NODE"
     if code.workload:
@@ -563,7 +608,7 @@ def _node_settings(
         )
     if scenario.peers > MAX_NODE_PEERS:
         raise ScenarioError(f"at most {MAX_NODE_PEERS} peers can run a node; lower MAX_NNB")
-    return {"code": code, "node": code.reference, "membership": membership}
+    return {"code": code, "node": code.reference, "membership": membership, "_versions": versions}
 
 
 def _check_relations(scenario: Scenario, lines: dict[str, int], complaints: ErrorCollector) -> None:

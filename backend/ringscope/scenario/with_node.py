@@ -10,6 +10,7 @@ from ringscope.faults.peers import Join
 from ringscope.nodes.assumptions import choose_crash
 from ringscope.nodes.loading.code import NodeCode, from_class
 from ringscope.nodes.loading.files import find_node, load_node
+from ringscope.nodes.loading.versions import find_versions
 from ringscope.nodes.runaway import scale_of
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries, with_timeline, with_value
 from ringscope.scenario.node_settings import _find_node_and_rules, settings_for
@@ -106,16 +107,20 @@ def _is_store(code: NodeCode) -> bool:
     return bool(code.operations) and not code.workload
 
 
-def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenario:
+def parse_with_node(
+    text: str, name: str, source: str, code: NodeCode, *, is_by_name: bool = False
+) -> Scenario:
     """Parse the `.conf` `text` with all peers running `code`, replacing any `NODE` in the text.
 
     In a scenario that ships with Ringscope, client operations are converted to the kinds that the
     node defines, if it has its own. `source` is the file name to show in errors.
+
+    `is_by_name` says that the user gave an example's plain name, so the rules choose its version.
     """
     if code.workload and name in shipped() and text == read_conf(shipped()[name]):
         timeline = parse_scenario(text, name, source).timeline
         text = with_timeline(text, map(str, translated(timeline, code.workload)))
-    _, rules = _find_node_and_rules(text, NEWEST_RULES)
+    named, rules = _find_node_and_rules(text, NEWEST_RULES)
     settings = settings_for(code, rules)
     try:
         text = respell(text, complaints := ErrorCollector(source), settings)
@@ -126,7 +131,21 @@ def parse_with_node(text: str, name: str, source: str, code: NodeCode) -> Scenar
         is_named = re.search(r"(?im)^\W*NODE\b", text)
         parse_scenario(text if is_named else f"{text}\nNODE: {code.reference}", name, source)
         raise
-    return parse_scenario(text, name, source)
+    scenario = parse_scenario(text, name, source)
+    return with_version_of_rules(scenario, named, is_by_name=is_by_name)
+
+
+def with_version_of_rules(scenario: Scenario, named: str | None, *, is_by_name: bool) -> Scenario:
+    """Let the rules choose the version of a node that has just been put into `scenario`.
+
+    This applies to a class, and to an example if `is_by_name`. A user's file is always run as it
+    is. `named` is the former value of `NODE`. If it is this very version, the version stays, so
+    that a stored run keeps its id.
+    """
+    code = scenario.code
+    if code is None or named == code.reference or (code.sources and not is_by_name):
+        return scenario
+    return scenario._with_versions(find_versions(code))
 
 
 def _default_text(code: NodeCode) -> str:

@@ -13,9 +13,10 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, cast
 
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.recorded import load_run
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import SETTINGS
 from ringscope.simulation.inputs import RunInputs
-from ringscope.testcases import Named, is_node_file, look_up, shipped_scenario
+from ringscope.testcases import NODES_DIR, Named, is_node_file, look_up, shipped_scenario
 
 if TYPE_CHECKING:
     from ringscope.nodes.loading.code import NodeCode
@@ -105,18 +106,42 @@ class RunName:
         return node_code(cast(Code, self.node or self.source))
 
     def _with_node(self) -> Scenario:
-        source = self.source
+        source, is_by_name = self.source, _is_example_name(self.node)
         if isinstance(source, Named):
-            return load_run(source.path, self._code if self.node else None)
-        from ringscope.scenario.with_node import node_code, parse_with_node, scenario_of
+            if _is_example_name(source) and not self.node:
+                return self._scenario_of_example()
+            return load_run(source.path, self._code if self.node else None, is_by_name=is_by_name)
+        from ringscope.scenario.with_node import (
+            node_code,
+            parse_with_node,
+            scenario_of,
+            with_version_of_rules,
+        )
 
         if isinstance(source, ConfText):
             name, text = source
             if self.node:
-                return parse_with_node(text, name, f"{name}.conf", self._code)
+                return parse_with_node(
+                    text, name, f"{name}.conf", self._code, is_by_name=is_by_name
+                )
             return parse_scenario(text, name)
         scenario = source if isinstance(source, Scenario) else scenario_of(node_code(source))
-        return scenario.with_(node=self._code.reference) if self.node else scenario
+        if not self.node or scenario.node == self._code.reference:
+            return scenario
+        changed = scenario.with_(node=self._code.reference)
+        return with_version_of_rules(changed, scenario.node, is_by_name=is_by_name)
+
+    def _scenario_of_example(self) -> Scenario:
+        """Return an example's own `SCENARIO`, which may differ between its versions."""
+        from ringscope.nodes.loading.files import find_node
+        from ringscope.nodes.loading.versions import find_versions
+        from ringscope.scenario.with_node import scenario_of
+
+        code, versions = self._code, find_versions(self._code)
+        rules = SETTINGS["RULES"].read(str(self.rules or NEWEST_RULES))
+        if versions and rules < NEWEST_RULES:
+            code = find_node(versions.since(rules)[0])
+        return scenario_of(code)._with_versions(versions, chooses=False)
 
     # --- other runs of the same peers -----------------------------------------------------------
 
@@ -168,6 +193,10 @@ class RunName:
         from ringscope.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])
+
+
+def _is_example_name(source: "Source | None") -> bool:
+    return isinstance(source, Named) and source.path == NODES_DIR / f"{source.word}.py"
 
 
 def _word(named: Source) -> str:

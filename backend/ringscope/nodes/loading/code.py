@@ -31,7 +31,12 @@ from ringscope.nodes.inspection.own_code import is_of_file
 from ringscope.nodes.inspection.shared import SharedState
 from ringscope.nodes.layout import CheckedLayout, RingLayout
 from ringscope.nodes.loading.folder import MoreFiles, NodeFolder
-from ringscope.nodes.loading.frozen_class import freeze, is_compiled_from
+from ringscope.nodes.loading.frozen_class import (
+    ASSUMPTIONS_OF_0_11,
+    freeze,
+    is_compiled_from,
+    without_default_assumptions,
+)
 from ringscope.nodes.loading.importer import NodeImporter
 from ringscope.nodes.loading.sources import NodeSources, may_hide_files
 from ringscope.nodes.node import Node
@@ -50,6 +55,8 @@ HOW_TO_WAIT = "wait with self.after(ticks, self.method)"
 LOADED: dict[str, "NodeCode"] = {}
 #: Maps the reference of a class to the fingerprint of the functions in its closures.
 _enclosed: dict[str, str] = {}
+#: Maps the reference of a class to the one that release 0.11 gave it, if these differ.
+EARLIER_CLASS_REFERENCES: dict[str, str] = {}
 
 
 class NodeCode:
@@ -472,9 +479,22 @@ def from_class(cls: type) -> NodeCode:
     # The ids of stored runs do not cover functions in closures. Include these in the digest only if
     # two classes would otherwise get the same reference.
     if _enclosed.setdefault(reference, enclosed) != enclosed:
-        reference = reference_of(cls.__name__, fingerprint + enclosed)
+        fingerprint += enclosed
+        reference = reference_of(cls.__name__, fingerprint)
+    if (earlier := without_default_assumptions(fingerprint, ASSUMPTIONS_OF_0_11)) != fingerprint:
+        EARLIER_CLASS_REFERENCES[reference] = reference_of(cls.__name__, earlier)
     scenario = _scenario(cls.__name__, cls)
     return LOADED.get(reference) or _code_class(cls)(reference, frozen, None, scenario)
+
+
+def find_loaded(reference: str) -> NodeCode | None:
+    """Return the loaded code that has this reference, or that had it in an earlier release."""
+    if reference in LOADED:
+        return LOADED[reference]
+    for current, earlier in EARLIER_CLASS_REFERENCES.items():
+        if earlier == reference and (code := LOADED.get(current)):
+            return type(code)(reference, code.cls, None, code.scenario)
+    return None
 
 
 def _scenario(where: str, *owners: object) -> str | None:
@@ -517,6 +537,10 @@ def _from_pickle(
 def _unpickled_class(reference: str, cls: bytes, whole: bytes | None) -> Any:
     with suppress(*(ImportError, AttributeError) if whole else ()):
         frozen = cloudpickle.loads(cls)
-        if not whole or reference_of(frozen.__name__, freeze(frozen.__base__)[1]) == reference:
+        if not whole:
+            return frozen
+        fingerprint = freeze(frozen.__base__)[1]
+        texts = fingerprint, without_default_assumptions(fingerprint, ASSUMPTIONS_OF_0_11)
+        if any(reference_of(frozen.__name__, text) == reference for text in texts):
             return frozen
     return cloudpickle.loads(whole)

@@ -5,20 +5,31 @@ differs between Python versions.
 """
 
 import linecache
+import re
+from collections.abc import Collection
 from contextlib import suppress
 from copy import deepcopy
-from dataclasses import replace
+from dataclasses import fields, replace
 from dis import get_instructions
 from functools import lru_cache
 from types import CodeType, FunctionType, ModuleType
 from typing import Any, cast
 
+from ringscope.nodes.assumptions import Assumptions
 from ringscope.nodes.inspection.own_code import is_own
 from ringscope.nodes.layout import RingLayout
 from ringscope.nodes.loading.loop_guard import compile_guarded, nested_code
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import describe, is_plain_container
 from ringscope.user_classes import closure_values, own_copies, own_members
+
+#: The assumptions that are part of a fingerprint even if they have their default values. Never
+#: extend these lists, or a new assumption changes the run ids of classes that do not use it.
+ASSUMPTIONS_OF_0_11 = (
+    "loss", "duplication", "reordering", "delay", "crashes", "power_cuts", "restarts",
+    "partial_steps", "skew", "peers",
+)  # fmt: skip
+_ASSUMPTIONS_OF_0_12 = (*ASSUMPTIONS_OF_0_11, "reliable")
 
 
 def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
@@ -36,7 +47,22 @@ def freeze(cls: type[Node]) -> tuple[type[Node], str, str]:
     known = len(freezer.fingerprint)
     for function in freezer.enclosed:  # The list grows during the loop.
         freezer.copy("enclosed", function)
-    return frozen, "\n".join(freezer.fingerprint[:known]), "\n".join(freezer.fingerprint[known:])
+    of_class, of_closures = (
+        without_default_assumptions("\n".join(lines), _ASSUMPTIONS_OF_0_12)
+        for lines in (freezer.fingerprint[:known], freezer.fingerprint[known:])
+    )
+    return frozen, of_class, of_closures
+
+
+def without_default_assumptions(fingerprint: str, kept: Collection[str]) -> str:
+    """Remove the assumptions that have their default values from `fingerprint`, except `kept`."""
+    # A value may be a tuple, so the pattern skips one level of brackets.
+    start = r"(\bAssumptions\(loss=(?:[^()]|\([^()]*\))*?)"
+    for field in fields(Assumptions):
+        if field.name not in kept:
+            default = re.escape(f", {field.name}={describe(field.default)}")
+            fingerprint = re.sub(rf"{start}{default}(?=[,)])", r"\1", fingerprint)
+    return fingerprint
 
 
 class _Freezer:

@@ -5,13 +5,15 @@ from typing import Annotated
 import msgspec
 from msgspec import Meta
 
+from ringscope.scenario.node_settings import _find_node_and_rules
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.server.commands.scenarios import LessonName, LessonText
 from ringscope.server.commands.table import rest
 from ringscope.server.lectures import Ballot, Lecture
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.lecture_storage import StoredPoll
-from ringscope.teaching.lessons.lesson_file import QuizQuestion
+from ringscope.teaching.lessons.lesson_file import Lesson, QuizQuestion
 
 ShortCode = Annotated[str, Meta(description="code at the end of the short address")]
 LectureTitle = Annotated[str, Meta(max_length=1000)]
@@ -91,8 +93,9 @@ class SharedLesson(msgspec.Struct, frozen=True):
 @rest("POST /api/shared-lessons", status=201, location="/api/lessons/{code}")
 def share_lesson(server: Services, text: LessonText, name: LessonName = "lesson") -> SharedLesson:
     """Validate a lesson file and store it, so that it can be opened with a short URL."""
-    server.lessons.play(text, name, server.caller)
-    return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons), name)
+    lesson = msgspec.json.decode(server.lessons.play(text, name, server.caller), type=Lesson)
+    node, _ = _find_node_and_rules(lesson.conf, NEWEST_RULES)
+    return SharedLesson(server.storage.lessons.save(name, text, server.limits.lessons, node), name)
 
 
 @rest("GET /api/shared-lessons")

@@ -56,7 +56,7 @@ def start_hunt(
     membership: Membership = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
-    conf = choose_scenario(server, scenario, text, name, node, membership, "hunt")
+    conf = choose_scenario(server, scenario, text, name, node, membership, "hunt", rules)
     server.library.check_name(conf.name)
     base = server.library.check(conf.text, conf.name)
     check_code(base, server.caller.trusted)

@@ -173,9 +173,11 @@ def read_lesson(
     if name not in lesson_files():
         # A shared lesson is trusted, because storing it required the token.
         if shared := server.storage.lessons.find(name):
-            return server.lessons.play(
-                *shared, server.caller._replace(trusted=True), is_stored=True
+            caller, node = (
+                server.caller._replace(trusted=True),
+                server.storage.lessons.find_node(name),
             )
+            return server.lessons.play(*shared, caller, is_stored=True, node=node)
         known = ", ".join(lesson_files())
         raise not_found(
             f"there is no lesson {name[:64]!r}; the lessons are {known}", "unknown-lesson"
@@ -212,6 +214,7 @@ def edit_lesson(
     The response contains the finished lesson, and its source both as text and as structured values.
     """
     is_stored = file is None
+    node = server.storage.lessons.find_node(name) if is_stored else None
     if file is None:
         read_lesson(server, name)  # This raises if the lesson is missing or invalid.
         shared = server.storage.lessons.find(name)
@@ -222,6 +225,8 @@ def edit_lesson(
             f"a lesson can have at most {MAX_LESSON_BYTES} characters; shorten it", "invalid-lesson"
         )
     by_scenes = not isinstance(file, str)
-    encoded = server.lessons.play(text, name, server.caller, by_scenes, is_stored=is_stored)
+    encoded = server.lessons.play(
+        text, name, server.caller, by_scenes, is_stored=is_stored, node=node
+    )
     lesson = msgspec.json.decode(encoded, type=Lesson)
     return EditedLesson(text, parse_source(text), lesson)

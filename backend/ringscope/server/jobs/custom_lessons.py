@@ -42,19 +42,21 @@ def play_lesson(
     limits: ServerLimits,
     by_scenes: bool,
     is_stored: bool = False,
+    node: str | None = None,
 ) -> Iterator[bytes]:
     """Parse the lesson file `text`, run its scenario, and yield the finished `Lesson` as JSON.
 
     Only a `trusted` caller may exceed `limits` or run user code. With `by_scenes`, errors name a
-    scene instead of a line. With `is_stored`, parts that no longer fit the run are left out.
+    scene instead of a line. With `is_stored`, parts that no longer fit the run are left out,
+    and `node` is the reference of the code that the lesson was shared with.
     """
     try:
         lesson = parse_lesson(text, name)
         check_code(lesson.scenario, trusted)
         if not trusted:
             limits.check(lesson.scenario)
-        resolve = resolve_stored_lesson if is_stored else resolve_lesson
-        yield msgspec.json.encode(resolve(lesson))
+        resolved = resolve_stored_lesson(lesson, node) if is_stored else resolve_lesson(lesson)
+        yield msgspec.json.encode(resolved)
     except LessonError as error:
         raise invalid_lesson(error, by_scenes) from None
 
@@ -84,6 +86,7 @@ class CustomLessons:
         by_scenes: bool = False,
         *,
         is_stored: bool = False,
+        node: str | None = None,
     ) -> bytes:
         """Run the lesson file `text`, and return the lesson as JSON, with the run's results.
 
@@ -93,16 +96,19 @@ class CustomLessons:
             by_scenes: Whether errors should name the step of the lesson instead of the file's line.
             is_stored: Whether the lesson was stored earlier, perhaps by an older release. Parts
                 that no longer fit the run's results are then left out, instead of causing an error.
+            node: The reference of the code that a stored lesson was shared with, if known.
         """
         # The served files are part of the cache key, because saving a node changes its lessons.
         nodes = msgspec.json.encode(self._files.all())
         entry = self._entry(text, name, nodes)
-        if is_stored and not entry.lesson:
+        if is_stored and (node or not entry.lesson):
             # This result may lack a step's condition, so it is cached separately and is never
             # returned to a request for validation.
-            entry = self._entry(text, name, nodes, "stored")
+            entry = self._entry(text, name, nodes, "stored", node)
         with entry.computing:
             if not entry.lesson:
-                task = play_lesson(text, name, caller.trusted, self._limits, by_scenes, is_stored)
+                task = play_lesson(
+                    text, name, caller.trusted, self._limits, by_scenes, is_stored, node
+                )
                 [entry.lesson] = self._workers.results(task, wanted=caller.is_connected)
         return entry.lesson

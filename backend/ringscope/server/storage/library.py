@@ -5,6 +5,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import lru_cache
+from itertools import chain, product
 from pathlib import Path
 from unicodedata import normalize
 
@@ -14,9 +15,9 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import clean_name
 from ringscope.nodes.loading.files import load_node
 from ringscope.phrasing import pluralize
-from ringscope.scenario.conf_syntax import yield_hook
+from ringscope.scenario.conf_syntax import with_value, yield_hook
 from ringscope.scenario.node_settings import node_settings
-from ringscope.scenario.rules import NEWEST_RULES, RULES
+from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
 from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
 from ringscope.scenario.stored_text import as_stored
@@ -214,7 +215,16 @@ class ScenarioLibrary:
                 readings.append(self._inputs(text, name, seed))
         # `RULES` is sorted oldest first, so the fallback below uses the oldest rules.
         candidates = [replace(reading, rules=rules) for reading in readings for rules in RULES]
-        return next((inputs for inputs in candidates if inputs.run_id == shared_id), candidates[0])
+        tried = chain(candidates, self._with_other_versions(stored, candidates))
+        return next((inputs for inputs in tried if inputs.run_id == shared_id), candidates[0])
+
+    def _with_other_versions(self, text: str, runs: list[RunInputs]) -> Iterator[RunInputs]:
+        """Yield `runs` with each version of the example that `text` names without a digest."""
+        versions = self.check(text, runs[0].name)._versions
+        for run, reference in product(runs, versions.since(OLDEST_RULES) if versions else ()):
+            with suppress(ScenarioError):
+                other = replace(run, text=with_value(run.text, "NODE", reference))
+                yield RunInputs.of(other.scenario, other.seed)
 
     def _inputs(self, text: str, name: str, seed: int | None) -> RunInputs:
         scenario = self.check(text, name)

@@ -5,8 +5,11 @@ link may be printed in a handout, and its readers cannot fix it. So if the old c
 `_earlier_verdicts` do not help, we drop the failing parts. New lessons do not get this treatment.
 """
 
+from contextlib import suppress
+
 from msgspec.structs import replace
 
+from ringscope.scenario import ScenarioError
 from ringscope.teaching.lessons._earlier_verdicts import NOTE_PREFIX, depends_on_verdicts
 from ringscope.teaching.lessons.conditions import LessonError, parse_condition
 from ringscope.teaching.lessons.lesson_file import Lesson, ParsedLesson, ParsedStep
@@ -19,13 +22,22 @@ _NO_CONDITION = (
 )
 
 
-def resolve_stored_lesson(lesson: ParsedLesson) -> Lesson:
+def resolve_stored_lesson(lesson: ParsedLesson, node: str | None = None) -> Lesson:
     """Like `resolve_lesson`, but tolerate steps that a newer release may have broken.
 
     If a step waits for something that never happens, or its question has no single right answer,
     that part is replaced by a note. This applies only to lessons that test a property such as
     durability. Other errors raise `LessonError`.
+
+    `node` is the reference of the code that the lesson was shared with, if that is known.
     """
+    if node and node != lesson.scenario.node:
+        # A lesson follows its author's edits of their own node, for as long as its steps fit.
+        if not lesson.scenario._versions:
+            with suppress(LessonError):
+                return resolve_lesson(lesson)
+        with suppress(ScenarioError):
+            lesson = replace(lesson, scenario=lesson.scenario.with_(node=node))
     may_be_outdated = depends_on_verdicts(lesson)
     while True:
         try:
