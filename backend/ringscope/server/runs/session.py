@@ -36,6 +36,7 @@ from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.pacer import Pacer
 from ringscope.server.runtime import SLICE_SECONDS, Runtime, always_wanted
 from ringscope.server.storage.stored_run import StoredRun, check_speed
+from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)
 
@@ -62,6 +63,15 @@ class SessionListener(Protocol):
 
     def on_undo(self, session: "Session", number: int) -> None:
         """Called after the last injected action has been undone. `number` was its index."""
+
+
+def _without_waiting_actions(stored: StoredRun) -> RunInputs:
+    """Return the run's inputs without the actions that were last injected for its next tick."""
+    inputs, count = stored.inputs, len(stored.inputs.lines)
+    # A broken run may have applied these actions in the tick that failed.
+    while count and stored.state != "broken" and inputs.actions[count - 1].tick == stored.tick:
+        count -= 1
+    return replace(inputs, lines=inputs.lines[:count]) if count < len(inputs.lines) else inputs
 
 
 class Session:
@@ -98,7 +108,10 @@ class Session:
         # The batch size. For a large run, `_advance` tunes it to take about `_TASK_SECONDS`.
         self._ticks_per_task = 1 if self.large else sys.maxsize
         # Injected actions that have not been passed to the engine yet.
-        self._pending_lines: list[str] = []
+        # An action that was waiting when the run was stored waits again, so that it can be undone.
+        applied = _without_waiting_actions(stored)
+        self._pending_lines = list(self.inputs.lines[len(applied.lines) :])
+        self._hold_lines_until = stored.tick if self._pending_lines else 0
         self._has_background_task = False
         self._quiet_ticks = 0  # Ticks since the last notable event (mark).
         # Every step, pause and resume increments this. A step in progress stops when it changes.
@@ -111,7 +124,7 @@ class Session:
             if self.large
             else TaskContext(runtime.now).with_yield(runtime.time_slice())
         )
-        self._engine.run(engine.begin(self.inputs, self.id))
+        self._engine.run(engine.begin(applied, self.id))
 
     def close(self) -> None:
         """Stop the run and free its resources."""
@@ -327,7 +340,7 @@ class Session:
     def undo(self) -> None:
         """Remove the last injected action, if it has not taken effect yet.
 
-        Raises `ProblemError` if there is no such action, or the run has been reloaded since.
+        Raises `ProblemError` if there is no such action.
         """
         if not self._pending_lines:
             raise conflict(
@@ -379,7 +392,11 @@ class Session:
         )
         start_tick = self.tick
         if ticks > 0:
-            lines, self._pending_lines = self._pending_lines, []
+            lines: list[str] = []
+            if self.tick < self._hold_lines_until:
+                ticks = min(ticks, self._hold_lines_until - self.tick)
+            else:
+                lines, self._pending_lines = self._pending_lines, []
             if self.large:
                 # Other requests run while we wait for the worker. Counting the ticks in advance
                 # makes them schedule new actions after this batch.
