@@ -83,6 +83,10 @@ class GzippedGrading(NamedTuple):
     content: bytes
 
 
+def _size_without_logs(grading: GradedUpload) -> int:
+    return len(grading.content) + len(grading.book) + sum(map(len, grading.pages.values()))
+
+
 class LogStorage:
     """Reads and writes graded logs in the database."""
 
@@ -107,9 +111,8 @@ class LogStorage:
             room: Their maximum total size in bytes.
             owner: The hashed key of the guest who uploaded it, or "" if it is not from a guest.
         """
-        size = len(grading.content) + sum(len(log.replay) for log in logs)
+        size = _size_without_logs(grading) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
-        size += len(grading.book) + sum(map(len, grading.pages.values()))
         write = self._database.write
         with self._database.transaction():
             write(
@@ -129,14 +132,20 @@ class LogStorage:
         """Replace the grades, grade book and student pages of a grading, but keep its logs."""
         write = self._database.write
         with self._database.transaction():
+            # We count everything again, because earlier releases may have stored a wrong size.
+            size = _size_without_logs(grading) + self._size_of_logs(grading.id)
             write(
-                "UPDATE log_gradings SET size = size - length(grading) + ?, grading = ?, book = ? "
-                "WHERE id = ?",
-                len(grading.content), grading.content, grading.book, grading.id,
+                "UPDATE log_gradings SET size = ?, grading = ?, book = ? WHERE id = ?",
+                size, grading.content, grading.book, grading.id,
             )  # fmt: skip
             write("DELETE FROM student_pages WHERE grading = ?", grading.id)
             for page, content in grading.pages.items():
                 write("INSERT INTO student_pages VALUES (?, ?, ?)", page, grading.id, content)
+
+    def _size_of_logs(self, grading: str) -> int:
+        chunks = "SELECT total(length(data)) FROM log_pieces WHERE log = logs.id"
+        query = f"SELECT total(length(shown) + ({chunks})) FROM logs WHERE grading = ?"
+        return int(self._database.value(query, grading))
 
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
         same_group = "FROM log_gradings WHERE (owner != '') = ?"
