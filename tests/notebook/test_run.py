@@ -138,6 +138,15 @@ def test_why_explains_operations_removals_and_messages(run: rs.Run) -> None:
         run.why(removed=3)
 
 
+def test_why_warns_if_the_question_cannot_be_limited_to_earlier_ticks(run: rs.Run, caplog) -> None:
+    run.why(key="tea", before=24)
+    whole = run.why(1)
+    assert not caplog.records
+    assert run.why(1, before=5) == whole
+    [warning] = caplog.messages
+    assert "before=5" in warning
+
+
 def test_a_branch_equals_its_parent_run_until_the_added_action(run: rs.Run) -> None:
     found = run.compare(run.branch(40, "FAIL 5"))
     assert (found.differ_at, found.actions_b) == (41, ["AT 40 FAIL 5"])

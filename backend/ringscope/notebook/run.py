@@ -429,7 +429,7 @@ class Run:
             by: The observing peer. It is required with `suspect`, `removed` and `listed`, and not
                 allowed with other questions.
             before: Consider only the ticks before this one. None means the whole run. It applies to
-                `suspect`, `removed`, `listed` and `key`, and is ignored otherwise.
+                `suspect`, `removed`, `listed` and `key`. Other questions ignore it, with a warning.
             violated: The name of a property, such as "invariant". Explains its first violation.
             listed: A peer. Explains why it is or is not in the member list of peer `by`.
             key: A key. Explains why some peers have its newest copy and others do not.
@@ -462,6 +462,12 @@ class Run:
         if len(asked) != 1 or needs_observer == (by is None):
             raise TypeError(
                 "ask exactly one question, such as why(103), why('100m5') or why(suspect=3, by=5)"
+            )
+        if before is not None and not needs_observer and key is None:
+            logging.getLogger("ringscope").warning(
+                "before=%s is ignored, so the answer is about the whole run; only questions with "
+                "by= or key= can be limited to earlier ticks",
+                before,
             )
         if violated is not None:
             return self._answer(WhyProperty(violated))
