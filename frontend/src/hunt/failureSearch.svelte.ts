@@ -19,6 +19,7 @@ class FailureSearch {
   /** The scenario of the latest search. `seed` grows with each search of it, so that each tries different faults. */
   private text = "";
   private seed = 0;
+  private wasStrict = false;
   private requests = 0;
   /** The id of the running job, which must end before another can start. It is empty if no job is running. */
   private job = "";
@@ -28,11 +29,11 @@ class FailureSearch {
   readonly running = $derived(this.latest?.state === "running");
 
   /**
-   * Start a search of the scenario `text`, unless the latest search was of the same text and its results are still
-   * here.
+   * Start a search of the scenario `text`, unless the latest search had the same `text` and `strict`, and its results
+   * are still here.
    */
   open(name: string, text: string, strict: boolean): void {
-    if (text !== this.text || !this.latest) void this.start(name, text, strict);
+    if (text !== this.text || strict !== this.wasStrict || !this.latest) void this.start(name, text, strict);
   }
 
   /**
@@ -43,6 +44,7 @@ class FailureSearch {
   async start(name: string, text: string, strict: boolean): Promise<void> {
     if (text !== this.text) [this.seed, this.assumptions] = [0, []];
     this.text = text;
+    this.wasStrict = strict;
     this.latest = this.problem = null;
     const allow = this.assumptions.length
       ? this.assumptions.filter((entry) => entry.is_dropped).map((entry) => entry.name)
