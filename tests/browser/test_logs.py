@@ -135,6 +135,15 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     expect(around).to_contain_text(f"{line} ")
     expect(around).to_contain_text("READ OPERATION KEY")
 
+    # If a request for more lines fails, the same button tries again.
+    viewer = page.locator(".viewer")
+    page.route(re.compile(r"/lines\?"), lambda route: route.abort(), times=1)
+    viewer.get_by_role("button", name="Earlier").click()
+    expect(viewer.get_by_role("alert")).to_be_visible()
+    viewer.get_by_role("button", name="Earlier").click()
+    expect(around.locator(".number").first).to_have_text(str(line - 112))
+    expect(viewer.get_by_role("alert")).to_have_count(0)
+
 
 def test_a_lost_check_opens_the_replay_at_its_tick(page: Page, graded: str) -> None:
     visit(page, f"{graded}?submission=2")

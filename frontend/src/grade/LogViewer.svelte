@@ -17,21 +17,21 @@
   /** The limit on the lines shown. Beyond it, loading more lines drops lines at the other end. */
   const MAX_LINES = 1_000;
 
-  let from = $state(untrack(() => Math.max(1, line - CONTEXT_LINES)));
-  let to = $state(untrack(() => line + CONTEXT_LINES));
+  /** The lines to load. Each click assigns a new object, so it also repeats a request that has failed. */
+  let wanted = $state.raw(untrack(() => ({ from: Math.max(1, line - CONTEXT_LINES), to: line + CONTEXT_LINES })));
   let shown = $state.raw<LogLines | null>(null);
   let problem = $state("");
   let box: HTMLElement | undefined = $state();
 
   $effect(() => {
-    const [first, last] = [from, to];
-    readLines(replay, first, last).then(
+    const request = wanted;
+    readLines(replay, request.from, request.to).then(
       (lines) => {
-        if (first === from && last === to) shown = lines;
+        if (request === wanted) [shown, problem] = [lines, ""];
       },
       (error: unknown) => {
         if (!(error instanceof ApiError)) throw error;
-        problem = error.problem.detail;
+        if (request === wanted) problem = error.problem.detail;
       },
     );
   });
@@ -45,14 +45,15 @@
     box.scrollIntoView({ block: "nearest" });
   });
 
-  const end = $derived(shown ? shown.first + shown.lines.length - 1 : to);
+  const start = $derived(shown?.first ?? wanted.from);
+  const end = $derived(shown ? shown.first + shown.lines.length - 1 : wanted.to);
   const loadEarlier = () => {
-    from = Math.max(1, from - LINES_PER_CLICK);
-    to = Math.min(to, from + MAX_LINES);
+    const from = Math.max(1, start - LINES_PER_CLICK);
+    wanted = { from, to: Math.min(end, from + MAX_LINES) };
   };
   const loadLater = () => {
-    to = end + LINES_PER_CLICK;
-    from = Math.max(from, to - MAX_LINES);
+    const to = end + LINES_PER_CLICK;
+    wanted = { from: Math.max(start, to - MAX_LINES), to };
   };
 </script>
 
@@ -61,7 +62,7 @@
     <span class="quiet">
       {shown ? `Lines ${shown.first} to ${end} of ${shown.total.toLocaleString("en")}` : "Loading the log…"}
     </span>
-    <button class="small" disabled={from <= 1} onclick={loadEarlier}>Earlier</button>
+    <button class="small" disabled={start <= 1} onclick={loadEarlier}>Earlier</button>
     <button class="small" disabled={!shown || end >= shown.total} onclick={loadLater}>Later</button>
     <button class="small" onclick={onclose}>Close</button>
   </div>
