@@ -165,7 +165,37 @@ def test_a_constant_that_differs_in_each_process_is_named(head):
     assert find_nondeterminism(node(head, ticking("self.n = N"))[0]).startswith("mine.py:2: ")
 
 
+@pytest.mark.parametrize(
+    ("definition", "call"),
+    [
+        ("def log(self, t): self.n = t > 0", "self.log(time.time())"),
+        ("def info(self, *ts): self.n = min(ts) > 0", "t = time.time(); self.info(t)"),
+        ("def start(self): self.log = [].append", "self.log(time.time())"),
+    ],
+)
+def test_the_clock_in_a_call_that_is_only_named_like_output_gets_a_warning(
+    definition, call, caplog
+):
+    scenario, _ = node("import time", ticking(call) + definition)
+    assert find_nondeterminism(scenario) is None
+    [warning] = caplog.messages
+    assert warning.startswith("mine.py:5: time.time()")
+
+
+def test_a_method_called_log_that_makes_two_runs_differ_is_refused_with_the_line_of_the_call():
+    body = ticking("self.log(random.random())") + "def log(self, n): self.n = n"
+    assert "mine.py:5: " in find_nondeterminism(node("import random", body)[0])
+
+
 HARMLESS = {
+    "own method that prints": (
+        "import time",
+        ticking("self.log(time.time())") + "def log(self, t): self.n = 1; s = f'{t}'; print(s)",
+    ),
+    "logger beside a method of the same name": (
+        "import logging, time\nlogger = logging.getLogger('mine')",
+        ticking("logger.info(time.time())") + "def info(self, n): self.n = n",
+    ),
     "constants": ("C = {'a': [1]}", "L = [1]\n" + ticking("self.c = C", "self.n = Mine.L[0]")),
     "own copy": ("", "seen = []\n" + ticking("self.seen.append(1)")),
     "logging": (

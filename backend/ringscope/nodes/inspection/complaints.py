@@ -10,13 +10,15 @@ from ringscope.nodes.loading.code import NodeCode
 from ringscope.phrasing import join_words
 
 
-def outside_complaint(code: NodeCode, calls: Iterable[OutsideCall]) -> str | None:
+def outside_complaint(
+    code: NodeCode, calls: Iterable[OutsideCall], *, trusts_names: bool = False
+) -> str | None:
     """Return an error message about the first use of the real clock or of unseeded randomness.
 
     Calls whose result is only printed are harmless. Returns None if all `calls` are harmless. The
-    message also lists up to five lines with similar calls.
+    message also lists up to five lines with similar calls. `trusts_names` is as in `only_prints`.
     """
-    used = [call for call in calls if not _only_prints(code, call)]
+    used = [call for call in calls if not _only_prints(code, call, trusts_names=trusts_names)]
     if not used:
         return None
     first = used[0]
@@ -63,10 +65,10 @@ def class_state_warnings(code: NodeCode, changed: Iterable[MutableObject]) -> It
             )
 
 
-def _only_prints(code: NodeCode, call: OutsideCall) -> bool:
+def _only_prints(code: NodeCode, call: OutsideCall, *, trusts_names: bool) -> bool:
     files = code.sources.modules if code.sources else {}
     others = "\n".join(text for file, text in files.items() if file != call.file)
-    return only_prints(_source(code, call.file), call.line, others)
+    return only_prints(_source(code, call.file), call.line, others, trusts_names=trusts_names)
 
 
 def _definition(source: str, label: Label) -> int | None:

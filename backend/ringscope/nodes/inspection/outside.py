@@ -7,7 +7,7 @@ import ast
 import re
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import cache
 from inspect import CO_OPTIMIZED
 from types import FrameType, ModuleType
@@ -21,6 +21,8 @@ _WRAPPER_LIBRARIES = {"datetime", "pydatetime", "numpy", "random", "secrets", "t
 _DRAWS = {"random", "getrandbits"}
 _NO_CLOCKS = {"sleep", "mktime", "strptime", "tzset", "get_clock_info"}
 _OUTPUT = {"print", "pprint", "debug", "info", "warning", "error", "exception", "critical", "log"}
+#: A function that the user has named `log` may also write to a file.
+_OUTPUT_OR_WRITE = {*_OUTPUT, "write"}
 
 
 class OutsideCall(NamedTuple):
@@ -107,15 +109,23 @@ def global_generator() -> object:
     return getattr(sys.modules.get("random"), "_inst", None)
 
 
-def only_prints(source: str, line: int, other_files: str = "") -> bool:
+def only_prints(
+    source: str, line: int, other_files: str = "", *, trusts_names: bool = False
+) -> bool:
     """Return whether the value computed on `line` of `source` seems to be only printed or logged.
 
     `other_files` is the text of the node's other files, which may read this file's globals.
+    With `trusts_names`, a call such as `self.log(...)` counts as output whatever its code does.
     """
     try:
         scope: ast.AST = ast.parse(source)
     except SyntaxError:
         return False
+    user_code: list[ast.AST] = []
+    if not trusts_names:
+        user_code += ast.walk(scope)
+        with suppress(SyntaxError):
+            user_code += ast.walk(ast.parse(other_files))
     for node in ast.walk(scope):  # Outer functions come first, so the innermost one wins.
         if not isinstance(node, ast.FunctionDef):
             continue
@@ -123,20 +133,54 @@ def only_prints(source: str, line: int, other_files: str = "") -> bool:
             scope = node
     statements = [child for child in ast.walk(scope) if isinstance(child, ast.stmt)]
     outer = {*re.findall(r"\w+", other_files if isinstance(scope, ast.Module) else "")}
-    for node in statements:
-        outer.update(node.names if isinstance(node, ast.Global | ast.Nonlocal) else ())
-    is_output = _output_test(statements, outer)
+    is_output = _output_test(statements, outer, lambda called: _is_printer(called, user_code))
     here = [stmt for stmt in statements if stmt.lineno <= line <= (stmt.end_lineno or 0)]
     inner = [stmt for stmt in here if not any(other in here for other in _inner_statements(stmt))]
     return bool(inner) and all(map(is_output, inner))
 
 
-def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.stmt], bool]:
+def _name_of(called: ast.expr) -> str:
+    return called.attr if isinstance(called, ast.Attribute) else getattr(called, "id", "")
+
+
+def _is_printer(called: ast.expr, user_code: list[ast.AST]) -> bool:
+    """Return whether `called` has a name like `log`, and `user_code` gives it no other meaning."""
+    if (name := _name_of(called)) not in _OUTPUT:
+        return False
+    assigned = {
+        ast.unparse(target): node.value
+        for node in user_code
+        if isinstance(node, ast.Assign)
+        for target in node.targets
+    }
+    if isinstance(alias := assigned.get(ast.unparse(called)), ast.Attribute | ast.Name):
+        called, name = alias, _name_of(alias)
+    # We find the user's functions by name only, so `logger.info` must not match a node's `info`.
+    if isinstance(called, ast.Attribute):
+        owner = assigned.get(ast.unparse(called.value), called.value)
+        if ast.unparse(owner).startswith(("logging", "getLogger")):
+            return True
+    functions = [f for f in user_code if isinstance(f, ast.FunctionDef) and f.name == name]
+    return all(map(_only_prints_arguments, functions)) if functions else name in _OUTPUT_OR_WRITE
+
+
+def _only_prints_arguments(function: ast.FunctionDef) -> bool:
+    names = {node.arg for node in ast.walk(function.args) if isinstance(node, ast.arg)} - {"self"}
+    statements = _inner_statements(function)
+    is_output = _output_test(statements, set(), lambda called: _name_of(called) in _OUTPUT_OR_WRITE)
+    return all(is_output(stmt) for stmt in statements for name in names if _reads(stmt, name))
+
+
+def _output_test(
+    statements: list[ast.stmt], outer: set[str], is_printer: Callable[[ast.expr], bool]
+) -> Callable[[ast.stmt], bool]:
     """Return a function that guesses whether a statement only feeds calls like `print` or `log`.
 
     `statements` has all statements of one function or module. `outer` names its variables that
     other code may read.
     """
+    declarations = (node for node in statements if isinstance(node, ast.Global | ast.Nonlocal))
+    outer = outer.union(*(node.names for node in declarations))
     begun: set[ast.stmt] = set()
 
     @cache
@@ -145,8 +189,8 @@ def _output_test(statements: list[ast.stmt], outer: set[str]) -> Callable[[ast.s
             return True
         begun.add(statement)
         match statement:
-            case ast.Expr(value=ast.Call(func=ast.Name(id=name) | ast.Attribute(attr=name))):
-                return name in _OUTPUT
+            case ast.Expr(value=ast.Call(func=called)):
+                return is_printer(called)
             case ast.If():
                 return all(map(is_output, _inner_statements(statement)))
             case ast.Assign(targets=[ast.Name(id=name)]) if name not in outer:
