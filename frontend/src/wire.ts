@@ -1589,7 +1589,7 @@ export interface FaultField {
  *     offers: The button label for each line of `suggest`.
  *     carrier: If the step shows one peer adding another to its member list, the message that
  *         caused this. It is known only for users' code.
- *     warnings: Warnings for the author about highlights that have no effect.
+ *     warnings: Warnings for the author, such as about highlights that have no effect.
  */
 export interface LessonStep {
   tick: number;

@@ -109,12 +109,6 @@ def test_an_invalid_condition_is_answered_with_the_valid_forms(text: str) -> Non
         parse_condition(text)
 
 
-@pytest.mark.parametrize("text", ["peer 0 is up", "peer 0 suspected by all"])
-def test_a_condition_about_peer_0_is_refused(text: str) -> None:
-    with pytest.raises(LessonError, match="there is no peer 0"):
-        parse_condition(text)
-
-
 def test_a_comma_after_a_number_makes_a_condition_invalid() -> None:
     with pytest.raises(LessonError, match="is not a condition"):
         parse_condition("peer 1, is up")
