@@ -16,6 +16,7 @@ from ringscope.faults.peers import Pause
 from ringscope.history.presence import Presence
 from ringscope.phrasing import name_peers, peer_set, pronoun, verb
 from ringscope.scenario import Scenario
+from ringscope.scenario.rules import ROSTER
 
 if TYPE_CHECKING:
     from ringscope.history.properties.obstacles import Obstacle
@@ -224,7 +225,7 @@ class WaitTracker:
             not isinstance(fault, Pause) and (is_unheard or not (obstacle.loss or obstacle.delay))
             for obstacle, fault in zip(obstacles, faults, strict=True)
         )
-        can_forget = self._scenario.rules > 7 and bool(self.running)
+        can_forget = self._scenario.rules >= ROSTER and bool(self.running)
         return Wait(awaited, reason, sorted(down), can_forget, paused=sorted(paused), is_cut=is_cut)
 
 

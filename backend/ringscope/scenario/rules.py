@@ -47,6 +47,12 @@ RULES: dict[int, str] = {
     ),
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
+#: From these rules on, a key's old replicas hand over their copies before the new replicas answer.
+HAND_OVER = 7
+#: From these rules on, a peer's member list is saved for its next start.
+SAVED_MEMBERS = 7
+#: From these rules on, the store has a roster, which determines the peers to wait for.
+ROSTER = 8
 #: From these rules on, the features that a user's node uses are detected instead of assumed, and a
 #: node whose peers share state is rejected.
 SEPARATE_PEERS = 8
@@ -54,6 +60,9 @@ SEPARATE_PEERS = 8
 TERMS = 9
 #: Only under these rules does the store require a quorum of witnesses to admit a peer.
 WITNESSES = 9
+#: From these rules on, a coordinator counts the replicas that decline a repair, instead of starting
+#: again after the first.
+COUNTED_DECLINES = 9
 #: From these rules on the clocks of a student's C++ advance within a tick.
 FINE_CLOCK = 9
 #: From these rules on, a solution to an assignment is stopped if it exceeds resource limits.
@@ -70,6 +79,8 @@ NODE_SETTINGS = 10
 CHOICES = 10
 #: From these rules on, a node can set `uses_members = False` to get a fixed ring of all peers.
 FIXED_RING = 10
+#: From these rules on, `ALLOW: all` is hashed into a run id with the longer list of assumptions.
+MORE_ASSUMPTIONS = 10
 #: From these rules on a user's node has to stay recovered; see `Recovery.is_strict`.
 STRICT_RECOVERY = 11
 #: From these rules on a repair in the store does not take its version from a clock.
@@ -81,7 +92,7 @@ def engine_name(rules: int) -> str:
 
     Version 6 is named after its release, "0.6.0".
     """
-    return "0.6.0" if rules == 6 else f"rules {rules}"
+    return "0.6.0" if rules == OLDEST_RULES else f"rules {rules}"
 
 
 def rules_of(engine: str) -> int:

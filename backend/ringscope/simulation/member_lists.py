@@ -61,6 +61,7 @@ from ringscope.protocol.ring import Placement, Ring, listed_peers
 from ringscope.protocol.store.messages import SavedMembers
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
+from ringscope.scenario.rules import SAVED_MEMBERS
 
 #: The index of the membership layer in `EmulNet`.
 MEMBERSHIP = 0
@@ -357,7 +358,7 @@ class MemberLists:
         self.t_fail = scenario.t_fail
         self.placement = scenario.placement
         self._protocol = scenario.membership
-        self.are_saved = self.has_protocol and scenario.rules > 6
+        self.are_saved = self.has_protocol and scenario.rules >= SAVED_MEMBERS
         self.saved: dict[int, SavedMembers] = {}
         self._smallest_group = min(scenario.peers, 2)
         self.size = 0

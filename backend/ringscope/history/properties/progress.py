@@ -30,6 +30,7 @@ from ringscope.history.properties.property import (
 from ringscope.history.properties.short_timeouts import ShortTimeouts
 from ringscope.history.waits import Wait, WaitTracker
 from ringscope.protocol.store.replica import LEASE_TICKS
+from ringscope.scenario.rules import ROSTER
 
 #: The ticks for three rounds: a query, a second query if the version was too old, and the write.
 ROUNDS_TICKS = 6
@@ -204,7 +205,7 @@ class Progress(Property):
             return True
         if any(len(self._reachable(writer)) < len(writer.replicas) for writer in rivals):
             return True
-        if self._outages.has_happened and self.context.scenario.rules < 8:
+        if self._outages.has_happened and self.context.scenario.rules < ROSTER:
             self._is_silent = self._is_wait_stale = True
         return self._outages.may_wait
 

@@ -10,16 +10,17 @@ from typing import Any
 
 from ringscope.scenario import Scenario
 from ringscope.scenario.capabilities import PeerKind
+from ringscope.scenario.rules import ROSTER, TERMS
 from ringscope.simulation.hosts.store_host import StoreHost
 
 
 def _store_host(scenario: Scenario) -> type:
-    if scenario.rules > 8:
+    if scenario.rules >= TERMS:
         return StoreHost
     from ringscope.simulation.hosts.legacy.store_host7 import StoreHost7
     from ringscope.simulation.hosts.legacy.store_host8 import StoreHost8
 
-    return StoreHost8 if scenario.rules == 8 else StoreHost7
+    return StoreHost8 if scenario.rules >= ROSTER else StoreHost7
 
 
 def _node_host(scenario: Scenario) -> type:

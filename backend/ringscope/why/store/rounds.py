@@ -19,6 +19,7 @@ from ringscope.history.message_tracker import (
 from ringscope.history.waits import Wait
 from ringscope.protocol.store.coordinator import PendingOperation
 from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest, declining
+from ringscope.scenario.rules import COUNTED_DECLINES, HAND_OVER, ROSTER
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
 from ringscope.why.facts.store import NoReplyReason
@@ -224,7 +225,7 @@ class RoundTracker:
             if last.message == message and [*last.exchanges] == [*replicas]:
                 return last
             last.until = tick.number
-        counts_declines = tick.cluster.scenario.rules > 8
+        counts_declines = tick.cluster.scenario.rules >= COUNTED_DECLINES
         self.rounds.append(
             Round(message, replicas, quorum, tick.number, self._replies, counts_declines)
         )
@@ -234,7 +235,7 @@ class RoundTracker:
 def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
     """Return why `replica` did not reply to `request`, which it received in `tick`."""
     node, key = tick.cluster.store_node(replica), request.key
-    ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules > 6
+    ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules >= HAND_OVER
     state = tick.cluster.state_of(replica)
     if node.decommission or state == "left":
         return NoReplyReason("leaving")
@@ -272,5 +273,5 @@ def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait |
             wiped = sorted({peer for wait in waits for peer in wait.wiped})
     if {*down}.isdisjoint(awaited):
         return None
-    can_forget = cluster.scenario.rules > 7
+    can_forget = cluster.scenario.rules >= ROSTER
     return Wait(awaited, "quorum" if is_short else "outage", down, can_forget, wiped, ends_at)
