@@ -40,7 +40,12 @@ class Decommission:
 
     def state_for_hash(self) -> object:
         """Return the data that represents this object in the hash of a run's state."""
-        return vars(self)
+        # The names are listed so that a new attribute, such as a setting, changes no stored hash.
+        names = (
+            "is_done", "_knows_group", "_has_successor", "_copies", "_since", "_send_at",
+            "_deadline", "_leaving", "_stored",
+        )  # fmt: skip
+        return {name: getattr(self, name) for name in names}
 
     @property
     def heirs(self) -> int:
