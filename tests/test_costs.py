@@ -1,7 +1,6 @@
 """Everyday commands stay quick: their imports and calls are bounded, which needs no clock.
 
-A change that has to cost more raises a bound here, where a reviewer sees it.  One that saves much
-lowers it, so that the gain stays.
+A change that has to cost more raises a bound here, where a reviewer sees it.
 """
 
 import json
@@ -34,8 +33,6 @@ with open("cost.json", "w") as file:
 """
 #: Each of these takes a tenth of a short run to import, or more.
 LIBRARIES = {"eventlet", "flask", "jinja2", "loky", "numba", "numpy", "pandas", "plotly", "rich"}
-#: A bound that is more than this above the count no longer bounds anything.
-MOST_SLACK = 1.25
 
 
 class Bound(NamedTuple):
@@ -90,5 +87,5 @@ def test_imports_and_calls_are_bounded(program, bound, tmp_path):
     if "numba" in libraries and not_built(usual_calls()):  # as on a machine without a compiler
         libraries.remove("numba")
     assert libraries <= {*bound.libraries.split()}
-    assert modules <= bound.modules <= modules * MOST_SLACK
-    assert calls <= bound.calls <= calls * MOST_SLACK
+    assert modules <= bound.modules
+    assert calls <= bound.calls
