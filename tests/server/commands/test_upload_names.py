@@ -98,6 +98,26 @@ def test_upload_is_still_found_by_its_name_from_release_0_11(client: FlaskClient
     assert "does not replace" in upload(client, "my own.conf", conf(22)).json["notes"][0]
 
 
+@pytest.mark.parametrize(
+    ("file", "name"), [("lab 1", "lab 1"), ("lab#1", "lab-1"), ("lab #1", "lab -1")]
+)
+def test_upload_replaces_what_release_0_11_stored_for_the_same_file(
+    client: FlaskClient, file: str, name: str
+) -> None:
+    database = client.application.extensions["ringscope"].storage.database
+    database.write("INSERT INTO scenarios VALUES ('lab-1', ?)", conf(20))
+    for ticks in 21, 22:
+        upload(client, f"{file}.conf", conf(ticks))
+        assert client.get("/api/scenarios/lab-1").json["text"] == conf(ticks)  # type: ignore[index]
+    assert uploaded(client) == {name: conf(22), "lab-1 (old 1)": conf(20)}
+
+
+def test_new_uploads_with_similar_names_stay_apart(client: FlaskClient) -> None:
+    upload(client, "lab-1.conf", conf(20))
+    upload(client, "lab 1.conf", conf(21))
+    assert uploaded(client) == {"lab-1": conf(20), "lab 1": conf(21)}
+
+
 def test_note_on_a_file_is_a_valid_header_in_any_script(client: FlaskClient) -> None:
     note = upload(client, "读取.conf", conf(20), encoding="cp1252").headers["Ringscope-Note"]
     assert note.isascii()

@@ -24,6 +24,7 @@ from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import (
     ANY_FILE,
     ONE_CONF,
+    find_renamed_file,
     notes_on_chosen_name,
     renaming_notes,
 )
@@ -98,12 +99,15 @@ def keep_scenario(
     conf = choose_scenario(server, scenario, text, name)
     name, notes = name or conf.name, notes_on_chosen_name()
     taken = server.library.find_exactly(name) if notes else None
+    file = find_renamed_file()
+    if taken and not taken.shipped and server.storage.find_origin(name) in (file, None):
+        taken = None  # A new version of a file replaces the previous version.
     if taken and taken.text != conf.text:
         raise invalid(
             f"the file {notes[0]}. Another scenario already has that name, so rename the file, or "
             "choose a name as in ?name=mine"
         )
-    saved = taken or server.library.save(name, conf.text)
+    saved = taken or server.library.save(name, conf.text, file)
     return msgspec.structs.replace(saved, notes=(*notes, *saved.notes))
 
 

@@ -157,6 +157,11 @@ def notes_on_chosen_name() -> tuple[str, ...]:
     return notes
 
 
+def find_renamed_file() -> str | None:
+    """Return the name of this request's file, if its scenario had to get a different name."""
+    return g.file_name if notes_on_chosen_name() else None
+
+
 def _conf(file: FileStorage, *, is_named: bool) -> dict[str, str]:
     """Return the command arguments `text` and `name` for an uploaded scenario file.
 
@@ -166,6 +171,7 @@ def _conf(file: FileStorage, *, is_named: bool) -> dict[str, str]:
     text = _text(file.read(), file.mimetype_params, f"{name}.conf")
     if is_named:
         return {"text": text}
+    g.file_name = file.filename or ""
     g.renaming_notes = renaming_notes(file.filename or "")
     for note in g.renaming_notes:
         add_note(f"a file {note}")
@@ -223,10 +229,11 @@ def _read_confs(request: Request, _: ServerLimits) -> dict[str, Any]:
 def _without_body(request: Request) -> dict[str, Any]:
     """Return `{}` for an empty body, or raise `ProblemError` if it looks like an empty upload.
 
-    It does if the query string selects no scenario and there is a Content-Type. JSON is exempt,
+    It does if the query string names nothing to run and there is a Content-Type. JSON is exempt,
     because many clients set that type on every request.
     """
     is_chosen = not request.args.keys().isdisjoint(("scenario", "scenarios", "text"))
+    is_chosen |= any(map(request.args.get, ("node", "membership")))
     if request.mimetype not in ("", "application/json") and not is_chosen:
         raise invalid(
             "the body is empty; either send a scenario, or send neither a body nor a Content-Type "

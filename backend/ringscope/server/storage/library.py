@@ -5,7 +5,7 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from functools import lru_cache
-from itertools import chain, product
+from itertools import chain, count, product
 from pathlib import Path
 from unicodedata import normalize
 
@@ -127,11 +127,12 @@ class ScenarioLibrary:
         """Return the text of a shipped scenario, even if an upload has the same name."""
         return self._shipped[name]
 
-    def save(self, name: str, text: str) -> ScenarioInfo:
+    def save(self, name: str, text: str, file: str | None = None) -> ScenarioInfo:
         """Validate and store an uploaded scenario.
 
         It replaces an upload of the same name, and hides a shipped or served scenario of that name.
         Uploading an unchanged copy of a shipped scenario only deletes the upload that hid it.
+        `file` is the name of the uploaded file, if that could not be used as `name`.
         """
         name = normalize("NFC", name.removesuffix(".conf"))
         self.check_name(name)
@@ -140,17 +141,36 @@ class ScenarioLibrary:
             self._storage.delete_scenario(name)
             return self._info(name, text, shipped=True)
         notes = self.check(text, name).notes
-        if name not in stored and len(stored) >= self._limits.stored_scenarios:
+        former = _name_in_0_11(name)
+        replaced = name if name in stored else former
+        was_renamed = file is not None or (
+            replaced != name and not re.fullmatch(r"[A-Za-z0-9][\w-]*", name)
+        )
+        is_successor = (
+            was_renamed and replaced in stored and self._storage.find_origin(replaced) is None
+        )
+        if name not in stored and not is_successor and len(stored) >= self._limits.stored_scenarios:
             raise too_many(
                 f"{len(stored)} scenarios are already stored, which is this server's limit; "
                 "delete one first"
             )
-        if (former := _name_in_0_11(name)) != name and former in stored:
+        if is_successor:
+            note = f"replaces the scenario {replaced!r}, as an earlier release called such a file"
+            # Release 0.12 kept both names apart, so the old text may be another file's.
+            if stored[replaced] != text:
+                names = (f"{replaced[:50]} (old {number})" for number in count(1))
+                backup = next(free for free in names if free not in stored)
+                self._storage.save_scenario(backup, stored[replaced])
+                note += f"; its text is kept as {backup!r}"
+            notes = (note, *notes)
+        elif former != name and former in stored:
             notes = (
                 f"does not replace the scenario {former!r}, because their names differ",
                 *notes,
             )
-        self._storage.save_scenario(name, text)
+        self._storage.save_scenario(name, text, file)
+        if is_successor and replaced != name:
+            self._storage.delete_scenario(former)  # `find` leads from this name to the new one.
         return replace(self._info(name, text, shipped=False), notes=notes)
 
     def delete(self, name: str) -> None:

@@ -95,13 +95,32 @@ class Storage:
         text: str | None = self._database.value("SELECT text FROM scenarios WHERE name = ?", name)
         return text
 
-    def save_scenario(self, name: str, text: str) -> None:
-        """Store a scenario, replacing any stored scenario of the same name."""
-        self._database.write("INSERT OR REPLACE INTO scenarios VALUES (?, ?)", name, text)
+    def save_scenario(self, name: str, text: str, file: str | None = None) -> None:
+        """Store a scenario, replacing any stored scenario of the same name.
+
+        `file` is the name of the uploaded file, if that could not be used as `name`.
+        """
+        write = self._database.write
+        with self._database.transaction():
+            # This table has no migration, so that earlier releases can still open the database.
+            write("CREATE TABLE IF NOT EXISTS origins (name TEXT PRIMARY KEY, file TEXT NOT NULL)")
+            write(
+                "INSERT OR REPLACE INTO origins VALUES (?, ?)", name, name if file is None else file
+            )
+            write("INSERT OR REPLACE INTO scenarios VALUES (?, ?)", name, text)
+
+    def find_origin(self, name: str) -> str | None:
+        """Return the name under which a scenario was sent. Releases up to 0.12 did not store it."""
+        if not self._database.value("SELECT 1 FROM sqlite_master WHERE name = 'origins'"):
+            return None
+        file: str | None = self._database.value("SELECT file FROM origins WHERE name = ?", name)
+        return file
 
     def delete_scenario(self, name: str) -> None:
         """Delete a scenario."""
         self._database.write("DELETE FROM scenarios WHERE name = ?", name)
+        if self.find_origin(name) is not None:
+            self._database.write("DELETE FROM origins WHERE name = ?", name)
 
     # --- runs ------------------------------------------------------------------------------------
 
