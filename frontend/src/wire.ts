@@ -3662,8 +3662,8 @@ export interface WorkloadInfo {
  *     passed: Whether the check passed, or None if it is not decided.
  *     reason: A sentence that states what was expected and what was seen.
  *     tick: The tick that the result refers to, if any.
- *     explanation: Why points were lost. It is None if no points were lost, or if no explanation
- *         was requested.
+ *     explanation: Why the check failed. Every failed check of a submitted log or program has
+ *         one. A check of a simulated run may have only its `reason`.
  *     expected_failures: The transaction numbers of the operations that this check expects to
  *         fail. They are filled in only when a run is shown with its operations.
  */
@@ -3824,6 +3824,7 @@ export interface GradeChange {
  *     folders: The student or group names under which they were submitted.
  *     counted: The best submission for each assignment. The key "" means an unknown assignment.
  *         Release 0.11 did not store this field.
+ *     has_identical_logs: Whether identical logs were graded for different scenarios.
  */
 export interface PersonMark {
   name: string;
@@ -3835,6 +3836,7 @@ export interface PersonMark {
   paths: readonly string[];
   folders: readonly string[];
   counted: Readonly<Record<string, CountedWork>>;
+  has_identical_logs: boolean;
 }
 
 /**

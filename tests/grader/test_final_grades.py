@@ -15,7 +15,11 @@ from tests.intake.forms import golden, written
 from tests.server.conftest import client as client
 from tests.server.jobs.test_program_gradings import form
 
+from ringscope.course.editions import EDITIONS
+from ringscope.course.official import TESTS
 from ringscope.grader import compute_maxima
+from ringscope.grader.logs.evidence import Evidence, LogSet
+from ringscope.grader.logs.grade import grade_log_set
 from ringscope.intake import Enrolled, Roster, Student, call_roll, read_roster
 from ringscope.testcases import NODES_DIR
 
@@ -206,9 +210,39 @@ def test_copied_log_is_not_counted_for_a_second_scenario(invoke):
     single, multi = golden("singlefailure"), golden("multifailure")
     written(Path("sa"), {"dbg.log": single, "dbg (1).log": single, "dbg2.txt": multi})
     assert json.loads(invoke("grade-log", "sa", "--format", "json").stdout)["total"] == 60
-    written(Path("sb"), {"singlefailure.log": single, "msgdropsinglefailure.log": single})
-    result = invoke("grade-log", "sb")
-    assert (result.exit_code, "may be a copy" in result.stderr) == (2, True)
+
+
+@pytest.mark.parametrize(
+    "names",
+    [
+        ("singlefailure.log", "multifailure.log", "msgdropsinglefailure.log"),
+        ("run1.log", "run2.log", "run3.log"),
+    ],
+)
+def test_identical_logs_of_two_scenarios_are_graded_and_staff_are_warned(invoke, names):
+    single, multi = golden("singlefailure"), golden("multifailure")
+    for student, last in ("ann", single), ("bob", golden("msgdropsinglefailure")):
+        written(Path("class", student), dict(zip(names, (single, multi, last), strict=True)))
+    result = invoke("grade-log", "class", "--format", "json")
+    ann, bob = map(json.loads, result.stdout.splitlines())
+    assert (result.exit_code, ann["total"], bob["total"]) == (0, 90, 90)
+    assert len(ann["notes"]) == len(bob["notes"]) + 1
+    assert ("ann" in result.stderr, "bob" in result.stderr) == (True, False)
+
+
+def test_log_that_a_program_writes_in_every_scenario_is_not_missing(invoke):
+    written(Path("sa"), dict.fromkeys(("create.log", "delete.log"), golden("create")))
+    result = invoke("grade-log", "sa", "--format", "json")
+    assert json.loads(result.stdout)["missing"] == ["read", "update"]
+
+
+@pytest.mark.parametrize("edition", EDITIONS)
+@pytest.mark.parametrize("kind", TESTS)
+def test_every_failed_check_of_missing_logs_has_an_explanation(kind, edition):
+    logs = LogSet("ann", kind, dict.fromkeys(TESTS[kind], Evidence()))
+    failed = [c for c in grade_log_set(logs, "both", edition=edition).checks if not c.passed]
+    assert failed
+    assert [check.id for check in failed if check.explanation is None] == []
 
 
 def test_an_empty_log_keeps_its_points_and_does_not_pass(invoke):

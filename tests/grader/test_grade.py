@@ -140,7 +140,7 @@ def test_lost_points_are_explained(perfect: dict[str, Lines]) -> None:
         assert all(check.explanation is not None and check.explanation.rule for check in lost)
 
 
-def test_a_log_with_too_many_lines_is_graded_without_explanations(
+def test_a_log_with_too_many_lines_is_graded_without_causes(
     perfect: dict[str, Lines], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     logs = written(perfect, "mp2")
@@ -151,7 +151,7 @@ def test_a_log_with_too_many_lines_is_graded_without_explanations(
     plain = grade_log_set(log_set("mp2", logs))
     assert points(plain) == points(explained)
     assert plain.lost
-    assert all(check.explanation is None for check in plain.lost)
+    assert all(check.explanation and not check.explanation.causes for check in plain.lost)
     assert any(
         "read: " in note and "too long for Ringscope to explain" in note for note in plain.notes
     )

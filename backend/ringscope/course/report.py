@@ -118,8 +118,8 @@ class Check(msgspec.Struct, frozen=True, gc=False):
         passed: Whether the check passed, or None if it is not decided.
         reason: A sentence that states what was expected and what was seen.
         tick: The tick that the result refers to, if any.
-        explanation: Why points were lost. It is None if no points were lost, or if no explanation
-            was requested.
+        explanation: Why the check failed. Every failed check of a submitted log or program has
+            one. A check of a simulated run may have only its `reason`.
         expected_failures: The transaction numbers of the operations that this check expects to
             fail. They are filled in only when a run is shown with its operations.
     """
@@ -193,6 +193,17 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
     scale = 1 + z * z / total
     low, high = (centre - spread) / scale, (centre + spread) / scale
     return (0.0 if passed == 0 else low), (1.0 if passed == total else high)
+
+
+def with_basic_explanation(check: Check, rule: str) -> Check:
+    """Give a failed check that has no explanation one that states `rule` and the check's reason.
+
+    Scripts read the explanation of every failed check in a submission's grade.
+    """
+    if check.passed is not False or check.explanation is not None:
+        return check
+    explanation = LostPoints(rule, "a check that passes", check.reason)
+    return msgspec.structs.replace(check, explanation=explanation)
 
 
 def check_details(check: Check) -> Iterator[str]:

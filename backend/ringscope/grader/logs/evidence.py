@@ -10,6 +10,7 @@ The logs may be in any of the student's folders. The candidates for one scenario
 - unreadable: The log, or a file that may contain it, cannot be read. There is no grade.
 """
 
+import re
 from collections import Counter, defaultdict
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from posixpath import basename
@@ -38,7 +39,11 @@ from ringscope.intake import (
     parent_of,
     upwards,
 )
+from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario
+
+#: The note about identical logs begins with this. `PersonMark` finds the note by it.
+IDENTICAL_LOGS = "warning: identical logs"
 
 
 class Evidence(NamedTuple):
@@ -132,7 +137,7 @@ def collect_evidence(
     for folder in sorted({up for log in logs for up in upwards(log.folder)}, reverse=True):
         inside = [log for log in logs if folder in upwards(log.folder)]
         others = [log for log in logs if folder not in upwards(log.folder)]
-        ordered = in_course_order(inside := _drop_copies(inside, notes, doubts))
+        ordered = in_course_order(inside := _drop_copies(inside, notes))
         if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
             doubts.append(
                 "the order of the logs does not identify their scenarios, because they may come "
@@ -213,18 +218,22 @@ def _are_in(folder: str, logs: Sequence[FoundLog]) -> bool:
     return all(folder in upwards(log.path) for log in logs)
 
 
-def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) -> list[FoundLog]:
-    """Return `logs` without those that seem to be byte-for-byte copies of another log.
-
-    A sentence about each dropped log is appended to `notes`. If the log may really come from a
-    separate run, one is also appended to `doubts`.
-    """
+def _group_identical(logs: Sequence[FoundLog]) -> list[list[FoundLog]]:
     sizes, by_content = Counter(log.file.size for log in logs), defaultdict(list)
     for log in logs:
         if sizes[log.file.size] > 1:
             by_content[log.file.size, head_of(log.file, MAX_RESTORED)].append(log)
+    return [group for group in by_content.values() if len(group) > 1]
+
+
+def _drop_copies(logs: Sequence[FoundLog], notes: list[str]) -> list[FoundLog]:
+    """Return `logs` without those that seem to be byte-for-byte copies of another log.
+
+    A faulty program can write the same log in two scenarios, so a log stays if its name suggests a
+    separate run. A sentence about each dropped log is appended to `notes`.
+    """
     kept = [*logs]
-    for group in (group for group in by_content.values() if len(group) > 1):
+    for group in _group_identical(logs):
         # These may not be copies: a program that stops early writes the same log in every scenario.
         if len((guess := guess_scenario(group[0].file)).tests) not in (1, 2):
             continue
@@ -232,16 +241,28 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str], doubts: list[str]) 
             group, key=lambda log: (not guess.allows(log.test), -log.rank, len(log.path))
         )
         for copy in (log for log in group if log is not original):
-            kept.remove(copy)
-            sameness = f"is identical to {original.name}"
-            # Message loss does not always change a log, so the two single-failure scenarios can
-            # have identical logs.
             names_other_test = copy.rank and copy.test != original.test
-            has_same_name = not original.rank and basename(copy.path) == basename(original.path)
-            if guess.tests == ONE_FAILURE and (names_other_test or has_same_name):
-                doubts.append(f"{copy.name} {sameness}, and may be a copy; run that scenario again")
-            notes.append(f"{copy.name} is not graded: it {sameness}")
+            # Message loss does not always change a log. So run1.log and run3.log may be the two
+            # single-failure scenarios, whereas "dbg (1).log" is a second download of dbg.log.
+            is_of_series = not original.rank and _without_digits(copy) == _without_digits(original)
+            if not (names_other_test or (guess.tests == ONE_FAILURE and is_of_series)):
+                kept.remove(copy)
+                notes.append(f"{copy.name} is not graded: it is identical to {original.name}")
     return kept
+
+
+def _without_digits(log: FoundLog) -> str:
+    return re.sub(r"\d+", "", basename(log.path))
+
+
+def _warn_of_identical(counted: Sequence[FoundLog]) -> Iterator[str]:
+    for group in _group_identical([log for log in counted if log.file.size]):
+        if len({log.test for log in group}) > 1:
+            yield (
+                f"{IDENTICAL_LOGS} are graded for different scenarios "
+                f"({join_words([log.name for log in group])}); a program can write the same log "
+                "twice, but if you copied a log, run its scenario again"
+            )
 
 
 def _build_set(
@@ -264,7 +285,7 @@ def _build_set(
             evidence[test] = Evidence((FoundLog(test, UnreadableLog(problem), test),))
     folder = min(log.folder for log in logs)
     is_in_one_folder = all(folder in upwards(log.folder) for log in logs)
-    notes = tuple(_describe_choice(counted, logs, requested))
+    notes = (*_describe_choice(counted, logs, requested), *_warn_of_identical(counted))
     return LogSet(folder if is_in_one_folder else path, kind, evidence, notes)
 
 

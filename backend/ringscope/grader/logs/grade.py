@@ -34,7 +34,7 @@ KIND_TITLES: dict[Assignment, str] = {"mp1": "MP1 membership", "mp2": "MP2 key-v
 #: The CPU time limit for grading one log set, in seconds. A typical set takes 0.1 seconds. The
 #: official rules use keys as regular expressions, and some of those would run forever.
 TIME_LIMIT = 60
-#: A log with more than this many relevant lines gets its points, but no explanation.
+#: A log with more than this many relevant lines gets its points, but is not searched for causes.
 MAX_EXPLAINED = 250_000
 
 
@@ -171,17 +171,23 @@ def grade_official(
             "The log has no create operations. The course's rule still gives the points, but the "
             "check does not count as passed."
         )
-        checks = [replace(c, passed=False, reason=reason) if c.passed else c for c in checks]
+        why = LostPoints(
+            "The log must show the test's create operations.", "create operations", "none"
+        )
+        checks = [
+            replace(c, passed=False, reason=reason, explanation=why) if c.passed else c
+            for c in checks
+        ]
     return Section.of(checks)
 
 
 def with_causes(section: Section, log: CourseLog) -> Section:
     """Return the graded checks in `section`, with the likely cause added to each loss of points.
 
-    If `log` is too long to analyse, the checks get no explanation at all. Invalid UTF-8 is escaped.
+    If `log` is too long to analyse, the explanations name no causes. Invalid UTF-8 is escaped.
     """
     if len(log.lines) > MAX_EXPLAINED:
-        return Section.of([_printable(_without_explanation(check)) for check in section.checks])
+        return Section.of([_printable(check) for check in section.checks])
     return Section.of([_printable(check) for check in explain_section(section, log).checks])
 
 
@@ -288,10 +294,6 @@ def _notes_on_unrestored_file(
                 f"{section.max} points; the course's script would give {given} for the unchanged "
                 "file"
             )
-
-
-def _without_explanation(check: Check) -> Check:
-    return replace(check, explanation=None)
 
 
 def _printable(check: Check) -> Check:

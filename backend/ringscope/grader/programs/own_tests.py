@@ -92,16 +92,17 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         if not lost:
             return Check(name, title, share, self.points, True, "All checks passed.")
         first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
-        why = first.explanation and LostPoints(
+        known = first.explanation or LostPoints("", "", "")
+        why = LostPoints(
             rule=(
                 f"The run is graded with the {self.rubric} rubric. If the run earns, for example, "
                 "half of the rubric's points, it earns half of this test's points, rounded down."
             ),
             expected=f"{section.max} of {section.max}",
             seen=f"{section.total}. {reason}",
-            causes=first.explanation.causes,
-            specific=first.explanation.specific,
-            defects=first.explanation.defects,
+            causes=known.causes,
+            specific=known.specific,
+            defects=known.defects,
         )
         return Check(
             name, title, share, self.points, False, reason, first.evidence, first.tick, why

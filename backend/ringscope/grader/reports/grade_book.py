@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
-from ringscope.course.report import Check, Section
+from ringscope.course.report import Check, Section, with_basic_explanation
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
@@ -304,7 +304,8 @@ def _conceal(check: Check) -> Check:
     """Remove the reason, evidence and explanation from a check if it belongs to a hidden test."""
     if not check.id.startswith(HIDDEN):
         return check
-    return replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
+    hidden = replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
+    return with_basic_explanation(hidden, "Only the course staff can see the rule of this test.")
 
 
 def _find_similar_pairs(

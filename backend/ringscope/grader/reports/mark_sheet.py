@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
@@ -80,6 +81,7 @@ class PersonMark(msgspec.Struct, frozen=True):
         folders: The student or group names under which they were submitted.
         counted: The best submission for each assignment. The key "" means an unknown assignment.
             Release 0.11 did not store this field.
+        has_identical_logs: Whether identical logs were graded for different scenarios.
     """
 
     name: str
@@ -91,6 +93,7 @@ class PersonMark(msgspec.Struct, frozen=True):
     paths: Sequence[str] = ()
     folders: Sequence[str] = ()
     counted: Mapping[str, CountedWork] = {}
+    has_identical_logs: bool = False
 
     @classmethod
     def of(cls, who: Member, graded: Sequence[tuple[Student, GradedLogSet]]) -> "PersonMark":
@@ -111,7 +114,9 @@ class PersonMark(msgspec.Struct, frozen=True):
         is_certain = all(grade.sections for grade in grades)
         has_other = any(grade.sections and not grade.kind for grade in grades)
         names = [grade.path for grade in grades], [student.name for student, _ in graded]
-        return cls(*who, points, is_certain, has_other, *names, counted)
+        notes = (note for grade in grades for note in grade.notes)
+        has_identical_logs = any(note.startswith(IDENTICAL_LOGS) for note in notes)
+        return cls(*who, points, is_certain, has_other, *names, counted, has_identical_logs)
 
     @property
     def who(self) -> Member:
@@ -381,7 +386,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def remarks(self) -> list[str]:
-        """A note for staff about each applied correction, including the points before it."""
+        """Notes for staff about each applied correction, and about logs that may be copies."""
         remarks = (
             f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
             f"{final.notes[0]}"
@@ -389,4 +394,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             for kind, final in grades.items()
             if kind and final.correction
         )
-        return [*dict.fromkeys(remarks)]
+        warnings = (
+            f"Warning: {label_of(mark.who)} has identical logs for different scenarios. They are "
+            "graded, but one may be a copy."
+            for mark in self.marks
+            if mark.has_identical_logs
+        )
+        return [*dict.fromkeys(remarks), *warnings]
