@@ -112,6 +112,7 @@ def test_the_grade_of_a_program_is_replaced(shell: Shell) -> None:
     for form in ("text", "json"):
         command = ["grade-program", "ann", "--format", form, "--out", form]
         assert shell(*command) == shell(*command) == 1
+    assert Path("text").read_text().endswith("[ringscope report]\n")
     Path("text").write_text("Kept apart. No protection from an attacker.\n")  # as 0.11 ended it
     assert shell("grade-program", "ann", "--format", "text", "--out", "text") == 1
 

@@ -17,7 +17,12 @@ from typing import Any
 import mmh3
 
 from ringscope.system.files import move_over
+from ringscope.testcases import TESTCASES_DIR
 
+#: The last line of a report in the format "text". Never reword it: it identifies existing files.
+REPORT_MARKER = "[ringscope report]"
+#: A line of this file has the name of a shipped scenario, and the digests of all its texts.
+EDITED_SCENARIOS = TESTCASES_DIR / "edited-scenarios.txt"
 #: For each kind of output, a pattern that matches the start or end of a file written by any
 #: release.
 _OUTPUT_PATTERNS: dict[str, bytes] = {
@@ -49,7 +54,10 @@ _OUTPUT_PATTERNS: dict[str, bytes] = {
         rb'|\A\[\[("[^"\n]*",?)*\],?("[0-9a-f]*"?,?)?\n?\Z'
     ),
     "text": (
-        rb"\A\s*\d+ log sets\s+\xe2\x94\x8f"
+        re.escape(REPORT_MARKER.encode()) + rb"\s*\Z"
+        # Releases up to 0.12 wrote no marker.
+        rb"|\A\s*\d+ log sets\s+\xe2\x94\x8f"
+        rb"|\A.*\nWhat to (mend|fix)(?s:.*), (official|strict) rubric\s+\xe2\x94\x8f"
         rb"|\A.*\n\s*\S.*, (official|strict) rubric\s+\xe2\x94\x8f"
         rb"|(No\s+protection\s+from|does\s+not\s+protect\s+against)\s+an\s+attacker\.\s*\Z"
     ),
@@ -71,7 +79,8 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
     Args:
         kind: The output format, such as "csv" or "log". An existing file must have this format.
         text: If the output is a scenario, its text. An existing file may then also be replaced if
-            it has the same lines, apart from `SEED` and `RULES`.
+            it has the same lines, apart from `SEED`, `RULES` and the version of the node. It may
+            also be an unedited export of the same shipped scenario by an earlier release.
     """
     file = Path(path)
     if not file.is_file() or (kind == "log" and _is_own_log(file)):
@@ -83,9 +92,16 @@ def check_output(path: PathLike[str] | str, kind: str, text: str = "") -> None:
             ends += stream.read()
     if not ends or (kind != "log" and re.search(_OUTPUT_PATTERNS[kind], ends)):
         return
-    if text and _scenario_lines(file.read_text("utf-8", "replace")) == _scenario_lines(text):
-        return
     why = "already exists, and Ringscope did not write it; choose another name, or delete the file"
+    if text:
+        existing = file.read_text("utf-8", "replace")
+        if _is_same_scenario(existing, text):
+            return
+        if "MAX_NNB" in existing:  # It may be an export, so we cannot say who wrote it.
+            why = (
+                "already exists, and has another scenario or other comments; choose another name, "
+                "or delete the file"
+            )
     raise FileExistsError(errno.EEXIST, why, str(file))
 
 
@@ -135,6 +151,25 @@ def _digest(file: Path, hasher: Callable[[], Any]) -> bytes:
         return file_digest(stream, hasher).digest().hex().encode()
 
 
+def _is_same_scenario(existing: str, text: str) -> bool:
+    if _scenario_lines(existing) == _scenario_lines(text):
+        return True
+    # Ignoring all comments would be simpler, but would overwrite a user's notes.
+    options = [re.findall(r"(?m)^(?:NODE|MEMBERSHIP): [^@\s]+", conf) for conf in (existing, text)]
+    digests = {scenario_digest(existing), scenario_digest(text)}
+    lines = EDITED_SCENARIOS.read_text("utf-8").splitlines()
+    return options[0] == options[1] and any(digests <= {*line.split()} for line in lines)
+
+
+def scenario_digest(text: str) -> str:
+    """Return a digest of a `.conf`, without the lines that the options of an export can add."""
+    lines = (
+        line for line in _scenario_lines(text) if not re.match(r"(NODE|MEMBERSHIP): \S+$", line)
+    )
+    return sha256("\n".join(lines).strip().encode()).hexdigest()[:12]
+
+
 def _scenario_lines(text: str) -> list[str]:
-    """Return the lines of a `.conf`, except for the `SEED` and `RULES` settings."""
+    """Return the lines of a `.conf`, without `SEED`, `RULES` and the digest of the node."""
+    text = re.sub(r"(?m)^(NODE: [\w-]+)@\w+", r"\1", text)
     return [line for line in text.splitlines() if not re.match(r"(SEED|RULES): ", line)]
