@@ -1,4 +1,4 @@
-"""An empty name, as from an unset variable, never selects a default in the shell or the library."""
+"""An empty name, as from an unset variable, is refused only if the wrong work could pass."""
 
 from pathlib import Path
 
@@ -23,24 +23,46 @@ def in_folder_of_solution(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> No
     [
         *(
             f"{verb} {words}"
-            for verb in ("debug", "export", "grade", "hunt", "run", "sweep", "verify", "why")
-            for words in ("", "read --node", "read --membership")
+            for verb in ("grade", "hunt", "run --properties", "verify")
+            for words in ("", "read --node")
         ),
         "grade --node",
-        "grade --membership",
-        "hunt --faults",
-        "hunt --every FAIL --ticks",
-        "serve",
-        "serve --membership",
+        "grade gossip read --node",
+        "grade-log",
     ],
 )
-def test_command_refuses_an_empty_last_argument(command: str) -> None:
+def test_command_with_a_verdict_refuses_an_empty_name_of_the_work(command: str) -> None:
     result = CliRunner().invoke(main, [*command.split(), ""])
     assert (result.exit_code, result.stdout) == (2, "")
-    assert "the value is empty; give a value, or leave out this argument" in result.stderr
+    assert "is empty" in result.stderr
 
 
-@pytest.mark.parametrize("function", ["load", "run", "grade", "hunt"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        "run small.conf --node",
+        "run small.conf --membership",
+        "export small.conf --format conf --node",
+        "sweep small.conf --measure traffic --seeds 1 --node",
+        "run abd --properties --node",
+        "grade create --membership",
+        "hunt small.conf --schedules 1 --jobs 1 --json --faults",
+        "hunt small.conf --schedules 1 --jobs 1 --json --every FAIL --ticks",
+        "grade-log create.log --conf",
+        "grade-log create.log --column",
+    ],
+)
+def test_any_other_empty_option_is_ignored_with_a_note(command: str) -> None:
+    Path("small.conf").write_text("MAX_NNB: 3\nTICKS: 30\n")
+    Path("create.log").touch()
+    *words, option = command.split()
+    without, result = (CliRunner().invoke(main, [*words, *more]) for more in ([], [option, ""]))
+    assert (result.exit_code, result.stdout) == (without.exit_code, without.stdout)
+    assert result.exit_code != 2
+    assert f"{option} is empty" in result.stderr
+
+
+@pytest.mark.parametrize("function", ["grade", "hunt"])
 def test_library_refuses_an_empty_scenario(function: str) -> None:
     with pytest.raises(rs.ScenarioError, match="the name of the scenario is empty"):
         getattr(rs, function)("")

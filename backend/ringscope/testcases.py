@@ -156,6 +156,8 @@ def look_up(given: PathLike[str] | str) -> Named:
     - A C++ source file resolves to the folder of the solution that it belongs to.
     """
     path = Path(given)
+    if given == "":
+        return Named(path, "", "The name is empty, so Ringscope uses the current folder.")
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):
         return found
     word = given if isinstance(given, str) and not given.startswith("-") else _word_for(path)

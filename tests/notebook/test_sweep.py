@@ -356,3 +356,12 @@ def test_ctrl_c_keeps_the_finished_runs(monkeypatch: pytest.MonkeyPatch) -> None
     assert [*stop.value.table.twice] == [2, 4]
     done = CliRunner().invoke(main, "sweep singlefailure --measure detection --seeds 1-5 --jobs 1")
     assert (done.exit_code, done.stdout) == (130, "seed,twice\n1,2\n2,4\n")
+
+
+def test_sweep_names_the_rules_of_stored_results_that_it_cannot_use(tmp_path, caplog):
+    small, file = "MAX_NNB: 3\nTICKS: 10", tmp_path / "results"
+    for seed in 1, 2:
+        rs.sweep(small, "traffic", seeds=[seed], rules=10, resume=file)
+    assert "RULES" not in caplog.text
+    rs.sweep(small, "traffic", seeds=[2, 3], resume=file)
+    assert "RULES: 10" in caplog.text

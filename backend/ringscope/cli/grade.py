@@ -42,7 +42,9 @@ WORTH_PROCESSES = 40
 
 
 @main.command()
-@takes_runs(several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS))
+@takes_runs(
+    several=True, default=lambda: map(shipped_scenario, COURSE_SCENARIOS), gives_verdict=True
+)
 @click.option(
     "--seeds", metavar="A-B", help="Grade with each seed from A to B, and print a summary."
 )

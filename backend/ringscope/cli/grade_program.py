@@ -22,7 +22,6 @@ from ringscope.cli.group import (
     jobs_option,
     main,
 )
-from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
 from ringscope.cli.staff_options import (
@@ -32,7 +31,7 @@ from ringscope.cli.staff_options import (
     staff_options,
 )
 from ringscope.course.editions import NEWEST_EDITION
-from ringscope.output import check_output
+from ringscope.output import REPORT_MARKER, check_output
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import join_words, pluralize
 from ringscope.system import missing_posix
@@ -214,7 +213,6 @@ def _errors_as_bad_input() -> Iterator[None]:
 @click.option(
     "--student",
     metavar="NAME",
-    type=NOT_EMPTY,
     help="Treat everything in DIR as the work of this student.",
 )
 @click.option(
@@ -401,6 +399,8 @@ def _grade(
     book = GradeBook.of(grades, submissions, options).of_class(found, choices)
     if form == "text":
         print_summary(book, file)
+        if not file.isatty():
+            print(REPORT_MARKER, file=file)
     is_notable = found.roster or choices.corrections or found.inventory.is_notable
     if is_notable or form in ("text", *IMPORTERS):
         # Describe the effect of an import before writing the table that would be imported.

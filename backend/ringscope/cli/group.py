@@ -17,7 +17,7 @@ import click
 
 from ringscope import __version__
 from ringscope.cli.node_output import ResultStream
-from ringscope.cli.option_types import NOT_EMPTY, ReadingCommand
+from ringscope.cli.option_types import ReadingCommand, ignore_empty
 from ringscope.parallel.start import MAX_JOBS, import_and_freeze
 from ringscope.system.files import describe_os_error, is_closed_pipe
 
@@ -86,7 +86,7 @@ _GIVEN = click.core.ParameterSource.COMMANDLINE
 
 membership_option = click.option(
     "--membership",
-    type=NOT_EMPTY,
+    callback=ignore_empty,
     metavar="NAME",
     help="Use this built-in membership protocol, such as gossip, instead of your MP1.",
 )

@@ -25,7 +25,7 @@ from ringscope.cli.group import (
     main,
     refuse_options,
 )
-from ringscope.cli.option_types import NOT_EMPTY
+from ringscope.cli.option_types import ignore_empty
 from ringscope.cli.parallel import open_executor
 from ringscope.cli.scenarios import announce, load, takes_runs
 from ringscope.parallel.start import usable_cores
@@ -55,10 +55,10 @@ def _quiet_scenario() -> "list[Scenario]":
 
 
 @main.command()
-@takes_runs(default=_quiet_scenario, has_seed=False)
+@takes_runs(default=_quiet_scenario, has_seed=False, gives_verdict=True)
 @click.option(
     "--faults",
-    type=NOT_EMPTY,
+    callback=ignore_empty,
     metavar="A,B,...",
     help=(
         "Use only these faults. Give fault classes (such as loss) or scenario keywords (such as "
@@ -75,7 +75,7 @@ def _quiet_scenario() -> "list[Scenario]":
 )
 @click.option(
     "--ticks",
-    type=NOT_EMPTY,
+    callback=ignore_empty,
     metavar="A-B",
     help="Try the fault that you chose with --every only from tick A to tick B.",
 )

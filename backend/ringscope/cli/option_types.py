@@ -41,6 +41,14 @@ class _NotEmpty(click.types.StringParamType):
 NOT_EMPTY = _NotEmpty()
 
 
+def ignore_empty(_: click.Context, option: click.Parameter, value: Any) -> Any:
+    """A Click callback that treats an empty value as if the option were left out, with a note."""
+    if "" not in (value if option.multiple else [value]):
+        return value
+    click.echo(f"{option.opts[0]} is empty, so it is ignored.", err=True)
+    return tuple(filter(None, value)) if option.multiple else None
+
+
 class NotEmptyPath(click.Path):
     """A path that need not exist. It rejects "", which would mean the current folder."""
 

@@ -394,7 +394,7 @@ FILES = ("events.jsonl", "dbg.log", "msgcount.log")
 
 
 @main.command()
-@takes_runs()
+@takes_runs(gives_verdict=True)
 @click.pass_context
 def verify(context: click.Context, name: "RunName") -> None:
     """Check that two runs of a scenario are identical.

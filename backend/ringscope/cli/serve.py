@@ -7,13 +7,12 @@ from typing import BinaryIO, Literal
 import click
 
 from ringscope.cli.group import BadInput, main, membership_option
-from ringscope.cli.option_types import NOT_EMPTY
 from ringscope.cli.scenarios import each_assignment, print_chosen_files
 from ringscope.testcases import shipped
 
 
 @main.command()
-@click.argument("files", type=NOT_EMPTY, nargs=-1)
+@click.argument("files", nargs=-1)
 @click.option(
     "--nodes",
     metavar="FOLDER",

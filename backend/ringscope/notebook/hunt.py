@@ -15,6 +15,7 @@ from ringscope.hunting.search import RunContext, preparing
 from ringscope.notebook.run import ScenarioSource, load
 from ringscope.scenario import Scenario
 from ringscope.scenario.with_node import NodeSource
+from ringscope.simulation.run_name import refuse_empty_name
 
 
 def hunt(
@@ -75,6 +76,7 @@ def hunt(
         ValueError: If `plan` is a plan, and another argument conflicts with it.
     """
     if plan is None or isinstance(plan, Scenario | PathLike | str | type):
+        refuse_empty_name(plan)
         if node == "":
             logging.getLogger("ringscope").warning("the argument node= is empty, so it is ignored")
         default_source = node or quiet_scenario()

@@ -5,8 +5,9 @@ import logging
 import sys
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
-from contextlib import AbstractContextManager, closing, nullcontext
+from contextlib import AbstractContextManager, closing, nullcontext, suppress
 from functools import partial
+from itertools import groupby
 from numbers import Integral
 from os import PathLike
 from time import process_time
@@ -25,9 +26,12 @@ from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_empty, note_varied
 from ringscope.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
+from ringscope.scenario.rules import OLDEST_RULES
+from ringscope.scenario.run_id import run_id
 from ringscope.scenario.settings import MAX_SEED, ScenarioSettings
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import refuse_empty_name
 
 Item = TypeVar("Item")
 Result = TypeVar("Result")
@@ -219,6 +223,8 @@ def sweep_rows(
             return names, [[*map(row.get, names)] for row in rows]
 
         missing = {run.run_id: run for run in runs if run.run_id not in results}
+        if missing and (unused := results.keys() - {run.run_id for run in runs}):
+            _warn_of_other_rules([*missing.values()], unused)
         try:
             with closing(share(partial(measure_run, measures), [*missing.values()])) as measured:
                 for run, numbers in zip(missing, measured, strict=True):
@@ -228,6 +234,23 @@ def sweep_rows(
         for note in note_empty(measures, [results[run.run_id] for run in runs]):
             logging.getLogger("ringscope").warning("%s", note)
         return finished()
+
+
+def _warn_of_other_rules(missing: Sequence[RunInputs], stored_ids: set[str]) -> None:
+    """Warn if runs are about to be repeated only because their stored results have older rules."""
+    for rules in reversed(range(OLDEST_RULES, missing[0].scenario.rules)):
+        for scenario, runs in groupby(missing, lambda run: run.scenario):
+            with suppress(ScenarioError):  # The scenario may need the newer rules.
+                older = scenario.with_(rules=rules)
+                if any(run_id(older, run.seed) in stored_ids for run in runs):
+                    warning = (
+                        f"the stored results follow rules {rules}, but this sweep follows rules "
+                        f"{scenario.rules}, so these runs start again; to use the stored results, "
+                        f"add the line `RULES: {rules}` to the scenario, or pass `--vary "
+                        f"RULES={rules}` (in Python, rules={rules})"
+                    )
+                    logging.getLogger("ringscope").warning("%s", warning)
+                    return
 
 
 def _labels(nodes: Sequence[type]) -> dict[type, str]:
@@ -274,6 +297,7 @@ def grade(
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
+    refuse_empty_name(*scenarios)
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
     runs = [

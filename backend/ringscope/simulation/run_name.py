@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from os import PathLike
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeAlias, cast
 
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
@@ -63,10 +64,8 @@ class RunName:
 
         Never pass input from a remote client, because it could name any file.
         """
-        if source == "":  # As a path it would be the current folder, which may hold a solution.
-            raise ScenarioError(
-                "the name of the scenario is empty; pass a name, a path or the text of a scenario"
-            )
+        if source == "" and not is_node_file(Path()):
+            refuse_empty_name(source)
         return cls(
             look_up(source) if isinstance(source, str | PathLike) else source,
             look_up(node) if isinstance(node, str | PathLike) else node,
@@ -193,6 +192,17 @@ class RunName:
         from ringscope.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])
+
+
+def refuse_empty_name(*sources: object) -> None:
+    """Raise `ScenarioError` for an empty name, which as a path would be the current folder.
+
+    Call this before giving a verdict, because that folder may hold somebody else's solution.
+    """
+    if "" in sources:
+        raise ScenarioError(
+            "the name of the scenario is empty; pass a name, a path or the text of a scenario"
+        )
 
 
 def _is_example_name(source: "Source | None") -> bool:

@@ -37,9 +37,10 @@ LAST_BOUNDARY = b"--edge--\r\n"
 SOURCES = {"file", "text", "scenario", "scenarios"}
 #: Where an empty value is what the caller means, by a pattern of method, path and damage.
 MEANT = {
+    r".* empty (membership|conf|columns?|faults) in": "the caller's work is still what is checked",
+    r"POST /api/(runs|preview|experiments) empty node in": "these routes give no pass",
     r".* empty (label|title|run_id) in": "it means none",
     r"POST /api/hunts empty (promise|allow) in": "the list adds nothing to the search",
-    r"POST /api/hunts empty faults in JSON as \[\]": "it is the documented default",
     r"POST /api/experiments empty vary in JSON": "the scenario is measured as it is",
     r".*/branches empty line in JSON as ''": "the branch has no further action",
     r".*/choices empty \w+ in JSON as \[\]": "staff have taken their choices back",
@@ -231,6 +232,35 @@ def test_grading_without_a_scenario_uses_the_seven_course_scenarios(made: Any, b
     answer = made.client.post("/api/grade?wait=0", **body)
     made.client.delete(answer.headers["Location"])
     assert len(answer.json["scenarios"]) == 7
+
+
+@pytest.mark.parametrize(
+    ("path", "field"),
+    [("runs", "node"), ("preview", "membership"), ("grade", "membership"), ("grade-log", "conf")],
+)
+def test_empty_field_that_cannot_pass_the_wrong_work_gets_a_note(
+    made: Any, path: str, field: str
+) -> None:
+    path = f"/api/{path}"
+    [request] = [valid for valid in valid_requests(made, "POST", path) if valid.media == MULTIPART]
+    parts = [part for part in parts_of(request) if part[0] != field] + [(field, None, b"")]
+    answer = send(made.client, "POST", path, undamaged(request)._replace(body=encode_form(parts)))
+    assert answer.status_code < 300, answer.text
+    assert field in answer.headers["Ringscope-Note"]
+
+
+@pytest.mark.parametrize(
+    ("query", "body"),
+    [
+        ("node=gossip", {"content_type": URL_ENCODED}),
+        ("node=gossip", {"json": {"scenarios": []}}),
+        ("scenario=gossip", {"json": {"node": ""}}),
+    ],
+)
+def test_grading_that_names_its_node_accepts_empty_values(made: Any, query: str, body: Any) -> None:
+    answer = made.client.post(f"/api/grade?wait=0&{query}", **body)
+    made.client.delete(answer.headers["Location"])
+    assert len(answer.json["scenarios"]) == 3  # These are the tests of MP1.
 
 
 @pytest.mark.parametrize("event", EVENTS)

@@ -17,7 +17,7 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
-    NotEmpty,
+    check_empty_node,
     choose_scenario,
     served_run,
 )
@@ -62,7 +62,7 @@ StoredNames = (
 )
 GradingId = Annotated[str, Meta(description="id of the grading")]
 Column = Annotated[
-    NotEmpty,
+    str,
     Meta(
         max_length=300, description="column of the Canvas grade book, written as TITLE or mp2=TITLE"
     ),
@@ -73,7 +73,7 @@ Exported = Annotated[
 ]
 ConfOfLogs = (
     Annotated[
-        NotEmpty,
+        str,
         Meta(description="scenario to assume for logs whose file names do not identify one"),
     ]
     | None
@@ -128,7 +128,8 @@ def grade_scenarios(
             "the parameter `name` only gives a name to a single text or file; to choose a stored "
             "scenario, use the parameter `scenario`"
         )
-    if not given and (scenario, scenarios) != (UNSET, UNSET):
+    check_empty_node(server, node, given)
+    if not (given or node or membership) and (scenario, scenarios) != (UNSET, UNSET):
         raise invalid(
             "the list of scenarios is empty; specify at least one scenario, or omit the list to "
             "grade the course's scenarios"
@@ -236,7 +237,7 @@ def grade_logs(
     kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
     choices = StaffChoices(kinds, [column] if column else [])
     owner = server.caller.owner
-    return server.log_gradings.grade(log, conf, rubric, owner, edition, tables, choices)
+    return server.log_gradings.grade(log, conf or None, rubric, owner, edition, tables, choices)
 
 
 @reports("POST /api/grade-log", BOOK_REPORTS, upload=LOGS)
@@ -270,6 +271,7 @@ def choose_for_class(
     Give the assignments to export, their columns in Canvas, and the manual corrections. They
     replace all earlier choices.
     """
+    columns = [column for column in columns if column]
     return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
 
 

@@ -12,8 +12,8 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
-    NotEmpty,
     StoredName,
+    check_empty_node,
     choose_scenario,
 )
 from ringscope.server.commands.table import rest
@@ -32,7 +32,7 @@ def start_hunt(
     name: ConfName = None,
     seed: Seed = 1,
     faults: Annotated[
-        Sequence[NotEmpty], Meta(description="classes of faults to inject; default: all")
+        Sequence[str], Meta(description="classes of faults to inject; default: all")
     ] = (),
     promise: Annotated[
         Sequence[str],
@@ -56,6 +56,8 @@ def start_hunt(
     membership: Membership = None,
 ) -> Hunt:
     """Search for runs that violate a guarantee, by adding random faults and operations."""
+    check_empty_node(server, node, [scenario])
+    faults = [name for name in faults if name]
     conf = choose_scenario(server, scenario, text, name, node, membership, "hunt", rules)
     server.library.check_name(conf.name)
     base = server.library.check(conf.text, conf.name)

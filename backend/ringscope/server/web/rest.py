@@ -17,7 +17,7 @@ from werkzeug.exceptions import HTTPException
 
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
-from ringscope.server.commands.forms import StrictRequest
+from ringscope.server.commands.forms import StrictRequest, add_note
 from ringscope.server.commands.uploads import content, json_body, text_fields
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, bad_request, invalid
 from ringscope.server.services import INTERNAL_CALLER, Services
@@ -45,6 +45,8 @@ _POLICY = (
     "connect-src 'self' {sockets}; object-src 'none'; base-uri 'none'; form-action 'self'"
 )
 
+#: An empty value of these often comes from an unset variable, so the response has a note.
+_IGNORED_IF_EMPTY = ("node", "membership", "conf", "column", "columns", "faults")
 _json = msgspec.json.Encoder().encode
 
 
@@ -80,7 +82,11 @@ def _handler(
                     )
                 payload[name] = value
             arguments = parse_payload(payload, route.command.arguments)
-            return _reply(route, execute(route.command, arguments, server, caller))
+            answer = execute(route.command, arguments, server, caller)
+            for name in _IGNORED_IF_EMPTY:
+                if payload.get(name) in ("", [""]):
+                    add_note(f"the parameter `{name}` is empty, so it is ignored")
+            return _reply(route, answer)
 
     return handle
 
