@@ -1,8 +1,10 @@
 """Lessons and links open with the version of the node that their author had."""
 
 import pytest
+from tests.server.conftest import application
 
 import ringscope as rs
+from ringscope.server.web.factory import Config
 from ringscope.simulation.inputs import RunInputs
 
 pytestmark = pytest.mark.slow
@@ -72,3 +74,18 @@ def test_rules_of_a_search_choose_the_version(client, request_body):
     answer = client.post("/api/hunts", json=request_body | {"rules": 10, "seconds": 0.01})
     client.delete(answer.headers["Location"])
     assert answer.json["node"] == OF_0_11
+
+
+def test_shared_lesson_survives_an_edit_of_its_node_that_breaks_its_steps(tmp_path):
+    source = "import ringscope as rs\nclass Echo(rs.Node):\n"
+    source += "    def read(self, client, key): self.reply(client, 'green')\n"
+    (file := tmp_path / "echo.py").write_text(source)
+    scenario = "MAX_NNB: 2\nTICKS: 20\nSEED: 1\nNODE: echo\nAT 5 READ tea\n"
+    text = lesson("", "operation 1 returns green").replace(SCENARIO, scenario)
+    config = Config(tmp_path / "instance", files=(file,))
+    with application(config) as client:
+        code = client.post("/api/shared-lessons", json={"text": text}).json["code"]
+        before = client.get(f"/api/lessons/{code}").json
+    file.write_text(source.replace("green", "black"))
+    with application(config) as client:
+        assert client.get(f"/api/lessons/{code}").json == before
