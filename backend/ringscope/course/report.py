@@ -195,17 +195,6 @@ def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[
     return (0.0 if passed == 0 else low), (1.0 if passed == total else high)
 
 
-def with_basic_explanation(check: Check, rule: str) -> Check:
-    """Give a failed check that has no explanation one that states `rule` and the check's reason.
-
-    Scripts read the explanation of every failed check in a submission's grade.
-    """
-    if check.passed is not False or check.explanation is not None:
-        return check
-    explanation = LostPoints(rule, "a check that passes", check.reason)
-    return msgspec.structs.replace(check, explanation=explanation)
-
-
 def check_details(check: Check) -> Iterator[str]:
     """Yield the details of a check as lines of text: reason, rule, causes, and evidence."""
     yield check.reason

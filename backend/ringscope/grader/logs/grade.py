@@ -15,7 +15,7 @@ from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, LogEvidence, LostPoints, Section
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
-from ringscope.grader.causes.summary import ToMend, what_to_mend
+from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_cause
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF
@@ -187,7 +187,7 @@ def with_causes(section: Section, log: CourseLog) -> Section:
     If `log` is too long to analyse, the explanations name no causes. Invalid UTF-8 is escaped.
     """
     if len(log.lines) > MAX_EXPLAINED:
-        return Section.of([_printable(check) for check in section.checks])
+        return Section.of([_printable(with_unknown_cause(c, c.title)) for c in section.checks])
     return Section.of([_printable(check) for check in explain_section(section, log).checks])
 
 

@@ -15,6 +15,7 @@ from msgspec.structs import replace
 
 from ringscope.course.official import Assignment, course_test
 from ringscope.course.report import Check, LostPoints, Section
+from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.programs.node_report import Demands, NodeReport, operation_ticks
 from ringscope.grader.programs.submissions import Language
 from ringscope.history.properties import NODE_LIVENESS, PROPERTIES
@@ -92,8 +93,8 @@ class OwnTest(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
         if not lost:
             return Check(name, title, share, self.points, True, "All checks passed.")
         first, reason = lost[0], " ".join(dict.fromkeys(check.reason for check in lost))
-        known = first.explanation or LostPoints("", "", "")
-        why = LostPoints(
+        known = first.explanation or with_unknown_cause(first, first.title).explanation
+        why = known and LostPoints(
             rule=(
                 f"The run is graded with the {self.rubric} rubric. If the run earns, for example, "
                 "half of the rubric's points, it earns half of this test's points, rounded down."

@@ -11,7 +11,8 @@ from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
-from ringscope.course.report import Check, Section, with_basic_explanation
+from ringscope.course.report import Check, Section
+from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
@@ -305,7 +306,7 @@ def _conceal(check: Check) -> Check:
     if not check.id.startswith(HIDDEN):
         return check
     hidden = replace(check, reason="This test is hidden.", evidence=(), tick=None, explanation=None)
-    return with_basic_explanation(hidden, "Only the course staff can see the rule of this test.")
+    return with_unknown_cause(hidden, "Only the course staff can see the rule of this test.")
 
 
 def _find_similar_pairs(
