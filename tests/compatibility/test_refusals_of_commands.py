@@ -160,7 +160,7 @@ def test_sweep_takes_any_class_or_function_that_makes_a_measure(measure):
 def test_path_with_a_shipped_name_falls_back_to_the_shipped_file(caplog):
     assert rs.load(Path("read")).text == rs.load("read").text
     assert "There is no file read" in caplog.text
-    assert rs.load(SMALL, node=Path("gossip")).node == rs.load("gossip").node
+    assert rs.load(SMALL, node=Path("gossip")).node == rs.load(SMALL, node="gossip").node
 
 
 def test_folder_of_logs_does_not_hide_the_shipped_scenario_from_a_path():
