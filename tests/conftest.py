@@ -107,9 +107,24 @@ def pytest_itemcollected(item: pytest.Item) -> None:
         item.add_marker("slow")
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--shard", metavar="K/N", help="Run only part K of N of the selected tests.")
+
+
+def select_shard(items: list[pytest.Item], shard: str) -> list[pytest.Item]:
+    """Return the tests of every Nth file. Files stay whole, because their tests share fixtures."""
+    number, _, count = shard.partition("/")
+    if not (number.isdecimal() and count.isdecimal() and 1 <= int(number) <= int(count)):
+        raise pytest.UsageError(f"--shard must be a part such as 2/4, found {shard!r}")
+    files = {*sorted({item.path for item in items})[int(number) - 1 :: int(count)]}
+    return [item for item in items if item.path in files]
+
+
 @pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Move each group of journeys to the start of a worker's share of the selected tests."""
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Apply `--shard`, and move each group of journeys to the start of a worker's share."""
+    if shard := config.getoption("shard"):
+        items[:] = select_shard(items, shard)
     groups = [[item for item in items if item.nodeid.startswith(places)] for places in JOURNEYS]
     share = -(-len(items) // int(os.environ.get("PYTEST_XDIST_WORKER_COUNT", len(groups))))
     items[:] = [item for item in items if not item.nodeid.startswith(sum(JOURNEYS, ()))]

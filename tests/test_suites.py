@@ -71,6 +71,20 @@ def test_each_test_is_in_exactly_one_lane(run):
     }
 
 
+def test_each_slow_test_is_in_exactly_one_shard(run):
+    outputs = (run("-m", "slow and not release", f"--shard={part}/2").stdout for part in (1, 2))
+    passed = [re.findall(r"::test_(\w+) PASSED", output) for output in outputs]
+    assert passed == [["long_in_a_browser"], ["long_and_marked"]]
+    assert run("--shard=3/2").returncode == pytest.ExitCode.USAGE_ERROR
+
+
+def test_workflow_has_a_job_for_every_shard():
+    workflow = (ROOT / ".github/workflows/tests.yml").read_text()
+    quick, *shards = re.findall(r"- run (\S+)\n", workflow)
+    assert (quick, len(shards) > 1) == ("quick", True)
+    assert shards == [f"{index + 1}/{len(shards)}" for index in range(len(shards))]
+
+
 def test_summary_lists_only_slow_tests_without_the_slow_marker(run):
     named = run().stdout.partition("without @pytest.mark.slow")[2]
     assert re.findall(r"::test_(\w+)", named) == ["long_but_unmarked"]

@@ -24,11 +24,18 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # .ci/run begins with `make test`. The release lane runs for a tag, weekly, and on request.
-        script: >-
-          ${{ fromJSON((github.event_name == 'pull_request'
-          || github.event_name == 'push' && github.ref_type == 'branch')
-          && '["run"]' || '["run", "release"]') }}
+        script:
+          - run quick
+          - run 1/4
+          - run 2/4
+          - run 3/4
+          - run 4/4
+          - release
+        # The release lane runs only for a tag, weekly, and on request.
+        exclude:
+          - script: >-
+              ${{ (github.event_name == 'pull_request'
+              || github.event_name == 'push' && github.ref_type == 'branch') && 'release' || '' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # Ringscope is developed on Debian 12, and the tests of the grader's sandbox need root.
@@ -49,7 +56,7 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
-          name: failures-linux-${{ matrix.script }}
+          name: failures-linux-${{ strategy.job-index }}
           path: build/test-failures
 
   other-systems:

@@ -60,7 +60,9 @@ def list_accepted(release: Release, example: str) -> list[str]:
 def as_parameter(example: str, release: Release):
     marks = [NEEDS_BASH] if example.endswith(".md") else []
     newer_releases = RELEASES[RELEASES.index(release) + 1 :]
-    if example in SLOWEST_EXAMPLES and any(example in RECORDS[newer] for newer in newer_releases):
+    has_newer_version = any(example in RECORDS[newer] for newer in newer_releases)
+    # CI runs only the last two releases, so that it does not grow with each release.
+    if release not in RELEASES[-2:] or (example in SLOWEST_EXAMPLES and has_newer_version):
         marks.append(pytest.mark.release)
     return pytest.param(example, release, id=f"{release.name}-{example}", marks=marks)
 
