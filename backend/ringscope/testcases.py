@@ -54,6 +54,13 @@ def shipped_nodes() -> dict[str, Path]:
     return {path.stem: path for path in sorted(NODES_DIR.glob("*.py"))}
 
 
+def locate_old_version(path: Path) -> Path:
+    """Return `path`, unless it names a `NAME@DIGEST.py` that is now in the subfolder `legacy`."""
+    moved = path.parent / LEGACY_NODES_DIR.name / path.name
+    has_moved = "@" in path.name and not os.path.exists(path) and os.path.isfile(moved)
+    return moved if has_moved else path
+
+
 def is_node_file(path: Path) -> bool:
     """Return whether `path` is code for peers: a Python file, a zip, or a folder with C++.
 
@@ -155,7 +162,7 @@ def look_up(given: PathLike[str] | str) -> Named:
     - So can `Path("read")`, if the user has no such file. The result then has a note about it.
     - A C++ source file resolves to the folder of the solution that it belongs to.
     """
-    path = Path(given)
+    path = locate_old_version(Path(given))
     if given == "":
         return Named(path, "", "The name is empty, so Ringscope uses the current folder.")
     if not isinstance(given, str) and (found := _find_shipped_for_path(path)):

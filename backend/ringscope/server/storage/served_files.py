@@ -229,6 +229,7 @@ class ServedFiles:
         yield from self._files
         for folder in self._offer.folders:
             yield from sorted(folder.glob("[!.]*.py"))
+            yield from sorted(folder.glob("legacy/[!.]*@*.py"))  # The examples have this subfolder.
 
     def _should_serve(self, path: Path) -> bool:
         """Return whether to load the node file at `path` and offer it to clients.
