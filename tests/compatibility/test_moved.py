@@ -3,14 +3,14 @@
 import pickle
 import runpy
 import sys
-from importlib import import_module
+from importlib import import_module, reload
 from pathlib import Path
 from zipfile import ZipFile
 
 import pytest
 
 import ringscope
-from ringscope.compat import MOVED
+from ringscope.compat.names import ALIASES, MOVED
 
 #: The package `old` after the moves of `LINES`.
 FILES = {
@@ -63,6 +63,13 @@ def test_old_import_path_gives_the_same_object(moved, then, today, order):
     for line, names in zip([then, today][::order], found, strict=True):
         exec(line, names)
     assert found[0]["it"] is found[1]["it"]
+
+
+def test_aliases_reach_only_their_own_module_and_survive_a_reload(moved, monkeypatch):
+    monkeypatch.setitem(ALIASES, "old.why.explain", {"tell": "explain"})
+    module = reload(import_module("old.history.why.explain"))
+    assert module.tell is module.explain
+    assert not hasattr(import_module("old.why.handlers"), "tell")
 
 
 def test_an_old_pickle_loads(moved):

@@ -6,6 +6,7 @@ An example is a page of the manual with commands or Python, or a shipped scenari
 import io
 import subprocess
 import tarfile
+from collections.abc import Sequence
 from pathlib import Path
 
 from tests.compatibility.releases import Release
@@ -17,10 +18,13 @@ ROOT = Path(__file__).parents[2]
 _PARTS = ("README.md", "docs/", "testcases/", "tests/cpp/", "tests/golden/")
 
 
-def extract_release(release: Release, folder: Path) -> Path:
-    """Write the manual and the examples of a release into `folder`, and return that."""
+def extract_release(release: Release, folder: Path, parts: Sequence[str] = _PARTS) -> Path:
+    """Write `parts` of a release into `folder`, and return that folder.
+
+    The default is the manual and the examples.
+    """
     listed = _git("ls-tree", "-r", "--name-only", release.commit).decode().splitlines()
-    parts = [part for part in _PARTS if any(name.startswith(part) for name in listed)]
+    parts = [part for part in parts if any(name.startswith(part) for name in listed)]
     with tarfile.open(fileobj=io.BytesIO(_git("archive", release.commit, *parts))) as archive:
         for member in archive:
             if content := archive.extractfile(member):

@@ -581,6 +581,3 @@ Text = Annotated[str, TextType("value", may_be_empty=True)]
 Flag = Annotated[bool, FlagType()]
 Links = Annotated[LinkSet, LinksType()]
 Groups = Annotated[tuple[tuple[int, ...], ...], GroupsType()]
-
-
-Kind = ParamType  # This was its name in release 0.6.

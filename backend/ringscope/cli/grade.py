@@ -12,12 +12,12 @@ from typing import TYPE_CHECKING
 import click
 import msgspec
 
+from ringscope.cli import grade_report
 from ringscope.cli.grade_report import (
     confirmation_progress,
     print_advice,
     print_report,
     print_scenarios,
-    print_summary,
     print_verdict,
 )
 from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
@@ -162,7 +162,7 @@ def _print_text(
     if shows_table and len(reports) == 1:
         print_report(reports[0])
     elif shows_table:
-        print_summary(reports)
+        grade_report.print_summary(reports)
     print_scenarios(scenarios, reports, live_report, any(standing.next for standing in standings))
     if len(reports) > 1 and verdict_of(reports) != "passed":
         command = replace(names[0], seed=worst_of(reports).seed).command("grade", others=names[1:])

@@ -148,7 +148,7 @@ def applies_to_message(
         return False
     if rows[rule, BOUND] >> 32:
         return True
-    # `extra_ticks` draws the delay with `layer`, so this draw must use another word.
+    # `compute_delay` draws the delay with `layer`, so this draw must use another word.
     word = layer + 2 if rows[rule, MOST] else layer
     return bool(draw(int(rows[rule, KEY]), now, number, word) < rows[rule, BOUND])
 
@@ -199,7 +199,7 @@ def drop_messages(
 
 
 @kernel
-def extra_ticks(
+def compute_delay(
     rows: Column,
     ends: NDArray[np.int32],
     source: int,
@@ -263,7 +263,7 @@ def delay_messages(
         for copy in range(copies + 1):
             index = number if copy == 0 else total
             total += copy > 0
-            due = now + 1 + extra_ticks(rows, ends, source, target, now, number, index, layer)
+            due = now + 1 + compute_delay(rows, ends, source, target, now, number, index, layer)
             passes = fate == IN_FLIGHT
             fates[index] = HELD if passes and (clogged or due > now + 1) else fate
             messages[CODE, index] = codes[number]

@@ -236,7 +236,7 @@ def split_arrivals(
             waiting[waits] = index
             waits += 1
     taken = taken[:takes]
-    if not is_sorted(messages, taken):
+    if not is_in_delivery_order(messages, taken):
         # The sort is stable, so the last field is the most significant.
         for field in (NUMBER, ORIGINAL, SENT, OVERTAKEN, DUE):
             taken = taken[np.argsort(messages[field][taken], kind="mergesort")]
@@ -244,7 +244,7 @@ def split_arrivals(
 
 
 @kernel
-def is_sorted(messages: Messages, indexes: Column) -> bool:
+def is_in_delivery_order(messages: Messages, indexes: Column) -> bool:
     """Return whether the messages at these `indexes` are already in delivery order."""
     for index in range(1, len(indexes)):
         for field in (DUE, OVERTAKEN, SENT, ORIGINAL, NUMBER):

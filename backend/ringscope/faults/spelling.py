@@ -212,7 +212,3 @@ def _respell_word(word: re.Match[str], is_key: bool, style: FileStyle) -> str:
     # those lines may be edited later.
     is_plain = meant == word[0] and not (is_key and meant[-1] in _PUNCTUATION)
     return meant if is_plain else quote_word(meant, is_key)
-
-
-#: An alias for code that was written for release 0.9.
-Habits = FileStyle

@@ -198,8 +198,6 @@ __all__ = [
     "write_platform_table",
 ]
 
-#: Aliases for programs that were written for release 0.8.
-CannotGradeError, LogFile = IntakeError, UserFile
 
 #: The submodules that are imported, in this order, until one has the requested name. `standing` is
 #: first because every run of a student's code needs it. Only staff need the later ones.

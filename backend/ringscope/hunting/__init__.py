@@ -26,7 +26,3 @@ __all__ = [
     "Coverage", "ExhaustiveSchedules", "Finding", "Findings", "RandomSchedules", "Schedule",
     "SchedulePlan", "SearchProgress", "Violation", "hunt", "quiet_scenario", "search",
 ]  # fmt: skip
-
-#: Aliases for programs that were written for release 0.6.
-Random, Every, Plan, nothing = RandomSchedules, ExhaustiveSchedules, SchedulePlan, quiet_scenario
-Tried, Broken = SearchProgress, Violation

@@ -240,7 +240,3 @@ def draw_tactic(dice: Dice, triggers: Triggers, number: int) -> Tactic:
         tactics += [_contention] * 5
     share = min(_FIRST_SHARE + number // 2, _LED_SHARE if triggers.is_led else _UNLED_SHARE)
     return (compose_tactic if dice.chance(share) else dice.choose(tactics))(dice, triggers)
-
-
-#: Aliases for programs that were written for release 0.9.
-Blow, Cue, Cues = FaultName, Trigger, Triggers

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from io import TextIOWrapper
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ringscope.intake.files import IntakeError, require_text
 
@@ -52,11 +52,6 @@ class NotedText(NamedTuple):
     def sentences(self, name: str) -> list[str]:
         """Return the notes, each prefixed with the file's `name` unless it already has it."""
         return [note if note.startswith(f"{name}: ") else f"{name} {note}" for note in self.notes]
-
-    @property
-    def reported(self) -> Any:
-        """The name of `log_notes` in release 0.11."""
-        return self.log_notes
 
 
 def read_file(path: Path, limit: int) -> NotedText:

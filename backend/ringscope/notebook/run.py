@@ -651,6 +651,3 @@ def check_row(check: Check) -> tuple[object, ...]:
     return (
         check.id, check.title, check.points, check.max, check.passed, check.reason, check.tick,
     )  # fmt: skip
-
-
-Moment = RunSnapshot  # This alias keeps the name from release 0.6 working.

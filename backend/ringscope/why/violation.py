@@ -320,6 +320,3 @@ class ExplainedViolation:
         ):
             return all_have_impact(actions, "starts", "ends")
         return change is None or (change.standing != "holds" and change.kind != "unchecked")
-
-
-Violation = ExplainedViolation  # its name in release 0.9

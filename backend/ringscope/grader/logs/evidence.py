@@ -16,9 +16,9 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from posixpath import basename
 from typing import Literal, NamedTuple
 
-import msgspec
-from msgspec.structs import replace
+from msgspec.structs import force_setattr, replace
 
+from ringscope.compat.log_sets import OldLogSetFields
 from ringscope.course.official import TESTS, Assignment, course_test
 from ringscope.grader.logs.log_scenarios import (
     ASSIGNMENT_OF,
@@ -59,7 +59,7 @@ class Evidence(NamedTuple):
         return "duplicate" if len(self.logs) > 1 else "present" if self.logs else "missing"
 
 
-class LogSet(msgspec.Struct, frozen=True):
+class LogSet(OldLogSetFields, frozen=True):
     """The logs of one student or group for one assignment.
 
     Attributes:
@@ -80,6 +80,14 @@ class LogSet(msgspec.Struct, frozen=True):
     problem: str | None = None
     student: Student = Student("", "", "")
     needs_scenario: bool = False
+
+    def __post_init__(self) -> None:
+        logs, wanted = self._pop_old_field("logs"), self._pop_old_field("wanted")
+        if logs is not None or wanted is not None:
+            found = replace(self, evidence={}).with_logs(logs) if logs is not None else self
+            tests = (self.evidence or logs) if wanted is None else wanted
+            evidence = {test: found.evidence.get(test, Evidence()) for test in tests}
+            force_setattr(self, "evidence", evidence)
 
     @property
     def logs(self) -> dict[str, UserFile]:

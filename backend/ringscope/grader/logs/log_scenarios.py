@@ -155,7 +155,7 @@ def owner_of(path: str) -> str:
     return "_".join(re.findall(r"[^\W_]+", re.sub(r"\(\d+\)", "", rest)))
 
 
-def identify_logs(
+def identify_folder_logs(
     folder: str, files: Mapping[str, UserFile], by_folder: bool = True
 ) -> list[FoundLog]:
     """Split the log files of one folder into runs, and determine the scenario of each run.

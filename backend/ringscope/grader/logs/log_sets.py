@@ -31,7 +31,7 @@ from ringscope.grader.logs.log_scenarios import (
     FoundLog,
     UnreadableLog,
     has_log_name,
-    identify_logs,
+    identify_folder_logs,
     in_course_order,
     owner_of,
     scenario_hinted_by_folder,
@@ -279,7 +279,7 @@ class _Finder:
         if kind != "log" and kind in KIND_NAMES:
             self.add_unreadable(origin, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")
         else:
-            logs = identify_logs(path, {ARCHIVE_ENDING.sub("", path): file})
+            logs = identify_folder_logs(path, {ARCHIVE_ENDING.sub("", path): file})
             self._hand_ins.append(_HandIn(origin, path, self._owner(origin), logs, is_file=True))
 
     def _owner(self, origin: Path) -> Student:
@@ -414,7 +414,7 @@ def _find_logs(tree: FileTree, scenario: Scenario | None) -> dict[str, list[Foun
     logs: dict[str, list[FoundLog]] = {}
     for folder, all_files in _log_files(tree, by_folder).items():
         for path, files in _split_by_names(folder, all_files).items():
-            logs.setdefault(path, []).extend(identify_logs(path, files, by_folder))
+            logs.setdefault(path, []).extend(identify_folder_logs(path, files, by_folder))
     return logs
 
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import product
 from pathlib import Path, PurePosixPath
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.program import PROGRAM, build, last_tick, log_of
@@ -137,11 +137,6 @@ class CrashReport(NamedTuple):
             return f"A second run, with sanitizers, found {errors}"
         before = f" Before the crash, the sanitizers found {errors}" if self.damaging else ""
         return f"A second run, with sanitizers, crashed at {self.fatal}{before}"
-
-    @property
-    def believed(self) -> Any:
-        """The name of `applicable_part` in release 0.11."""
-        return self.applicable_part
 
 
 def find_crash(

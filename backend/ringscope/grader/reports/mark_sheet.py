@@ -5,7 +5,7 @@ A `MarkSheet` stores the points that each person has earned, and the decisions o
 """
 
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from functools import cached_property
 from posixpath import basename
 from typing import NamedTuple
@@ -140,7 +140,7 @@ class Decisions(NamedTuple):
 
     of: Mapping[Member, Mapping[Assignment, Correction]]
     problems: Sequence[str]
-    unclear: set[Member]
+    unclear: Set[Member] = frozenset()
 
 
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):

@@ -1,7 +1,7 @@
 """Define `StrictRule`, and the two strict rules that apply to both assignments."""
 
 from collections.abc import Callable, Sequence
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Check, LogEvidence, LostPoints
@@ -85,11 +85,6 @@ class StrictRule(NamedTuple):
             tick=evidence[0].tick if evidence else None,
             explanation=None if passed else explanation,
         )
-
-    @property
-    def judge(self) -> Any:
-        """The name of `check` in release 0.11."""
-        return self.check
 
 
 def strict_rule(

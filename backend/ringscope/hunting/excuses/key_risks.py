@@ -353,7 +353,7 @@ class GivenUp(KeyRisk):
                 pass
 
 
-class HoldersCrashed(KeyRisk):
+class LastHolderCrashed(KeyRisk):
     """Finds the periods in which crashes have lost the key, so that answers about it may be wrong.
 
     This is for a student's C++. Its quorums are unknown, so the key is lost until a write succeeds.

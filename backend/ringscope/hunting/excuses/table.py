@@ -202,7 +202,7 @@ EXCUSES = {excuse.name: excuse for excuse in (
     Excuse(
         "lost-holders", ["consistency"], "all peers that had the key had crashed",
         "All peers that had {key} had crashed by tick {since}.",
-        partial(_risk, key_risks.HoldersCrashed), is_of_key=True,
+        partial(_risk, key_risks.LastHolderCrashed), is_of_key=True,
     ),
     Excuse(
         "active-fault", RECOVERING_PROPERTIES, "a fault interfered until the end of the run",

@@ -222,7 +222,3 @@ class _TrialRunner:
     def replicas(self, key: str) -> Iterable[int]:
         self._trial.uses.add("replicas")
         return _PEERS[:3]
-
-
-#: Aliases for the names in release 0.9.
-Habits, habits_of = FeatureUse, features_of

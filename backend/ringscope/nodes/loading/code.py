@@ -254,7 +254,6 @@ class NodeCode:
         may_leave = "members=" in uses and not self._mentions.has_name("suspects")
         return named._replace(leaves_suspicion=may_leave)
 
-    habits = property(attrgetter("features"))  # An alias for the name in release 0.9.
     keeps_members = property(attrgetter("features.keeps_members"))
     uses_members = property(attrgetter("features.uses_members"))
     uses_ring = property(attrgetter("features.uses_ring"))

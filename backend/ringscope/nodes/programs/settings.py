@@ -44,7 +44,7 @@ class Settings(NamedTuple):
     tick_ms: int | None
     scripts: Sequence[str]
     detects_within: tuple[float, float] | None
-    bounds_errors: Mapping[str, str]
+    bounds_errors: Mapping[str, str] = {}
 
 
 def settings_of(file: str, members: Mapping[str, Any]) -> Settings:

@@ -342,8 +342,3 @@ def is_time_to_reconnect(me: LocalView, now: int) -> bool:
     turn.
     """
     return bool((now + me.number) % RECONNECT_TICKS < now - me.own[LAST_TURN])
-
-
-#: Aliases for code written against release 0.6.
-Kind, Membership = MessageKind, MembershipProtocol
-brings_news, beat, opened = handle_membership, advance_heartbeat, unpack_message

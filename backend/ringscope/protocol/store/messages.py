@@ -462,5 +462,3 @@ StoreMessage: TypeAlias = (
 StoreEnvelope: TypeAlias = Envelope[StoreMessage]
 #: Sends a message to the peer with this number.
 SendMessage: TypeAlias = Callable[[int, StoreMessage], None]
-#: An alias for code written against release 0.9.
-Logbook = GroupView

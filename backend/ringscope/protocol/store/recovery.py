@@ -276,7 +276,3 @@ def was_admitted(view: GroupView) -> bool:
 
 def _ring_term(view: GroupView) -> int:
     return view.ring_term if isinstance(view, SavedView) else 0
-
-
-#: An alias for code written against release 0.9.
-Recovery = OutageRecovery

@@ -77,7 +77,3 @@ class PeerRoster:
     def _thin(self, now: int) -> None:
         if self.is_founded:  # Before that, there are no writes to lose.
             self.thinned = now
-
-
-#: An alias for code written against release 0.9.
-Roster = PeerRoster

@@ -35,7 +35,3 @@ _BY_LANGUAGE = {
 def node_capabilities(code: "NodeCode", membership: str, rules: int = NEWEST_RULES) -> Capabilities:
     """Return the capabilities of a user's code, for these values of `MEMBERSHIP` and `RULES`."""
     return _BY_LANGUAGE[code.language](code, membership, rules)
-
-
-#: The name of `features_under` in release 0.9.
-habits_under = features_under

@@ -74,11 +74,6 @@ class ValueChange(NamedTuple):
         news = self.as_fact()
         return [self.sets.get(label, label) for label in (*news.values, *news.missing)]
 
-    @property
-    def news(self) -> Any:
-        """The name of `as_fact` in release 0.11."""
-        return self.as_fact
-
 
 class Counterexample(NamedTuple):
     """The peers and values for which an invariant or liveness condition is false after `tick`.

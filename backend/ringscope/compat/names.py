@@ -1,20 +1,4 @@
-"""Compatibility between releases: old module paths, old method names, and remote workers.
-
-When you move a module or package, add it to `MOVED`. When you rename a released function or class,
-add an alias at the end of its module. `tests/compatibility/` runs the example programs from the
-manual of each release.
-"""
-
-import sys
-from collections.abc import Callable
-from functools import partial
-from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder
-from operator import attrgetter
-from types import ModuleType
-from typing import Any, TypeVar
-
-import ringscope
+"""The released names that have changed, and what each of them means today."""
 
 #: Maps each old module path to the current one. An entry for a package also covers its modules,
 #: unless they have their own entries.
@@ -33,6 +17,7 @@ MOVED = {
     "ringscope.grader.log_scenarios": "ringscope.grader.logs.log_scenarios",
     "ringscope.grader.log_sets": "ringscope.grader.logs.log_sets",
     "ringscope.grader.logged_run": "ringscope.grader.logs.logged_run",
+    "ringscope.grader.own_application": "ringscope.compat.wrappers.own_application",
     "ringscope.grader.programs.mishaps": "ringscope.grader.programs.machine_failures",
     "ringscope.grader.records": "ringscope.grader.logs.records",
     "ringscope.grader.replay": "ringscope.grader.logs.replay",
@@ -61,6 +46,7 @@ MOVED = {
     "ringscope.kernel.folders": "ringscope.system.files",
     "ringscope.nodes.code": "ringscope.nodes.loading.code",
     "ringscope.nodes.complaints": "ringscope.nodes.inspection.complaints",
+    "ringscope.nodes.cpp.own_program": "ringscope.compat.wrappers.own_application",
     "ringscope.nodes.files": "ringscope.nodes.loading.files",
     "ringscope.nodes.folder": "ringscope.nodes.loading.folder",
     "ringscope.nodes.frozen_class": "ringscope.nodes.loading.frozen_class",
@@ -121,198 +107,384 @@ MOVED = {
     "ringscope.why.rounds": "ringscope.why.store.rounds",
 }
 
-#: For each module, maps the names of release 0.11 to the current names.
-RENAMED = {
+#: For each module, by its current path, maps the released names to the current ones:
+#:
+#:     "old": "new"                        a function, class or constant
+#:     "Class.old": "new"                  a member, which can be read, set and overridden
+#:     "old": "module:name"                either of these, imported on first use
+#:     "function(old)": "new"              an argument, also of "Class.method"
+#:     "function(...)": "module:convert"   all arguments; see `aliases.accept_old_call`
+#:
+#: The last two forms wrap the function, which adds a call. If the function was renamed too, write
+#: its old name, so that only that name gets the wrapper.
+ALIASES = {
+    "ringscope.actions.param_types": {"Kind": "ParamType"},
     "ringscope.benchmarks.measure": {"nothing_collected": "frozen_gc"},
     "ringscope.cli.formats": {"print_what_to_mend": "print_fixes"},
-    "ringscope.cli.grade_log": {"shares": "plan_parallelism"},
+    "ringscope.cli.grade": {
+        "Rate": "cli.grade_report:Rate",
+        "by_check": "cli.grade_report:by_check",
+        "checks_table": "cli.grade_report:checks_table",
+        "full_marks": "cli.grade_report:full_marks",
+        "print_comparisons": "compat.wrappers.grade_output:print_comparisons",
+        "print_standing": "compat.wrappers.grade_output:print_standing",
+        "print_summary": "compat.wrappers.grade_output:print_summary",
+    },
+    "ringscope.cli.grade_log": {
+        "BAD_INPUT": "compat.wrappers.grade_output:BAD_INPUT",
+        "shares": "plan_parallelism",
+    },
+    "ringscope.cli.run": {"first_difference(one)": "left", "first_difference(other)": "right"},
     "ringscope.cli.scenarios": {"say_what_was_taken": "print_chosen_files"},
     "ringscope.cli.staff_options": {"print_account": "print_notes_and_errors"},
     "ringscope.course.official": {"if_repeatable": "void_if_not_repeatable"},
     "ringscope.course.verdict": {"never_at_stake": "unexercised_invariants"},
-    "ringscope.emulnet.course_net": {"CourseNet.with_early": "add_same_tick_messages"},
+    "ringscope.emulnet.emulnet": {"EmulNet.with_early": "add_same_tick_messages"},
+    "ringscope.emulnet.fates": {"extra_ticks": "compute_delay", "extra_ticks(place)": "index"},
+    "ringscope.emulnet.layer_queue": {
+        "is_sorted": "is_in_delivery_order",
+        "is_sorted(places)": "indexes",
+    },
     "ringscope.faults.messages": {"faults_of_one": "single_message_faults"},
     "ringscope.faults.network": {"healing_alone": "find_selective_heal"},
+    "ringscope.faults.spelling": {"Habits": "FileStyle"},
+    "ringscope.grader": {"CannotGradeError": "IntakeError", "LogFile": "UserFile"},
     "ringscope.grader.causes.links.coordinator": {
-        "is_settled": "has_correct_result",
         "counted": "find_counting_defect",
+        "counted(way)": "trace",
+        "is_settled": "has_correct_result",
+        "is_settled(way)": "trace",
     },
     "ringscope.grader.causes.links.entries": {
         "counts": "own_heartbeats",
         "renews": "is_refresh",
         "storing": "locate_heartbeat_store",
+        "storing(live)": "run",
         "too_high": "find_inflated_heartbeat",
+        "too_high(live)": "run",
     },
     "ringscope.grader.causes.links.failed_member": {
-        "missing_removal": "diagnose_missing_removal",
-        "repeated_removal": "diagnose_repeated_removal",
         "follow_removal": "diagnose_unremoved",
+        "follow_removal(live)": "run",
+        "missing_removal": "diagnose_missing_removal",
+        "missing_removal(live)": "run",
+        "repeated_removal": "diagnose_repeated_removal",
+        "repeated_removal(live)": "run",
     },
     "ringscope.grader.causes.links.given_up": {
+        "AT_ONCE": "MIN_UPDATE_TICKS",
+        "GivenUp.__init__(live)": "run",
+        "GivenUp.cause(seen)": "finding",
         "GivenUp.preceded": "with_moment",
         "first_given_up": "find_first_given_up",
+        "first_given_up(live)": "run",
         "last_word": "find_last_send",
-        "AT_ONCE": "MIN_UPDATE_TICKS",
+        "last_word(live)": "run",
     },
-    "ringscope.grader.causes.links.heartbeat": {"before_crash": "diagnose_before_crash"},
+    "ringscope.grader.causes.links.heartbeat": {
+        "before_crash": "diagnose_before_crash",
+        "before_crash(live)": "run",
+        "heartbeat(live)": "run",
+    },
     "ringscope.grader.causes.links.joining": {
-        "not_joined": "diagnose_joining",
-        "has_left": "find_group_exit",
-        "SILENCE": "SILENCE_TICKS",
         "JOINING": "JOIN_END_TICK",
+        "SILENCE": "SILENCE_TICKS",
+        "has_left": "find_group_exit",
+        "has_left(live)": "run",
+        "not_joined": "diagnose_joining",
+        "not_joined(live)": "run",
     },
-    "ringscope.grader.causes.links.journey": {"Journey": "OperationTrace"},
+    "ringscope.grader.causes.links.journey": {
+        "Journey": "OperationTrace",
+        "Journey.__init__(live)": "run",
+        "Journey.of(live)": "run",
+    },
     "ringscope.grader.causes.links.lines": {
-        "wrong_line": "find_wrong_line",
-        "wrong_erasure": "find_wrong_erasure",
         "misaddressed": "find_bogus_target",
+        "misaddressed(live)": "run",
+        "wrong_erasure": "find_wrong_erasure",
+        "wrong_erasure(live)": "run",
+        "wrong_line": "find_wrong_line",
+        "wrong_line(live)": "run",
     },
     "ringscope.grader.causes.links.live_member": {
-        "false_removal": "diagnose_false_removal",
         "before_silence": "diagnose_group_silence",
+        "before_silence(live)": "run",
+        "false_removal": "diagnose_false_removal",
+        "false_removal(live)": "run",
     },
     "ringscope.grader.causes.links.messages": {
-        "refusal": "find_refusal",
-        "refusal_in": "find_refusal_in",
-        "to_others": "sent_to_others",
         "has_answers": "has_ping_answers",
+        "has_answers(live)": "run",
+        "refusal": "find_refusal",
+        "refusal(live)": "run",
+        "refusal_in": "find_refusal_in",
+        "refusal_in(live)": "run",
+        "to_others": "sent_to_others",
+        "to_others(live)": "run",
     },
     "ringscope.grader.causes.links.new_member": {
-        "missing_join": "diagnose_missing_join",
         "follow_join": "diagnose_unlogged_join",
+        "follow_join(live)": "run",
+        "missing_join": "diagnose_missing_join",
+        "missing_join(live)": "run",
     },
+    "ringscope.grader.causes.links.operation": {"operation(live)": "run"},
     "ringscope.grader.causes.links.placement": {
-        "stale_ring": "diagnose_stale_ring",
         "sent": "find_send_defect",
+        "sent(way)": "trace",
+        "stale_ring": "diagnose_stale_ring",
+        "stale_ring(live)": "run",
+        "stale_ring(seen)": "symptom",
     },
     "ringscope.grader.causes.links.probes": {
         "unanswered": "find_unanswered_ping",
+        "unanswered(way)": "trace",
         "unnoted": "find_ignored_answer",
+        "unnoted(way)": "trace",
     },
-    "ringscope.grader.causes.links.repair": {"repaired": "find_repair_defect"},
+    "ringscope.grader.causes.links.repair": {
+        "repaired": "find_repair_defect",
+        "repaired(way)": "trace",
+    },
     "ringscope.grader.causes.links.replicas": {
-        "taken": "find_queue_defect",
-        "stored": "find_store_defect",
-        "wrong_result": "find_wrong_field",
-        "logged": "find_log_defect",
         "answered": "find_reply_defect",
+        "answered(way)": "trace",
+        "logged": "find_log_defect",
+        "logged(way)": "trace",
+        "stored": "find_store_defect",
+        "stored(way)": "trace",
+        "taken": "find_queue_defect",
+        "taken(way)": "trace",
+        "wrong_result": "find_wrong_field",
+        "wrong_result(way)": "trace",
     },
-    "ringscope.grader.causes.links.sending": {"backlog": "find_backlog", "silence": "find_silence"},
+    "ringscope.grader.causes.links.sending": {
+        "backlog": "find_backlog",
+        "backlog(live)": "run",
+        "silence": "find_silence",
+        "silence(live)": "run",
+    },
     "ringscope.grader.causes.live_run": {
         "LiveRun.is_calm": "is_lossless",
-        "LiveRun.of_store": "store_messages",
         "LiveRun.of_membership": "membership_messages",
+        "LiveRun.of_store": "store_messages",
     },
+    "ringscope.grader.causes.lost_check": {"nearly_all(some)": "matching"},
     "ringscope.grader.causes.member_defects": {"JITTER": "JITTER_TICKS"},
     "ringscope.grader.causes.store_defects": {"NO_CHANCE": "MIN_EXPECTED_CREATES"},
     "ringscope.grader.causes.summary": {"in_mending_order": "in_fixing_order"},
     "ringscope.grader.causes.wording": {
-        "OF_THE_COURSE": "CPP_NAMES",
         "OF_A_NODE": "PYTHON_NAMES",
+        "OF_THE_COURSE": "CPP_NAMES",
         "not_find_nodes": "wrong_targets_reason",
     },
     "ringscope.grader.logs.course_log": {"LoggedRequest.accepted_before": "accepted_by"},
     "ringscope.grader.logs.log_file": {"BLOCK": "BLOCK_BYTES"},
+    "ringscope.grader.logs.log_scenarios": {
+        "identify_logs": "compat.wrappers.grading:identify_logs"
+    },
+    "ringscope.grader.logs.log_sets": {"find_log_class(path)": "paths"},
+    "ringscope.grader.programs.crash": {"CrashReport.believed": "applicable_part"},
     "ringscope.grader.programs.janitor": {"Janitor.tell": "report"},
     "ringscope.grader.programs.machine_failures": {
-        "check_room": "check_disk_space",
         "MIN_ROOM": "MIN_FREE_BYTES",
+        "check_room": "check_disk_space",
         "symptom_of": "find_machine_problem",
     },
     "ringscope.grader.programs.node_report": {"NodeReport.faults": "unmet_demands"},
-    "ringscope.grader.programs.program_grade": {"overall": "worst_verdict"},
+    "ringscope.grader.programs.program_grade": {
+        "FULL_MARKS": "compat.wrappers.grading:FULL_MARKS",
+        "overall": "worst_verdict",
+    },
     "ringscope.grader.programs.staff_mp1": {
-        "explained": "account_for_mp1",
         "doubted": "flag_staff_build_error",
+        "explained": "account_for_mp1",
         "is_blank": "has_blank_mp1",
     },
-    "ringscope.grader.reports.formats": {"tidy": "round_points", "csv_cell": "escape_csv_cell"},
+    "ringscope.grader.reports.formats": {
+        "capped": "compat.wrappers.grading:capped",
+        "csv_cell": "escape_csv_cell",
+        "tidy": "round_points",
+    },
+    "ringscope.grader.reports.grade_book": {
+        "GradeBook.graded_rows": "compat.wrappers.grading:graded_rows",
+        "GradeBook.of_one": "compat.wrappers.grading:of_one",
+        "GradeBook.of_student": "compat.wrappers.grading:of_student",
+        "StudentRow.__new__(...)": "compat.wrappers.calls:convert_student_row",
+        "StudentRow.points": "compat.wrappers.grading:points",
+    },
+    "ringscope.grader.reports.mark_sheet": {
+        "MarkSheet.correction_of": "compat.wrappers.grading:correction_of",
+        "MarkSheet.full_marks": "compat.wrappers.grading:full_marks",
+    },
+    "ringscope.grader.standing": {"comparison_of": "grader.confirming.grading:comparison_of"},
+    "ringscope.grader.strict.rule": {"StrictRule.judge": "check"},
     "ringscope.history.presence": {"Life": "Incarnation"},
     "ringscope.history.properties.assumptions": {
         "AssumptionWatcher.respecting": "exempt_after_breach"
     },
     "ringscope.history.properties.calm": {"CalmProperty.unrest": "why_not_due"},
+    "ringscope.history.properties.linearizability": {
+        "ModelCheck": "compat.wrappers.histories:ModelCheck"
+    },
+    "ringscope.history.properties.obstacles": {"Obstacle.is_between(one)": "peer"},
+    "ringscope.hunting": {
+        "Broken": "Violation",
+        "Every": "ExhaustiveSchedules",
+        "Plan": "SchedulePlan",
+        "Random": "RandomSchedules",
+        "Tried": "SearchProgress",
+        "nothing": "quiet_scenario",
+    },
     "ringscope.hunting.aimed": {
-        "AimedBuilder.calm": "faults_end",
         "AimedBuilder.ask": "add_operation",
+        "AimedBuilder.calm": "faults_end",
         "AimedBuilder.hinder": "block_briefly",
         "AimedBuilder.victims": "choose_victims",
     },
     "ringscope.hunting.assignment": {
         "APART": "MIN_GAP_TICKS",
-        "STORE_TURNS": "STORE_ROTATION",
         "DETECTOR_TURNS": "DETECTOR_ROTATION",
+        "STORE_TURNS": "STORE_ROTATION",
     },
     "ringscope.hunting.clients": {
-        "Clients.follow": "apply_tactic",
-        "Clients.greet": "probe_early",
-        "Clients.welcome": "probe_returning",
-        "Clients.is_insisting": "has_errand",
         "Clients.ask": "inject_due",
         "Clients.ask_at": "inject_at",
         "Clients.can_ask": "is_available",
+        "Clients.follow": "apply_tactic",
+        "Clients.greet": "probe_early",
+        "Clients.is_insisting": "has_errand",
+        "Clients.welcome": "probe_returning",
     },
     "ringscope.hunting.composition": {"composed": "compose_tactic"},
-    "ringscope.hunting.coverage": {"Reached.notes": "callbacks", "Reached.at_stake": "exercised"},
-    "ringscope.hunting.excuses.evidence": {"Group.are_parted": "were_separated"},
+    "ringscope.hunting.coverage": {
+        "Lookout": "CoverageWatcher",
+        "Reached.at_stake": "exercised",
+        "Reached.notes": "callbacks",
+    },
+    "ringscope.hunting.excuses.evidence": {
+        "Group.are_parted": "were_separated",
+        "Group.are_parted(one)": "first",
+        "Group.are_parted(other)": "second",
+    },
+    "ringscope.hunting.excuses.key_risks": {
+        "HoldersCrashed": "compat.wrappers.histories:HoldersCrashed",
+        "NewestCrashed": "compat.wrappers.histories:NewestCrashed",
+    },
+    "ringscope.hunting.need_trials": {"without_faults(small)": "state"},
     "ringscope.hunting.nemesis": {"Nemesis.strike": "inject_due"},
     "ringscope.hunting.profiles.profile": {"SearchProfile.calm_period": "liveness_interval"},
     "ringscope.hunting.profiles.python": {"goes_well": "passes_property"},
+    "ringscope.hunting.tactics": {"Blow": "FaultName", "Cue": "Trigger", "Cues": "Triggers"},
     "ringscope.hunting.watch": {"Watch.crowned": "new_leaders", "Watch.showing": "triggered_peers"},
-    "ringscope.intake.downloads": {"is_paper": "is_document", "download_in": "find_download"},
+    "ringscope.intake.decoding": {"NotedText.reported": "log_notes"},
+    "ringscope.intake.downloads": {"download_in": "find_download", "is_paper": "is_document"},
+    "ringscope.intake.folder_names": {"own_part": "personal_part"},
     "ringscope.intake.recognition": {"code_in": "describe_if_code"},
     "ringscope.intake.roll_call": {
-        "RosterIndex.places": "find_indexes",
         "RosterIndex.called": "find_by_name",
         "RosterIndex.learn_assignment": "detect_common_affix",
+        "RosterIndex.places": "find_indexes",
     },
     "ringscope.intake.unwrapping": {"taken_off": "describe_removal"},
+    "ringscope.nodes.assumptions": {"assumptions_of(beside)": "module_globals"},
+    "ringscope.nodes.claims": {
+        "Claims.__new__(...)": "compat.wrappers.calls:convert_claims",
+        "claims_of(beside)": "module_globals",
+    },
     "ringscope.nodes.cpp.cache": {"note_on": "read_note"},
     "ringscope.nodes.cpp.compiler_warnings": {"slips_in": "likely_typos_in"},
     "ringscope.nodes.cpp.folder": {"without_remarks": "strip_makefile_comments"},
     "ringscope.nodes.cpp.hand_in": {
-        "is_of_course": "is_framework_file",
         "changes_of_the_run": "changes_to_run_control",
+        "is_of_course": "is_framework_file",
     },
     "ringscope.nodes.cpp.positions": {"AskedPositions": "SolutionPositions"},
     "ringscope.nodes.cpp.results": {
+        "KeyPresence.end(one)": "ended",
         "KeyPresence.met_by": "existed_during",
+        "KeyPresence.met_by(one)": "started",
+        "KeyPresence.start(one)": "started",
         "LoggedClients.learn_id": "record_student_id",
+        "LoggedClients.learn_id(own)": "student_id",
+        "LoggedClients.on_coordinator(own)": "student_id",
+        "LoggedClients.on_replica(own)": "student_id",
     },
-    "ringscope.nodes.inspection.places": {"places_of": "mutable_parts_of"},
+    "ringscope.nodes.inspection.feature_use": {"Habits": "FeatureUse", "habits_of": "features_of"},
+    "ringscope.nodes.inspection.places": {
+        "Place": "MutableObject",
+        "places_of": "mutable_parts_of",
+    },
+    "ringscope.nodes.inspection.shared": {"SharedState.reset(places)": "mutables"},
+    "ringscope.nodes.loading.code": {"NodeCode.habits": "features"},
+    "ringscope.nodes.loading.folder": {"NodeFolder.__init__(most)": "max_bytes"},
+    "ringscope.nodes.loading.outline": {"Outline.descend(place)": "location"},
+    "ringscope.nodes.loading.whole_folder": {"read_folder(room)": "capacity"},
     "ringscope.nodes.programs.guest.errors": {
-        "give_up_on": "give_up_if_unsupported",
         "excused": "mark_exempt",
+        "give_up_on": "give_up_if_unsupported",
+    },
+    "ringscope.nodes.programs.guest.journal": {
+        "describe_limit(cure)": "fix",
+        "describe_limit(what)": "action",
+        "refuse(cure)": "fix",
+        "refuse(what)": "action",
+        "unsupported(cure)": "fix",
+        "unsupported(what)": "action",
     },
     "ringscope.nodes.programs.guest.network": {
-        "Network.check_lack": "check_missing_ipv6",
         "FOR_ALL": "BROADCAST",
+        "Network.check_lack": "check_missing_ipv6",
     },
     "ringscope.nodes.programs.guest.threads": {"GLANCE": "CLOCK_READ_SECONDS"},
-    "ringscope.nodes.programs.life": {"Life": "Incarnation", "Birth": "StartParameters"},
+    "ringscope.nodes.programs.life": {"Birth": "StartParameters", "Life": "Incarnation"},
     "ringscope.nodes.runaway": {"Deed": "ExcessOutput", "busiest": "dominant_stack"},
-    "ringscope.nodes.vacuity": {"Stakes": "VacuityTracker"},
+    "ringscope.nodes.vacuity": {
+        "Stakes": "VacuityTracker",
+        "Stakes.__init__(at_stake)": "exercised",
+    },
     "ringscope.notebook.memory_warning": {"warn_of_memory": "warn_of_uninitialised_memory"},
+    "ringscope.notebook.run": {"Moment": "RunSnapshot"},
+    "ringscope.phrasing": {"count(one)": "noun"},
+    "ringscope.protocol.membership.lists": {
+        "Kind": "MessageKind",
+        "Membership": "MembershipProtocol",
+        "beat": "advance_heartbeat",
+        "brings_news": "handle_membership",
+        "opened": "unpack_message",
+    },
+    "ringscope.protocol.store.messages": {"Logbook": "GroupView"},
+    "ringscope.protocol.store.recovery": {"Recovery": "OutageRecovery"},
+    "ringscope.protocol.store.roster": {"Roster": "PeerRoster"},
+    "ringscope.scenario.capabilities": {"habits_under": "features_under"},
     "ringscope.server.commands.scenario_choice": {"STRIPPED": "LOST_LINE_ENDS_MESSAGE"},
     "ringscope.server.jobs.cpp_inspection": {"look_into": "read_peer_variables"},
+    "ringscope.server.jobs.job": {"Jobs.__init__(...)": "compat.wrappers.calls:convert_jobs"},
     "ringscope.server.jobs.node_checks": {
-        "play_twice": "check_node_determinism",
         "play_step": "check_exercise_step",
+        "play_twice": "check_node_determinism",
     },
     "ringscope.server.jobs.reports": {"SMALL_REPORT": "SMALL_REPORT_BYTES"},
+    "ringscope.server.jobs.staff_choices": {"graded_set(one)": "grade"},
+    "ringscope.server.jobs.standings": {
+        "Standings.__init__(...)": "compat.wrappers.calls:convert_standings"
+    },
     "ringscope.server.storage.database": {"NO_ROOM": "DISK_FULL_ERRNOS"},
     "ringscope.server.web.auth": {"key_of": "guest_key_digest"},
     "ringscope.server.web.proxies": {"trusting": "trust_proxies"},
+    "ringscope.simulation.checkpoints": {"Checkpoints.__init__(room)": "max_bytes"},
     "ringscope.simulation.determinism": {
         "find_luck": "find_memory_dependence",
         "gives_cause": "needs_recheck",
     },
     "ringscope.simulation.examination": {"Examination.judge_claims": "check_claim_side_effects"},
     "ringscope.simulation.hosts.host": {
-        "Host.doomed": "deferred_crashes",
         "Host.answering": "exited_peers",
-        "Host.replicas_by": "find_replicas",
+        "Host.doomed": "deferred_crashes",
         "Host.record_stakes": "record_exercised",
+        "Host.record_stakes(at_stake)": "exercised",
+        "Host.replicas_by": "find_replicas",
     },
     "ringscope.system.files": {"reason_of": "describe_os_error"},
     "ringscope.system.processes": {"ending_of": "describe_exit"},
@@ -323,8 +495,8 @@ RENAMED = {
         "keys_named": "placeholder_keys",
     },
     "ringscope.teaching.story.claim_scenes": {
-        "false_claims": "find_violations",
         "claim_causes": "violation_causes",
+        "false_claims": "find_violations",
     },
     "ringscope.teaching.story.facts": {
         "StoryFacts.first": "initial_peers",
@@ -335,14 +507,14 @@ RENAMED = {
     "ringscope.why.alternatives": {"CallTracker.begin_like": "copy_events_before"},
     "ringscope.why.causes": {
         "CauseTracker.own": "find_equivalents",
-        "merged": "merge_facts",
         "doubts": "doubt_facts",
-        "noticed": "notice_facts",
         "is_left_to_chance": "is_random_fault",
+        "merged": "merge_facts",
+        "noticed": "notice_facts",
     },
     "ringscope.why.found_detection": {"ToldDetection": "DetectionParts"},
-    "ringscope.why.minimal_causes": {"all_do": "all_have_impact"},
-    "ringscope.why.unexpected_actions": {"misfit": "explain_misfit"},
+    "ringscope.why.minimal_causes": {"all_causes(in_force)": "active", "all_do": "all_have_impact"},
+    "ringscope.why.nodes.counterexample": {"ValueChange.news": "as_fact"},
     "ringscope.why.nodes.node_detection": {"last_news": "last_update_step"},
     "ringscope.why.nodes.state": {"is_double": "is_alias"},
     "ringscope.why.nodes.story": {"behind": "calls_leading_to"},
@@ -350,111 +522,24 @@ RENAMED = {
         "Ranking.count_as_told": "mark_as_shown",
         "Ranking.untold": "not_yet_shown",
     },
+    "ringscope.why.programs": {"with_output(told)": "explanation"},
     "ringscope.why.store.missed_write": {"CARRIERS": "COPY_MESSAGE_TYPES"},
     "ringscope.why.traced_operation": {"TracedOperation.by_its_end": "stored_by_end"},
+    "ringscope.why.unexpected_actions": {"misfit": "explain_misfit", "misfit(one)": "operation"},
+    "ringscope.why.violation": {"Violation": "ExplainedViolation"},
     "ringscope.workloads.always_true": {"ClassSource.find_cure": "describe_always_true"},
-    "ringscope.workloads.order_search": {"SearchLimitError": "TooHardError"},
+    "ringscope.workloads.checker": {
+        "TooHardError.__init__(since)": "overlap",
+        "TooHardError.since": "compat.wrappers.histories:since",
+    },
+    "ringscope.workloads.linearizable": {"MAX_WORK": "MAX_STEPS"},
+    "ringscope.workloads.model_states": {"Alike": "compat.wrappers.histories:Alike"},
+    "ringscope.workloads.order_search": {
+        "BEAM_WIDTHS": "compat.wrappers.histories:BEAM_WIDTHS",
+        "HistoryEntry": "compat.wrappers.histories:HistoryEntry",
+        "MAX_STEPS": "workloads.linearizable:MAX_STEPS",
+        "SearchLimitError": "TooHardError",
+        "UNREAD": "compat.wrappers.histories:UNREAD",
+        "history_entries": "compat.wrappers.histories:history_entries",
+    },
 }
-
-Result = TypeVar("Result")
-
-
-def new_path(path: str) -> str | None:
-    """Return the current path of the module that was at `path`, or None if it has not moved."""
-    old = path
-    while old and old not in MOVED:
-        old = old.rpartition(".")[0]
-    return MOVED[old] + path.removeprefix(old) if old else None
-
-
-class OldPaths:
-    """An import hook that makes the old path of a moved module an alias of the current module.
-
-    It must be first in `sys.meta_path`. Otherwise the files of a moved package would be executed a
-    second time under their old names.
-    """
-
-    def find_spec(self, name: str, path: Any = None, *_: object, **__: object) -> ModuleSpec | None:
-        """Return a module spec if `name` is the old path of an existing module, else None."""
-        if name in RENAMED and (found := PathFinder.find_spec(name, path)):
-            own: Any = found.loader
-            own.exec_module = partial(_add_old_names, own.exec_module)
-            return found
-        if (new := new_path(name)) is None or (spec := _find_spec(new)) is None:
-            return None
-        is_package = spec.submodule_search_locations is not None
-        loader: Any = self
-        return ModuleSpec(name, loader, origin=spec.origin, is_package=is_package)
-
-    def create_module(self, spec: ModuleSpec) -> None:
-        """Return None, so that Python creates a placeholder module for `exec_module` to replace."""
-
-    def exec_module(self, placeholder: ModuleType) -> None:
-        """Replace `placeholder` in `sys.modules` with the module at its current path."""
-        old = placeholder.__name__
-        new = str(new_path(old))
-        sys.modules[old] = import_module(new)
-        # Alias the loaded submodules too. Otherwise a later import of `old.run` would overwrite a
-        # function `run` in the package with that module.
-        for name, module in [*sys.modules.items()]:
-            if name.startswith(f"{new}.") and new_path(path := old + name[len(new) :]) == name:
-                sys.modules.setdefault(path, module)
-        # `from old import part` looks only in the current package, so import the moved parts.
-        for path in MOVED:
-            if path.rpartition(".")[0] == old:
-                import_module(path)
-
-    def get_code(self, name: str) -> Any:
-        """Return the code of the moved module, so that `python -m` works with its old path."""
-        spec: Any = _find_spec(str(new_path(name)))
-        return spec.loader.get_code(spec.name)
-
-
-def _add_old_names(execute: Callable[[ModuleType], None], module: ModuleType) -> None:
-    execute(module)
-    for old, new in RENAMED[module.__name__].items():
-        owner, _, name = old.rpartition(".")
-        if owner:
-            setattr(getattr(module, owner), name, property(attrgetter(new)))
-        else:
-            setattr(module, name, getattr(module, new))
-
-
-def _find_spec(name: str) -> ModuleSpec | None:
-    from importlib.util import find_spec  # Only programs with old paths pay for this import.
-
-    return find_spec(name)
-
-
-class ReleaseError(RuntimeError):
-    """A remote worker has a different Ringscope release than the process that sent it the work."""
-
-
-def same_release(work: Callable[..., Result]) -> Callable[..., Result]:
-    """Wrap `work`, a function for remote workers, so that it first checks the worker's release.
-
-    The wrapper raises `ReleaseError` if that Ringscope release differs from the one running here.
-    """
-    return partial(_call_in_release, ringscope.__version__, work)
-
-
-def _call_in_release(release: str, work: Callable[..., Result], *arguments: object) -> Result:
-    if release != ringscope.__version__:
-        raise ReleaseError(
-            f"a worker has Ringscope {ringscope.__version__} and its client {release}; "
-            "install the same release on all machines"
-        )
-    return work(*arguments)
-
-
-def link_method_names(cls: type, old: str, new: str) -> None:
-    """Make a renamed method of `cls` available under both its `old` and its `new` name.
-
-    The definition in the most derived class wins, so a user's subclass may override either name.
-    """
-    for defined in map(vars, cls.__mro__):
-        if new in defined or old in defined:
-            method = defined[new] if new in defined else defined[old]
-            setattr(cls, old, method)
-            setattr(cls, new, method)
-            return
