@@ -50,9 +50,9 @@ class VirtualTime:
         self.sleeps: list[float] = []
         self._scheduled: list[tuple[float, int, Callable[[], object]]] = []
         self._order = itertools.count()
-        self._tasks: list[Callable[[], None]] = []
+        self.tasks: list[Callable[[], None]] = []
         # Without locks: a scheduled call may wait for another thread that sleeps, too.
-        self.runtime = Runtime(self.now, self.sleep, self._tasks.append, *2 * [nullcontext()])
+        self.runtime = Runtime(self.now, self.sleep, self.tasks.append, *2 * [nullcontext()])
 
     def now(self) -> float:
         self.seconds += self.cost
@@ -69,8 +69,8 @@ class VirtualTime:
         heapq.heappush(self._scheduled, (seconds, next(self._order), call))
 
     def run(self) -> None:
-        while self._tasks:
-            self._tasks.pop(0)()
+        while self.tasks:
+            self.tasks.pop(0)()
 
 
 class RecordingListener:

@@ -1,10 +1,16 @@
 """Frames for viewers: one for many ticks, full when needed, and never more than a client reads."""
 
+from unittest.mock import Mock
+
 import msgspec
 import pytest
+from msgspec.structs import replace
 from tests.server.conftest import RecordingListener, VirtualTime, session_of, stored
 
+from ringscope.course.report import Section
+from ringscope.server.problems import conflict
 from ringscope.server.runs.broadcast import Broadcaster
+from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.wire import Frame, Problem, RunGrade
 
 
@@ -220,3 +226,99 @@ def test_a_run_whose_frames_fail_does_not_affect_others(
     setup.broadcast.send_frame("run")
     assert "cannot be drawn" in caplog.text
     assert not setup.broadcast.has_viewers("run")
+
+
+def test_a_run_has_one_streaming_task_while_it_has_viewers(setup: Setup, time: VirtualTime) -> None:
+    for client in ("ann", "bob"):
+        setup.broadcast.watch(client, "run")
+    assert len(time.tasks) == 1
+    setup.broadcast.unwatch("ann", "run")
+    assert setup.broadcast.viewers() == {"bob"}
+    assert [*map(setup.broadcast.runs_watched_by, ("ann", "bob"))] == [set(), {"run"}]
+    setup.broadcast.unwatch("bob", "run")
+    setup.broadcast.unwatch("bob", "run")
+    time.run()
+    setup.broadcast.watch("ann", "run")
+    assert len(time.tasks) == 1
+
+
+@pytest.mark.parametrize(("unread", "events"), [(3, ["run", "frame", "grade"]), (4, []), (5, [])])
+def test_a_viewer_with_four_unread_messages_is_skipped(
+    setup: Setup, unread: int, events: list[str]
+) -> None:
+    setup.broadcast.watch("ann", "run")
+    setup.sender.queued["ann"] = unread
+    setup.session.step()
+    setup.broadcast.run_changed(setup.session)
+    setup.broadcast.send_frame("run")
+    assert [event for _, event, _ in setup.sender.sent] == events
+
+
+@pytest.mark.parametrize("has_missed", [False, True])
+def test_a_slow_viewer_gets_a_full_frame_only_after_missing_one(
+    setup: Setup, has_missed: bool
+) -> None:
+    setup.broadcast.watch("ann", "run")
+    setup.broadcast.send_frame("run")
+    if has_missed:
+        setup.session.step()
+    for unread in (4, 4, 0):
+        setup.sender.queued["ann"] = unread
+        setup.broadcast.send_frame("run")
+    assert [frame.complete for frame in setup.sender.frames("ann")] == [True] * has_missed
+
+
+def test_a_new_viewer_gets_the_unchanged_grade_at_once(setup: Setup) -> None:
+    for client in ("ann", "bob"):
+        setup.broadcast.watch(client, "run")
+        setup.broadcast.send_frame("run")
+        assert len(setup.sender.grades(client)) == 1
+
+
+def test_a_running_run_sends_a_changed_grade_at_most_once_a_second(
+    setup: Setup, time: VirtualTime
+) -> None:
+    grade, session = setup.session.grade(), setup.session
+    session.resume()
+    setup.broadcast.watch("ann", "run")
+    for tick, (seconds, points) in enumerate([(5, 0), (5.9, 1), (6, 1), (8, 1), (9, 2)]):
+        time.seconds, session.tick = seconds, tick
+        session.grade = Mock(return_value=replace(grade, tick=tick, mp1=Section(points, 2, ())))
+        setup.broadcast.run_changed(session)
+        setup.broadcast.send_frame("run")
+    assert [grade.tick for grade in setup.sender.grades("ann")] == [0, 2, 4]
+
+
+@pytest.mark.parametrize(
+    ("runs", "size", "seconds", "pause"), [(1, 1, 0.5, 2), (4, 1, 0.5, 5), (1, 100_000, 0, 0.01)]
+)
+def test_the_pause_after_a_frame_grows_with_its_cost_and_the_watched_runs(
+    setup: Setup, time: VirtualTime, runs: int, size: int, seconds: float, pause: float
+) -> None:
+    for run in ["run", "second", "third", "fourth"][:runs]:
+        setup.broadcast.watch("ann", run)
+    setup.broadcast.watch("bob", "run")
+    time.seconds = 7
+    setup.session.draw = Mock(return_value=EncodedFrames(b"1" * size, b"", seconds))
+    assert setup.broadcast.send_frame("run") == pause
+    setup.session.draw.assert_called_once_with(whole=False)
+
+
+def test_viewers_get_the_reason_why_their_run_cannot_be_shown(setup: Setup) -> None:
+    setup.broadcast.watch("ann", "run")
+    error = conflict("the worker has died", "not-computable")
+    setup.session.draw = Mock(side_effect=error)
+    for _ in range(2):
+        setup.broadcast.send_frame("run")
+    assert setup.sender.sent == [("ann", "gone", msgspec.json.encode(error.problem))]
+
+
+def test_an_incremental_frame_has_the_keys_only_after_they_changed(time: VirtualTime) -> None:
+    setup = Setup(time, "MAX_NNB: 4\nAT 10 CREATE k v\n")
+    setup.broadcast.watch("ann", "run")
+    for ticks in (5, 15, 1):
+        setup.session.step(ticks)
+        setup.broadcast.send_frame("run")
+    snapshots = [frame.snapshot for frame in setup.sender.frames("ann")]
+    assert [snapshot.keys is not None for snapshot in snapshots] == [False, True, False]
+    assert all(snapshot.ages is not None for snapshot in snapshots)

@@ -3,17 +3,18 @@
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from threading import Thread
+from unittest.mock import ANY, Mock, call
 
 import msgspec
 import pytest
-from tests.server.conftest import SMALL, VirtualTime, seen, stored
+from tests.server.conftest import SMALL, FewProcesses, VirtualTime, seen, stored
 from tests.waiting import PATIENCE
 
-from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.runs.session import Session
+from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import new_run
 from ringscope.server.wire import Problem
@@ -33,7 +34,7 @@ def open_runs(tmp_path: Path, time: VirtualTime) -> Iterator[Open]:
         storage = Storage(tmp_path)
         opened[:] = [storage]
         bounds = ServerLimits(**limits)
-        return RunManager(storage, WorkerPool(bounds, time.runtime), bounds, time.runtime)
+        return RunManager(storage, FewProcesses(bounds, time.runtime), bounds, time.runtime)
 
     yield open_again
     for storage in opened:
@@ -278,7 +279,6 @@ class FakePublisher:
         return run in self.watched
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_only_a_few_large_runs_are_in_memory(open_runs: Open) -> None:
     runs = open_runs(large=2)
@@ -298,7 +298,6 @@ def test_only_a_few_large_runs_are_in_memory(open_runs: Open) -> None:
     runs.close()
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_a_large_run_that_is_unloaded_for_another_is_reported_as_paused(open_runs: Open) -> None:
     runs = open_runs(large=1)
@@ -321,7 +320,6 @@ def test_reading_the_info_of_a_run_does_not_restore_it(open_runs: Open) -> None:
         restarted.info("unknown")
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_idle_large_runs_leave_memory_after_a_while(open_runs: Open, time: VirtualTime) -> None:
     runs = open_runs(idle=60)
@@ -341,7 +339,6 @@ def test_idle_large_runs_leave_memory_after_a_while(open_runs: Open, time: Virtu
     runs.close()
 
 
-@pytest.mark.slow
 @pytest.mark.usefixtures("small_is_large")
 def test_a_large_run_deleted_while_it_is_restored_leaves_no_process(
     open_runs: Open, time: VirtualTime, monkeypatch: pytest.MonkeyPatch
@@ -362,3 +359,145 @@ def test_a_large_run_deleted_while_it_is_restored_leaves_no_process(
     with pytest.raises(ProblemError, match="may have been deleted"):
         restarted.find(session.id)
     assert ended == [(session.id, True)], "and it was not computed to the end"
+
+
+# --- branches, guests and notifications ----------------------------------------------------------
+
+
+def test_a_branch_keeps_only_the_actions_before_its_tick(open_runs: Open) -> None:
+    runs = open_runs()
+    parent = runs.start(new_run(RunInputs("small", SMALL, 1), of_lesson=True), paused=True)
+    for line in ("FAIL 2", "FAIL 3"):
+        parent.step(5)
+        runs.act(parent, line)
+    parent.step(50)
+    branch = runs.branch(parent.id, 10, "FAIL 4", " other ", owner="ann", ticks=70).stored
+    assert branch.inputs.lines == ("AT 5 FAIL 2", "AT 10 FAIL 4")
+    assert (branch.tick, branch.state, branch.inputs.ticks) == (10, "paused", 70)
+    assert (branch.parent, branch.forked_at) == (parent.id, 10)
+    assert (branch.label, branch.owner, branch.of_lesson) == ("other", "ann", False)
+    assert [run.id for run in runs.family(parent.id, "ann")] == [parent.id, branch.id]
+    assert [run.id for run in runs.family(parent.id, "bob")] == [parent.id]
+
+
+def test_an_invalid_branch_leaves_no_run_behind(open_runs: Open) -> None:
+    runs = open_runs(ticks=80)
+    parent = start(runs, "small", SMALL, paused=True)
+    parent.restore(5)  # The database is behind the session, as it is for a running run.
+    for wrong in ({"tick": -1}, {"tick": 6}, {"ticks": 81}, {"line": "EXPLODE"}):
+        with pytest.raises(ProblemError):
+            runs.branch(parent.id, **{"tick": 5} | wrong)
+    for tick in (6, None):
+        with pytest.raises(ProblemError):
+            runs.start(new_run(parent.inputs, parent=parent.id, forked_at=tick))
+    assert len(runs.all()) == 1
+    assert runs.branch(parent.id, 5, ticks=80).ticks == 80
+
+
+def test_viewers_are_notified_of_a_step_a_label_and_a_deleted_parent(open_runs: Open) -> None:
+    runs = open_runs()
+    root = start(runs, "small", SMALL, paused=True)
+    parent = runs.branch(root.id, 0)
+    branch = runs.branch(parent.id, 0)
+    runs.publisher = publisher = Mock()
+    runs.step(branch)
+    assert runs.relabel(branch.id, " new ").label == "new"
+    runs.delete(parent.id)
+    parent.step()
+    assert branch.stored.parent == root.id
+    assert publisher.run_changed.mock_calls == [call(branch)] * 3
+    publisher.run_ended.assert_called_once_with(parent.id, ANY)
+
+
+def test_guests_neither_see_each_other_nor_displace_runs_of_the_owner(open_runs: Open) -> None:
+    runs = open_runs(stored_runs=3)
+    for owner in ("", "ann", "bob", "bob", "eve"):
+        runs.start(new_run(RunInputs(owner or "token", SMALL, 1), owner=owner), paused=True)
+    assert [(run.name, run.scenario) for run in runs.all()] == [("token", "")]
+    for guest in ("ann", "bob"):
+        assert [run.name for run in runs.all(guest)] == [guest, "token"]
+
+
+def test_a_guest_can_neither_start_nor_branch_a_run_with_code(open_runs: Open) -> None:
+    runs, inputs = open_runs(), RunInputs("node", f"{SMALL}NODE: gossip\n", 1)
+    parent = runs.start(new_run(inputs), paused=True)
+    with pytest.raises(ProblemError, match="token"):
+        runs.start(new_run(inputs, owner="ann"))
+    with pytest.raises(ProblemError, match="token"):
+        runs.branch(parent.id, 0, owner="ann")
+
+
+def test_a_new_branch_does_not_displace_its_parent(open_runs: Open) -> None:
+    runs = open_runs(stored_runs=1)
+    runs.branch(start(runs, "small", SMALL, paused=True).id, 0)
+    assert len(runs.all()) == 2
+    start(runs, "other", SMALL, paused=True)
+    assert len(runs.all()) == 1
+
+
+def test_closing_saves_the_progress_but_no_undone_action_or_early_grade(open_runs: Open) -> None:
+    runs = open_runs()
+    session = start(runs, "small", SMALL)
+    runs.act(session, ["FAIL 2", "FAIL 3"])
+    session.undo()
+    session.restore(5)
+    assert runs.info(session.id).tick == runs.ticks == 5
+    runs.close()
+    restarted = open_runs()
+    assert restarted.info(session.id).actions == ["AT 0 FAIL 2"]
+    assert restarted.grade(session.id).tick == 5
+
+
+def test_only_the_final_grade_is_read_without_restoring_the_run(open_runs: Open) -> None:
+    session = start(open_runs(), "small", SMALL, paused=True)
+    session.step(60)
+    restarted = open_runs()
+    assert (restarted.grade(session.id).tick, restarted.states()) == (60, [])
+    assert (restarted.grade(session.id, 0).tick, restarted.states()) == (0, ["finished"])
+
+
+def test_a_grade_stored_without_a_verdict_gets_one(open_runs: Open) -> None:
+    runs = open_runs()
+    session = runs.start(new_run(RunInputs("small", SMALL, 1), tick=60))
+    runs._storage.save_grade(msgspec.structs.replace(session.grade(), verdict=None, note="old"))
+    restarted = open_runs()
+    assert restarted.info(session.id).state == "finished"
+    grade = restarted.grade(session.id)
+    assert (grade.note, grade.verdict.outcome) == ("old", session.grade().verdict.outcome)
+
+
+def test_a_full_database_refuses_new_runs_but_lets_a_run_finish(
+    open_runs: Open, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    runs = open_runs()
+    session = start(runs, "small", SMALL, paused=True)
+    runs._storage.add_run = runs._storage.save_grade = Mock(side_effect=StorageFullError("full"))
+    monkeypatch.setattr(Session, "close", close := Mock())
+    with pytest.raises(StorageFullError):
+        start(runs, "other", SMALL)
+    session.step(60)
+    assert (runs.states(), close.call_count) == (["finished"], 1)
+
+
+def test_the_least_recently_used_run_leaves_memory_first(open_runs: Open) -> None:
+    runs = open_runs(live=2)
+    first, _ = (start(runs, name, SMALL, paused=True) for name in ("first", "second"))
+    runs.find(first.id)
+    start(runs, "third", SMALL, paused=True)
+    assert runs.find(first.id) is first
+
+
+@pytest.mark.parametrize("method", ["info", "family", "find", "get_viewable", "grade", "delete"])
+def test_an_unknown_run_is_not_found(open_runs: Open, method: str) -> None:
+    with pytest.raises(ProblemError) as raised:
+        getattr(open_runs(), method)("unknown")
+    assert raised.value.problem.status == 404
+
+
+def test_an_unloaded_session_cannot_overwrite_the_progress_of_its_run(open_runs: Open) -> None:
+    runs = open_runs()
+    unloaded = start(runs, "small", SMALL, paused=True)
+    runs.close()
+    runs.find(unloaded.id).step(5)
+    runs.on_progress(unloaded)
+    assert open_runs().info(unloaded.id).tick == 5

@@ -52,3 +52,44 @@ def test_full_speed_is_never_adapted() -> None:
     pacer = Pacer(speed=0, now=0.0)
     pacer.adapt_to(0.0, quiet_ticks=0)
     assert pacer.due(0.0) is None
+
+
+def test_a_restart_forgets_the_counted_ticks_and_may_remove_the_limit() -> None:
+    pacer = Pacer(speed=100, now=0.0)
+    pacer.count(7)
+    assert pacer.due(0.0) == 0
+    pacer.restart(1.0)
+    assert pacer.due(1.035) == 3
+    pacer.restart(2.0, speed=0)
+    assert pacer.due(2.0) is None
+
+
+def test_only_a_change_of_pace_restarts_the_schedule() -> None:
+    pacer = Pacer(speed=100, now=0.0)
+    pacer.adapt_to(0.035, quiet_ticks=20)
+    assert pacer.due(0.035) == 3
+    pacer.adapt_to(0.035, quiet_ticks=40)
+    assert pacer.due(0.035) == 0
+
+
+def test_the_rest_of_a_shortened_backlog_stays_due() -> None:
+    pacer = Pacer(speed=128, now=0.0)
+    pacer.count(5)
+    assert pacer.due(60.0) == 12
+    pacer.count(3)
+    pacer.count(1)
+    assert pacer.due(60.0) == 8
+
+
+def test_a_late_tick_does_not_delay_the_next_one() -> None:
+    pacer = Pacer(speed=2, now=0.0)
+    assert pacer.due(0.9) == 1
+    pacer.count(1)
+    assert pacer.due(1.0) == 1
+
+
+@pytest.mark.parametrize(("now", "seconds"), [(0.0099, 0.0005), (0.0101, 0.0005), (0.011, 0)])
+def test_pacer_sleeps_half_a_millisecond_unless_it_is_clearly_late(
+    now: float, seconds: float
+) -> None:
+    assert Pacer(speed=100, now=0.0).wait(now) == seconds
