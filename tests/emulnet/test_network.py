@@ -3,6 +3,7 @@
 import numpy as np
 import pytest
 
+from ringscope.actions.param_types import LinkSet
 from ringscope.emulnet.codes import encode
 from ringscope.emulnet.effect import CUT, IN_FLIGHT, LOST, Effect
 from ringscope.emulnet.emulnet import EmulNet
@@ -24,9 +25,8 @@ def codes(*pairs: tuple[int, int]) -> np.ndarray:
     return np.array([encode(0, a - 1, b - 1) for a, b in pairs], np.int64)
 
 
-def lost_share(probability: float, layer: str) -> float:
+def lost_share(probability: float, layer: str, count: int = 20_000) -> float:
     network = network_with(3, Effect(LOST, probability=probability))
-    count = 20_000
     if layer == "store":
         for _ in range(count):
             network.post((1, 2, MESSAGE))
@@ -95,3 +95,23 @@ def test_loss_is_drawn_independently_for_each_message() -> None:
         network.send_membership(tick, codes(*[(1, 2)] * 16))
         histories.add(tuple(network.membership_traffic().fates))
     assert len(histories) == 20
+
+
+def test_a_tenth_of_the_messages_is_lost_at_a_probability_of_a_tenth() -> None:
+    assert lost_share(0.1, "store", count=2000) == pytest.approx(0.1, abs=0.02)
+
+
+def test_a_reordered_message_arrives_after_the_others_of_its_tick() -> None:
+    network = network_with(3, Effect(overtaken=True, links=LinkSet((1,), None)))
+    for source in (1, 2):
+        network.post((source, 3, MESSAGE))
+    network.send_store(0)
+    assert network.receive_store(1, None)[1] == [(2, 3, MESSAGE), (1, 3, MESSAGE)]
+
+
+def test_loss_alone_needs_no_queue_and_is_detected_on_its_own_layer() -> None:
+    network = network_with(2, Effect(LOST))
+    network.send_membership(0, codes((1, 2)))
+    assert not network.membership.needs_delivery(None)
+    is_hit = network.message_test(1, Effect(LOST), np.arange(1, 3))
+    assert (is_hit(0, 0), is_hit(1, 0)) == (True, False)

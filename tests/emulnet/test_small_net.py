@@ -72,7 +72,22 @@ def play(network, seed):
         yield [meets(1, now) for meets in tests]
 
 
-@pytest.mark.slow
-def test_small_net_matches_emulnet_under_random_combined_faults():
-    for seed in range(200):
+@pytest.mark.parametrize("seeds", [range(60), pytest.param(range(60, 200), marks=pytest.mark.slow)])
+def test_small_net_matches_emulnet_under_random_combined_faults(seeds):
+    for seed in seeds:
         assert [*play(SmallNet(SIZE), seed)] == [*play(EmulNet(SIZE, ()), seed)], seed
+
+
+def test_a_repeated_message_arrives_again_but_only_after_its_original():
+    network, envelope = SmallNet(SIZE), (1, 2, "ping")
+    for sent, delay in (0, 0), (10, 2):
+        network.set_effects([(1, Effect(late=(delay, delay)))] if delay else [], PEERS)
+        network.post(envelope)
+        network.send_store(sent)
+        due = sent + 1 + delay
+        assert network.receive_store(due, None)[1] == [envelope]
+        [arrived] = network.take_arrived()
+        assert network.take_arrived() == []
+        assert [network.repeat(arrived, due + later) for later in (-1, 0, 3)] == [0, 0, 3]
+        assert network.receive_store(due, None)[1] == []
+        assert network.receive_store(due + 3, None)[1] == [envelope]
