@@ -8,9 +8,21 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ringscope.emulnet.codes import Codes, decode
-from ringscope.protocol.membership import gossip
+from ringscope.protocol.membership import all_to_all, gossip
 from ringscope.protocol.membership import lists as m
 from ringscope.simulation import member_lists
+
+
+@pytest.fixture(autouse=True)
+def uncompiled(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Run the kernels as plain Python, because compiling one for a direct call takes seconds.
+
+    `test_gossip_model` and `test_protocols` run the machine code.
+    """
+    for module in (m, gossip, all_to_all, member_lists):
+        for name, value in [*vars(module).items()]:
+            if hasattr(value, "py_func") and name != "draw_below":
+                monkeypatch.setattr(module, name, value.py_func)
 
 
 def row(*values: int) -> np.ndarray:
@@ -39,7 +51,6 @@ def content(codes: Codes) -> list[tuple[int, int, int]]:
 # --- what a peer learns --------------------------------------------------------------------------
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("known", "seen", "news", "then"),
     [
@@ -107,7 +118,6 @@ def test_members_are_suspected_then_removed(age: int, said: int) -> None:
     assert seen[1:].tolist() == [m.REMOVED if age > 20 else 100 - age, m.ABSENT, m.REMOVED]
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("before", "report", "facts"),
     [
@@ -166,3 +176,70 @@ def test_gossip_goes_to_distinct_trusted_others(
     targets = [target for _, _, target in content(outbox)]
     assert len(set(targets)) == len(targets) == min(fanout, int((report >= 0).sum()) - 1)
     assert all(target != 0 and report[target] >= 0 for target in targets)
+
+
+# --- single turns --------------------------------------------------------------------------------
+
+CONFIG = m.MembershipConfig(t_fail=10, t_cleanup=20, fanout=2, key=1)
+
+
+@pytest.mark.parametrize(
+    ("kind", "heartbeat", "heartbeats", "seen"),
+    [
+        (m.REGULAR, 6, [6, 6, 5], [12, 12, 9]),
+        (m.REGULAR, 5, [6, 5, 5], [12, 9, 9]),
+        (m.JOIN_REQUEST, 6, [6, 6, 5], [12, 12, 9]),
+        (m.JOIN_REPLY, 6, [6, 6, 8], [12, 12, 12]),
+        (m.GOODBYE, 5, [6, 5, 5], [12, m.REMOVED, 9]),
+    ],
+)
+def test_all_to_all_takes_heartbeats_of_third_peers_only_from_a_join_reply(
+    kind, heartbeat, heartbeats, seen
+) -> None:
+    me = a_peer(heartbeat=row(5, 5, 5), last_seen=row(9, 9, 9))
+    inbox = m.Inbox(
+        np.array([m.encode(kind, 0, 0)]), np.array([row(0, heartbeat, 8)]), np.array([1])
+    )
+    all_to_all.turn(me, 12, CONFIG, inbox, box())
+    assert (me.heartbeat.tolist(), me.last_seen.tolist()) == (heartbeats, seen)
+
+
+def test_all_to_all_contacts_removed_peers_and_requests_a_list_only_every_ten_ticks() -> None:
+    me, requests = a_peer(1, last_seen=row(0, 5, m.REMOVED, m.ABSENT, 5)), set()
+    for now in range(1, 200):
+        me.own[m.LAST_TURN], outbox = now - 1, box()
+        all_to_all.send_heartbeats(me, now, CONFIG, outbox)
+        sent = content(outbox)
+        assert [target for *_, target in sent] == ([0, 2, 4] if now % 10 == 9 else [0, 4])
+        if asked := [target for kind, _, target in sent if kind == m.JOIN_REQUEST]:
+            requests.add((now % 10, *asked))
+    assert requests == {(9, 0), (9, 4)}
+
+
+@pytest.mark.parametrize(
+    ("state", "sent"), [(m.JOINING, [(m.JOIN_REQUEST, 1, 0)]), (m.LEAVING, [(m.GOODBYE, 1, 0)])]
+)
+def test_all_to_all_sends_no_heartbeat_while_joining_or_leaving(state, sent) -> None:
+    me, outbox = a_peer(1, state, last_seen=row(0, 0, m.REMOVED)), box()
+    me.own[m.LAST_TURN] = -1
+    all_to_all.turn(me, 0, CONFIG, m.Inbox([], [], []), outbox)
+    assert content(outbox) == sent
+
+
+def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_time() -> None:
+    me, asked = a_peer(1, last_seen=row(m.ABSENT, 0, *[m.ABSENT] * 18)), {}
+    me.own[m.SEEKS] = True
+    for now in range(16):
+        assert me.own[m.SEEKS]
+        me.own[m.LAST_TURN], outbox = now - 1, box()
+        m.seek_group(me, now, outbox)
+        if outbox[0]:
+            asked[now] = len(content(outbox))
+    assert asked == {0: 1, 5: 1 + 4, 10: 1 + 16, 15: 19}
+    assert not me.own[m.SEEKS]
+    assert me.last_seen.tolist() == [m.REMOVED, 0, *[m.REMOVED] * 18]
+
+
+def test_a_change_spreads_in_logarithmic_time_by_gossip_and_in_constant_time_otherwise() -> None:
+    assert [*map(gossip.spread, (1, 2, 10, 1000))] == [1, 4, 12, 34]
+    assert [*map(all_to_all.spread, (1, 2, 10, 1000))] == [1, 20, 20, 20]

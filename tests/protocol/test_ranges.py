@@ -1,12 +1,13 @@
 """Ranges behave like sets of positions, and a ring's ranges are those of its replica sets."""
 
+from itertools import combinations, product
 from operator import and_, or_, sub
 
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from ringscope.protocol.ranges import Ranges
+from ringscope.protocol.ranges import FULL_CIRCLE, Ranges
 from ringscope.protocol.ring import Ring, key_position
 
 POSITIONS = st.sets(st.integers(0, 12))
@@ -37,3 +38,16 @@ def test_ring_differences_are_the_ranges_of_a_peer_with_changed_replicas(
         assert (key_position(key) in ring.ranges(peer)) == is_replica
         differs = ring.replicas(key) != other.replicas(key)
         assert (key_position(key) in differences) == (is_replica and differs)
+
+
+@pytest.mark.parametrize("operator", [and_, or_, sub])
+def test_all_unions_of_four_arcs_combine_like_sets(operator):
+    arcs = [(0, 1), (1, 5), (5, 9), (9, FULL_CIRCLE)]
+    unions = [set(chosen) for size in range(5) for chosen in combinations(arcs, size)]
+    for left, right in product(unions, unions):
+        combined, expected = (
+            operator(Ranges.of(sorted(left)), Ranges.of(sorted(right))),
+            operator(left, right),
+        )
+        assert {arc for arc in arcs if arc[0] in combined} == expected
+        assert (combined, bool(combined)) == (Ranges.of(sorted(expected)), bool(expected))
