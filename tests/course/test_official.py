@@ -15,7 +15,6 @@ def lines_before(lines: Lines, tick: int) -> list[LogLine]:
     return [line for line in read_log("\n".join(lines)) if line.tick < tick]
 
 
-@pytest.mark.slow
 def test_the_seven_scenarios_add_up_to_ninety_and_ninety(
     scenarios: dict[str, Scenario], perfect: dict[str, Lines]
 ) -> None:
@@ -113,3 +112,18 @@ def test_each_log_line_has_a_number_and_a_tick() -> None:
     ]  # fmt: skip
     assert lines[3].text == " 1.0.0.0:0 [7] two"
     assert read_log("") == []
+
+
+@pytest.mark.parametrize(
+    ("test", "due"),
+    [("CRUD_TEST: CREATE", 111), ("CRUD_TEST: READ", 175), ("SINGLE_FAILURE: 1", 100)],
+)
+def test_checks_are_decided_later_in_a_group_that_starts_slowly(test: str, due: int) -> None:
+    scenario = parse_scenario(f"MAX_NNB: 200\nSTARTS_PER_TICK: 1\n{test}", "large")
+    mp1, mp2 = grade_run(scenario, [], 1)
+    assert [*mp1.checks, *mp2.checks][0].tick == due + scenario.schedule_delay > due
+
+
+def test_a_single_test_with_ten_peers_needs_no_note() -> None:
+    texts = (f"MAX_NNB: {peers}\nSINGLE_FAILURE: 1" for peers in (9, 10))
+    assert [bool(grading_note(parse_scenario(text, "own"))) for text in texts] == [True, False]

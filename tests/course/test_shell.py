@@ -64,6 +64,20 @@ from ringscope.exports.debug_log import LogLine
         (r"\(a\)\1", "aa", True),
         (r"\(a\)\1", "a1", False),
         (r"\1", "1", False),  # invalid
+        (r"^a\{1,2\}b", "aab", True),
+        (r"^a\{1,2\}b", "b", False),
+        (r"^a\{,2\}b", "b", True),
+        (r"a\{\}", "a", False),  # invalid
+        (r"^a\+\?b", "b", True),
+        (r"^a\+\+b", "b", False),
+        (r"x\|^a", "a", True),
+        (r"\(a$\)", "a", True),
+        (r"\<a\w\>", "x ab y", True),
+        (r"\<b", "ab", False),
+        ("[[:digit:]]", "7", True),
+        ("[^[:digit:]]", "7", False),
+        ("[:digit:]", "d", False),  # invalid
+        ("[[:none:]]", "n", False),  # invalid
     ],
 )
 def test_grep_matches_basic_regular_expressions(pattern: str, line: str, found: bool) -> None:
@@ -177,3 +191,12 @@ def test_counting_many_words_gives_the_same_numbers_as_grep(
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(shell, "MANY_COMPARISONS", -1)
         assert count_matches(patterns, lines) == one_by_one
+
+
+@pytest.mark.parametrize("many", [0, 1000])
+def test_a_word_counts_once_for_each_line_that_contains_it(
+    many: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(shell, "MANY_COMPARISONS", many)
+    expected = {"ab": 2, "b": 3, "a.": 2, "-b": 0, "": 3, "z": 0}
+    assert count_matches(expected, ["abab", "cab", "-b"]) == expected
