@@ -1,4 +1,9 @@
-"""Windows' own CPython under Wine, with Ringscope in a virtual environment."""
+"""Windows' own CPython under Wine, with Ringscope in a virtual environment.
+
+This needs Linux on x86-64, `micromamba`, binutils and Wine, which root gets through apt. Without
+Wine or `micromamba`, `make release` prints "Windows was NOT tested". The files take 1.2 GB in
+`~/.cache/ringscope/wine-3.12`.
+"""
 
 import fcntl
 import os
