@@ -161,3 +161,23 @@ def test_code_that_does_not_repeat_gets_no_points(text, monkeypatch):
     assert {(r.check.points, r.check.passed, r.decided_at, r.seen) for r in results} == {
         (0, False, 0, "COMPLAINT")
     }
+
+
+@pytest.mark.parametrize(
+    ("text", "unchecked"), [(PLAIN, []), (f"{CREATE}AT 9 FAIL 2", ["test.progress"])]
+)
+def test_lacking_evidence_counts_against_a_run_unless_it_is_a_course_test(
+    text, unchecked, monkeypatch
+):
+    summary = Mock(is_unchecked=True, passed=None, unchanged=["one leader"])
+    summary.name = "progress"
+    monkeypatch.setattr(
+        "ringscope.history.properties.evidence.lacking_evidence", lambda *_: [summary]
+    )
+    report = run_report(RunInputs("test", text, 1), (EMPTY, EMPTY), [summary], NodeErrors())
+    assert (report.unchecked, report.unchanged) == (unchecked, ["one leader"])
+
+
+def test_a_large_group_in_a_store_test_is_graded_by_the_rules_of_the_store():
+    judge = RunJudge(RunInputs("test", CREATE.replace("NNB: 3", "NNB: 65"), 1))
+    assert [result.check.id for result in judge.results()] == ["create.1"]

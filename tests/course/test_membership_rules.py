@@ -4,6 +4,7 @@ import pytest
 
 from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.editions import EDITIONS
+from ringscope.course.official import read_log
 from ringscope.course.official_mp1 import grade_membership
 from ringscope.events import MembersJoined, MembersRemoved, PeerFailed, PeerStarted
 from ringscope.exports.debug_log import DebugLog
@@ -98,3 +99,26 @@ def test_lost_points_name_the_unnoticed_peer_and_quote_the_false_removal(peers):
     assert line.tick == 120
     assert line.text.strip() in accuracy.seen
     assert "1.0.0.0:0" in accuracy.seen
+
+
+@pytest.mark.parametrize(("edition", "passed"), [("2014", False), ("2014-first", True)])
+def test_only_the_first_script_counts_equal_lines_that_are_not_adjacent(edition, passed):
+    removals = "".join(f" {peer}.0.0.0:0 [9] Node 1.0.0.0:0 removed\n" for peer in (2, 3, 2))
+    log = read_log(f"{removals} 1.0.0.0:0 [5] Node failed at time=5")
+    assert grade_membership("single", log, 4, edition=EDITIONS[edition])[1].check.passed == passed
+
+
+def test_a_failed_join_check_names_the_peers_with_too_few_members():
+    pairs = (1, 2), (1, 3), (2, 1)
+    log = read_log(
+        "".join(f" {peer}.0.0.0:0 [5] Node {other}.0.0.0:0 joined\n" for peer, other in pairs)
+    )
+    seen = grade_membership("single", log, 3)[0].seen
+    assert [f"{peer}.0.0.0:0" in seen for peer in (1, 2)] == [False, True]
+
+
+def test_counting_accepts_the_right_total_of_joins_as_the_script_does():
+    counted = CountedLog(2)
+    for event in *(PeerStarted(0, peer, False) for peer in (1, 2, 3)), MembersJoined(5, [1], [2]):
+        counted.on_event(event)
+    assert counted.results("single")[0].check.passed

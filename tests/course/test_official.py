@@ -127,3 +127,12 @@ def test_checks_are_decided_later_in_a_group_that_starts_slowly(test: str, due: 
 def test_a_single_test_with_ten_peers_needs_no_note() -> None:
     texts = (f"MAX_NNB: {peers}\nSINGLE_FAILURE: 1" for peers in (9, 10))
     assert [bool(grading_note(parse_scenario(text, "own"))) for text in texts] == [True, False]
+
+
+def test_a_check_whose_operations_are_overdue_waits_for_the_end_of_the_run(
+    scenarios: dict[str, Scenario],
+) -> None:
+    assert [grade_run(scenarios["create"], [], tick)[1].checks[0].tick for tick in (111, 112)] == [
+        111,
+        699,
+    ]

@@ -6,6 +6,8 @@ from collections.abc import Callable
 import pytest
 from tests.course.conftest import RESULT_TICKS, Grade, Lines
 
+from ringscope.course.official import read_log
+from ringscope.course.official_mp2 import grade_store
 from ringscope.course.report import Check
 
 Edit = Callable[[Lines], Lines]
@@ -318,3 +320,31 @@ def test_the_reason_of_a_lost_point_states_what_was_expected_and_seen(
     assert re.search(r"key \w{5} has 3\.$", check.reason)
     check = checks("read", cut_before(perfect["read"], 225))["read.3.2"]
     assert check.reason.startswith("Expected six read operations in the log, saw 2")
+
+
+@pytest.mark.parametrize(
+    ("line", "lost"),
+    [
+        ("[180] server: update success key=other value=newValue", []),
+        ("[180] server: update success key=KEY value=newValue", ["update.2"]),
+        ("[x] server: update success key=KEY value=newValue", []),
+        ("[230] server: update fail key=other", []),
+        ("[284] server: update fail key=invalidKey", []),
+        ("[285] server: update fail key=invalidKey", ["update.5"]),
+        ("[285] server: update fail key=other", []),
+        ("[x] server: update fail key=invalidKey", []),
+    ],
+)
+def test_an_extra_result_line_counts_only_with_the_right_key_and_tick(
+    line: str, lost: list[str], perfect: dict[str, Lines], grade: Grade
+) -> None:
+    lines = perfect["update"]
+    extra = f" 1.0.0.0:0 {line}".replace("KEY", first_key(lines, "update"))
+    assert [
+        check for check, points in grade("update", [*lines, extra]).items() if not points
+    ] == lost
+
+
+def test_the_create_test_is_decided_when_its_last_operation_has_timed_out() -> None:
+    log = read_log(" a [100] CREATE OPERATION KEY: k\n a [130] CREATE OPERATION KEY: l")
+    assert grade_store("create", log, timeout=5)[0].decided_at == 136

@@ -67,6 +67,8 @@ from ringscope.exports.debug_log import LogLine
         (r"^a\{1,2\}b", "aab", True),
         (r"^a\{1,2\}b", "b", False),
         (r"^a\{,2\}b", "b", True),
+        (r"^a\{,2\}b", "aaab", False),
+        (r"^a\{2,\}b", "ab", False),
         (r"a\{\}", "a", False),  # invalid
         (r"^a\+\?b", "b", True),
         (r"^a\+\+b", "b", False),
@@ -200,3 +202,11 @@ def test_a_word_counts_once_for_each_line_that_contains_it(
     monkeypatch.setattr(shell, "MANY_COMPARISONS", many)
     expected = {"ab": 2, "b": 3, "a.": 2, "-b": 0, "": 3, "z": 0}
     assert count_matches(expected, ["abab", "cab", "-b"]) == expected
+
+
+def test_cut_returns_the_last_field() -> None:
+    assert cut("a b", 2) == cut_fields("a b", (2,)) == "b"
+
+
+def test_read_keeps_an_escaped_space_at_the_end_but_not_a_joining_backslash() -> None:
+    assert read_texts("a\\  ", "b\\", "") == ["a ", "b"]
