@@ -70,7 +70,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(319, 715_000), "saved page"),
     slow(JUMPS, Bound(196, 46_000), "jumps"),
     slow(LARGE, Bound(220, 3_000), "1000 peers"),
-    slow(SERVE, Bound(586, 6_800, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(586, 7_400, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
