@@ -8,6 +8,7 @@ import os
 import signal
 from collections import Counter
 from collections.abc import Generator
+from pathlib import Path
 from unittest.mock import patch
 
 import pytest
@@ -84,6 +85,20 @@ def share_cpp_cache(tmp_path_factory: pytest.TempPathFactory) -> None:
     os.environ.setdefault(CACHE_VARIABLE, str(shared / "cpp-cache"))
 
 
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """In the quick lane, save the time for importing files that have only slow tests."""
+    is_quick = config.getoption("markexpr") in ("not slow", "not slow and not release")
+    if not (is_quick and collection_path.match("test_*.py")):
+        return None
+    is_marked = b"pytestmark = pytest.mark.slow" in collection_path.read_bytes().splitlines()
+    path = Path(os.path.relpath(collection_path, config.rootpath)).as_posix()
+    return is_marked or is_slow_by_place(path) or None  # False would override --ignore.
+
+
+def is_slow_by_place(path: str) -> bool:
+    return path.startswith(SLOW_BY_PLACE) and not path.startswith(WORTH_THE_WAIT)
+
+
 def pytest_make_collect_report(collector: pytest.Collector) -> pytest.CollectReport | None:
     """On Windows, skip the files that need POSIX by their place."""
     if IS_WINDOWS and isinstance(collector, pytest.Module):
@@ -103,7 +118,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
 
 def pytest_itemcollected(item: pytest.Item) -> None:
     """Mark the tests that are slow by their place."""
-    if item.nodeid.startswith(SLOW_BY_PLACE) and not item.nodeid.startswith(WORTH_THE_WAIT):
+    if is_slow_by_place(item.nodeid):
         item.add_marker("slow")
 
 
