@@ -24,6 +24,8 @@ from ringscope.server.web.openapi import openapi
 from ringscope.system import IS_WINDOWS
 from ringscope.testcases import TESTCASES_DIR
 
+pytestmark = pytest.mark.slow
+
 DOCUMENT = openapi()
 ROUTES = [
     (method.upper(), path) for path, methods in DOCUMENT["paths"].items() for method in methods
@@ -259,7 +261,6 @@ for_every_route = pytest.mark.parametrize(
 )
 
 
-@pytest.mark.slow
 @for_every_route
 def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
     for request in valid_requests(made, method, path):
