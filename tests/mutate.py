@@ -1,0 +1,197 @@
+"""Find the one-line bugs in the core that its quick tests miss.
+
+    python -m tests.mutate session --count 100 --seed 1 > missed.txt
+    python -m tests.mutate session --retry missed.txt  # after you have added tests
+
+The part's quick tests first run unchanged, to record the lines that each test reaches. Each mutant
+then replaces one function in a forked process, so no file changes. That needs Linux or macOS.
+
+Constants outside functions are not mutated. A surviving mutant may be harmless, or may be caught
+by the tests of another package.
+"""
+
+import argparse
+import ast
+import gc
+import os
+import signal
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from random import Random
+from types import CodeType, FunctionType
+from typing import NamedTuple
+
+import pytest
+from _pytest.runner import runtestprotocol
+from coverage import Coverage
+from hypothesis import Phase, settings
+
+from ringscope.benchmarks.mutants import _edits
+
+ROOT = Path(__file__).parents[1]
+SOURCE = ROOT / "backend" / "ringscope"
+#: For each part, patterns for the names of its modules and of its test files.
+PARTS = {
+    "emulnet": ("emulnet/*", "emulnet/test_*"),
+    "membership": (
+        "protocol/membership/*",
+        "protocol/test_membership protocol/test_protocols protocol/test_gossip_model",
+    ),
+    "ring": ("protocol/ring protocol/ranges", "protocol/test_[!g]*"),
+    # The store's planted bugs and the model of gossip are left out.
+    "store": ("protocol/store/[!b]*", "protocol/test_[!g]* compatibility/test_golden_runs"),
+    "course": ("course/*", "course/test_* runs/test_counted_grade"),
+    "session": (
+        "server/runs/session server/runs/pacer server/runs/manager server/runs/broadcast "
+        "server/runs/frames",
+        "server/runs/test_*",
+    ),
+}
+#: Machine code would ignore a replaced function, so these parts run uncompiled. In "membership",
+#: a surviving mutant then takes up to a minute.
+PARTS_WITH_KERNELS = "emulnet", "membership"
+SWAPS = {"min": "max", "max": "min", "any": "all", "all": "any"}
+#: The result of a mutant by the exit code of its process.
+OUTCOMES = {0: "survived", 1: "killed", -signal.SIGALRM: "hung"}
+
+
+class Mutant(NamedTuple):
+    path: Path
+    old: ast.expr | ast.stmt
+    new: str
+
+    def __str__(self) -> str:
+        location = f"{self.path.relative_to(SOURCE)}:{self.old.lineno}"
+        return f"{location}: {ast.unparse(self.old)}  ->  {self.new}"
+
+    def apply(self, functions: list[FunctionType]) -> None:
+        """Give those of `functions` that come from the mutated file their new code."""
+        lines, old = self.path.read_bytes().splitlines(keepends=True), self.old
+        first, last = old.lineno - 1, old.end_lineno - 1
+        new = f"({self.new}" + "\n" * (last - first) + ")"  # Later lines keep their numbers.
+        edited = lines[first][: old.col_offset], new.encode(), lines[last][old.end_col_offset :]
+        source = b"".join([*lines[:first], *edited, *lines[last + 1 :]])
+        codes = [compile(source, str(self.path), "exec")]
+        for code in codes:
+            codes += (inner for inner in code.co_consts if isinstance(inner, CodeType))
+        by_location = {locate(code): code for code in codes if "<" not in code.co_qualname}
+        for function in functions:
+            function.__code__ = by_location.get(locate(function.__code__), function.__code__)
+
+
+def locate(code: CodeType) -> tuple[str, str, int]:
+    return code.co_filename, code.co_qualname, code.co_firstlineno
+
+
+def list_mutants(path: Path) -> Iterator[Mutant]:
+    for function in ast.walk(ast.parse(path.read_bytes())):
+        nodes = [*function.body] if isinstance(function, ast.FunctionDef) else []
+        for node in nodes:
+            if isinstance(node, ast.JoinedStr | ast.Assert | ast.FunctionDef):
+                continue
+            nodes += ast.iter_child_nodes(node)
+            for _, old, new in _edits(node, function):
+                yield Mutant(path, old, "None" if new == "pass" else new)
+            match node:
+                case ast.Constant(value=bool(value)):
+                    yield Mutant(path, node, str(not value))
+                case ast.Name(id=name) if name in SWAPS:
+                    yield Mutant(path, node, SWAPS[name])
+                case ast.BinOp(left=kept, op=ast.Add() | ast.Sub()) | ast.IfExp(body=kept):
+                    yield Mutant(path, node, ast.unparse(kept))
+                case ast.Expr(ast.Call()) | ast.Assign([ast.Attribute() | ast.Subscript()]):
+                    yield Mutant(path, node, "None")
+                case ast.AugAssign() | ast.Delete() | ast.Continue() | ast.Break() | ast.Raise():
+                    yield Mutant(path, node, "None")
+
+
+class MutationLoop:
+    """A pytest plugin that runs the collected tests once for each mutant."""
+
+    def __init__(self, mutants: list[Mutant]) -> None:
+        self.mutants = mutants
+        self.files = {str(mutant.path) for mutant in mutants}
+        self.seconds: dict[pytest.Item, float] = {}
+        self.functions: list[FunctionType] = []
+
+    def pytest_sessionstart(self) -> None:
+        settings.register_profile("no shrinking", settings(), phases=[Phase.generate])
+        settings.load_profile("no shrinking")
+
+    def pytest_runtestloop(self, session: pytest.Session) -> bool:
+        coverage = Coverage(data_file=None, config_file=False, include=self.files)
+        with coverage.collect():
+            for test, following in zip(session.items, [*session.items[1:], None], strict=True):
+                coverage.switch_context(test.nodeid)
+                reports = runtestprotocol(test, nextitem=following)
+                self.seconds[test] = sum(report.duration for report in reports)
+        gc.unfreeze()
+        self.functions = [
+            value
+            for value in gc.get_objects()
+            if type(value) is FunctionType and value.__code__.co_filename in self.files
+        ]
+        gc.freeze()
+        tests = sorted(session.items, key=self.seconds.__getitem__)
+        if session.testsfailed or self.run_forked(tests, None) != "survived":
+            pytest.exit("The tests fail without a mutant.", 2)
+        reached = {file: coverage.get_data().contexts_by_lineno(file) for file in self.files}
+        print()
+        outcomes = []
+        for mutant in self.mutants:
+            names = reached[str(mutant.path)].get(mutant.old.lineno, ())
+            outcomes.append(self.run_forked([t for t in tests if t.nodeid in names], mutant))
+            if outcomes[-1] != "killed":
+                print(outcomes[-1], mutant, flush=True)
+        print(", ".join(f"{outcomes.count(name)} {name}" for name in sorted({*outcomes})))
+        return True
+
+    def run_forked(self, tests: list[pytest.Item], mutant: Mutant | None) -> str:
+        if child := os.fork():
+            return OUTCOMES.get(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), "invalid")
+        try:
+            if mutant:
+                mutant.apply(self.functions)
+            for namespace in {id(f.__globals__): f.__globals__ for f in self.functions}.values():
+                for value in namespace.values():
+                    if hasattr(type(value), "cache_clear"):  # It has results of the original code.
+                        value.cache_clear()
+            for test, following in zip(tests, [*tests[1:], None], strict=False):
+                signal.alarm(5 + int(5 * self.seconds[test]))
+                if any(report.failed for report in runtestprotocol(test, False, following)):
+                    os._exit(1)
+            os._exit(0)
+        finally:
+            os._exit(2)
+
+
+def find_files(folder: Path, patterns: str) -> list[Path]:
+    return sorted(path for pattern in patterns.split() for path in folder.glob(f"{pattern}.py"))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
+    parser.add_argument("part", choices=PARTS)
+    parser.add_argument("--count", type=int, default=100, help="Try at most this many mutants.")
+    parser.add_argument("--seed", type=int, default=1, help="Choose the sample of mutants.")
+    parser.add_argument("--retry", type=Path, help="Try only the survivors in this earlier output.")
+    options = parser.parse_args()
+    if options.part in PARTS_WITH_KERNELS:
+        assert "ringscope.kernel" not in sys.modules, "It reads the variable when it is imported."
+        os.environ["NUMBA_DISABLE_JIT"] = "1"
+    modules, tests = PARTS[options.part]
+    by_text = {str(m): m for path in find_files(SOURCE, modules) for m in list_mutants(path)}
+    mutants = [*by_text.values()]
+    if options.retry:
+        lines = options.retry.read_text(encoding="utf-8").splitlines()
+        mutants = [mutant for mutant in mutants if f"survived {mutant}" in lines]
+    sample = Random(options.seed).sample(mutants, min(options.count, len(mutants)))
+    print(f"Trying {len(sample)} of {len(mutants)} mutants.")
+    arguments = ["--disable-plugin-autoload", "--assert=plain", "--tb=native"]
+    arguments += ["-m", "not slow and not release", *map(str, find_files(ROOT / "tests", tests))]
+    return pytest.main(arguments, [MutationLoop(sample)])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
