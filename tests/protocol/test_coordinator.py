@@ -23,6 +23,7 @@ from ringscope.protocol.store.messages import (
     Version,
     WriteRequest,
     declining,
+    get_repair_tick,
     make_repair_version,
 )
 
@@ -316,3 +317,52 @@ def test_effective_quorum_is_capped_by_the_largest_group_size_so_far(
     quorum: int, most: int, expected: int
 ) -> None:
     assert effective_quorum(quorum, most) == expected
+
+
+@pytest.mark.parametrize(
+    ("write_quorum", "second", "is_superseded", "quorum"),
+    [(4, V1, False, 2), (4, V2, False, 3), (4, V1, True, 3), (3, V2, False, 3), (2, V2, False, 2)],
+)
+def test_a_read_of_two_in_four_replicas_waits_for_a_third_during_a_write(
+    write_quorum, second, is_superseded, quorum
+) -> None:
+    known = dict.fromkeys((1, 2, 3, 4), 0)
+    subject = Coordinator(9, StoreConfig(replicas=4, write_quorum=write_quorum), lambda *_: None)
+    subject.start(replace(READ, replicas=tuple(known)), quorum=2, now=100)
+    operation = subject.pending[7]
+    subject.on_reply(1, Reply(7, ASKED, V1, known), 102)
+    subject.on_reply(2, Reply(7, ASKED, second, known, is_superseded=is_superseded), 102)
+    assert (operation.quorum, operation.accepted > 0) == (quorum, True)
+
+
+@pytest.mark.parametrize("by_reply", [False, True])
+@pytest.mark.parametrize(
+    ("query", "quorum"), [(READ, 2), (UPDATE, 3), (replace(READ, repairs=True), 3)]
+)
+def test_the_quorum_of_an_operation_grows_with_the_group(query, quorum, by_reply) -> None:
+    subject = Coordinator(9, StoreConfig(replicas=5, write_quorum=4), lambda *_: None)
+    subject.start(replace(query, replicas=(A,)), quorum=1, now=100)
+    if by_reply:
+        subject.on_reply(A, Reply(7, ASKED, V1, dict.fromkeys(REPLICAS, 0)), 102)
+    else:
+        subject.retry(103, RING)
+    assert subject.pending[7].quorum == quorum
+
+
+def test_a_repair_outranks_the_newest_copy_and_needs_the_write_quorum() -> None:
+    subject = Coordinator(9, StoreConfig(write_quorum=3), lambda *_: None)
+    subject.start(READ, quorum=2, now=100)
+    for peer, copy in (A, V1), (B, V2):
+        subject.on_reply(
+            peer, Reply(7, ASKED, copy, dict.fromkeys(REPLICAS, 0), is_contested=peer == A), 102
+        )
+    subject.retry(102, RING)
+    version = subject.pending[7].request.version
+    assert (version[:2], get_repair_tick(version), subject.pending[7].quorum) == ((20, 1), 102, 3)
+
+
+def test_a_client_write_never_takes_the_low_version_of_a_repair() -> None:
+    bench = Bench(replace(UPDATE, repairs=True))
+    bench.hear(A, V1)
+    bench.hear(B, V1)
+    assert bench.end_tick() == [replace(UPDATE, version=(102, 7, 9), needs_promise=True)]

@@ -267,3 +267,72 @@ def test_new_members_are_sent_the_term_until_they_confirm_it():
     peer.on_term(62, 3, TermNotice(55))
     peer.on_term(62, 4, TermNotice(0))
     assert (peer.turn(62), peer.due, peer.turn(63)) == ({}, 63, {4: notice})
+
+
+def test_a_waiting_peer_polls_its_neighbours() -> None:
+    first, *others = after_outage(back=4, size=6)
+    first.fetch(50, *others)
+    assert [*first.turn(53)] == [2, 4]
+
+
+def test_the_disk_shows_until_when_a_peer_had_all_its_data():
+    peer = Peer(3, ring(1, 2, 3))
+    peer.set_ring(60, ring(2, 3))
+    assert (peer.view(65).whole_at, peer.awaited(KEY)) == (60, [])
+
+
+def test_a_peer_also_waits_for_absent_peers_that_only_another_member_remembers():
+    first, second = (Peer(peer, ring(1, 2), SavedView(40, ring(1, 2, peer + 2))) for peer in (1, 2))
+    first.fetch(50, second)
+    assert first.missing() == [3, 4]
+
+
+def test_a_new_term_leaves_nobody_behind_if_the_members_change_before_all_have_it():
+    first, second = after_outage(back=2, size=3)
+    first.fetch(50, second)
+    first.turn(70)
+    first.set_ring(71, ring(1))
+    first.set_ring(72, second.ring)
+    first.fetch(72, second)
+    assert first.outage_wait().ends_at == 72 + PATIENCE
+
+
+def test_replies_name_a_restart_as_soon_as_the_restarted_peer_has_sent_a_request():
+    peer = Peer(2, ring(1, 2))
+    assert peer.replica_set(KEY) == {1: 0, 2: 0}
+    newcomer(peer.ring).fetch(50, peer)
+    assert peer.replica_set(KEY) == {1: 50, 2: 0}
+
+
+def test_a_serving_replica_admits_a_newcomer_whose_list_is_incomplete():
+    new = newcomer(ring(1, 2, 3, 4))
+    new.turn(50)
+    new.on_reply(52, 2, replace(REPLY, knows_more=True, displaced={3: EVERYWHERE}))
+    assert (new.state, [*new.turn(52)], new.due) == (State.TAKING_OVER, [3], 53)
+    new.set_ring(53, ring(1, 2, 4))
+    assert new.turn(53)[2].round == 53, "peer 3 may have passed on its copies before it was removed"
+
+
+def test_a_reported_wait_ends_when_the_range_moves_to_another_peer():
+    peer = Peer(3, ring(1, 2, 3))
+    peer.set_ring(50, ring(2, 3))
+    for now in 50, 90:
+        peer.turn(now)
+    peer.set_ring(91, ring(2, 3, 4))
+    peer.set_ring(92, ring(1, 2, 3))
+    assert [event.tick for event in peer.events] == [90, 92]
+
+
+def test_a_removed_peer_is_no_longer_reported_as_silent():
+    new = newcomer(ring(1, 2, 3, 4))
+    new.turn(50)
+    new.set_ring(60, ring(1, 2, 3))
+    new.turn(90)
+    assert new.events == []
+
+
+def test_a_restarted_peer_is_not_admitted_before_all_members_have_replied():
+    first, second, _, fourth = after_outage(back=4, size=4)
+    for now in 50, 53:
+        first.fetch(now, second, fourth)
+    assert (first.state, first.awaited(KEY)) == (State.SEEKING, [3])

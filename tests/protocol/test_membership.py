@@ -1,5 +1,6 @@
 """The rules that membership protocols have in common, and those of each, one by one."""
 
+from itertools import permutations
 from typing import Any
 
 import numpy as np
@@ -243,3 +244,24 @@ def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_
 def test_a_change_spreads_in_logarithmic_time_by_gossip_and_in_constant_time_otherwise() -> None:
     assert [*map(gossip.spread, (1, 2, 10, 1000))] == [1, 4, 12, 34]
     assert [*map(all_to_all.spread, (1, 2, 10, 1000))] == [1, 20, 20, 20]
+
+
+@pytest.mark.parametrize(("before", "after"), [(m.JOINING, m.MEMBER), (m.LEAVING, m.LEAVING)])
+def test_a_join_request_makes_a_late_peer_a_member_unless_it_is_leaving(before, after) -> None:
+    me = a_peer(state=before, heartbeat=row(5, -1))
+    me.own[m.SEEKS] = True
+    m.handle_membership(me, m.JOIN_REQUEST, 1, row(-1, 3), box())
+    assert me.own[m.STATE] == after
+
+
+@pytest.mark.parametrize(
+    ("fanout", "choices"), [(2, {*permutations((0, 3, 4), 2)}), (3, {(0, 3, 4)})]
+)
+def test_gossip_picks_trusted_members_at_random_only_if_they_exceed_the_fanout(
+    fanout, choices
+) -> None:
+    me, picked = a_peer(1, report=row(0, 5, m.SUSPECT, 5, 5)), set()
+    for now in range(50):
+        gossip.gossip(me, now, CONFIG._replace(fanout=fanout), outbox := box())
+        picked.add(tuple(target for *_, target in content(outbox)))
+    assert picked == choices

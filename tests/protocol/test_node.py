@@ -1,5 +1,7 @@
 """The key-value node: one door for messages, one for clients."""
 
+import pytest
+
 from ringscope.events import (
     AnyEvent,
     CopyStored,
@@ -11,11 +13,17 @@ from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.coordinator import RESEND_TICKS, StoreConfig
 from ringscope.protocol.store.messages import (
     Copy,
+    LeaveReply,
+    LeaveTransfer,
+    Promise,
     QueryRequest,
+    Relay,
     Reply,
     StoreEnvelope,
     StoreMessage,
+    TermNotice,
     WriteRequest,
+    make_repair_version,
 )
 from ringscope.protocol.store.node import KeyValueNode, LateStart
 from ringscope.protocol.store.roster import Roster
@@ -213,3 +221,87 @@ def test_abort_pending_ends_open_operations_as_lost() -> None:
     bench.events.clear()
     bench.node.abort_pending(51)
     assert bench.events == [OperationEnded(51, 1, "create", KEY, "value", 9, "lost", 0, 0)]
+
+
+@pytest.mark.parametrize(("kind", "is_confirmed"), [("update", True), ("create", False)])
+def test_only_an_update_is_confirmed_after_a_newer_write_has_overtaken_it(
+    kind, is_confirmed
+) -> None:
+    bench, older = Bench(REPLICAS[0]), Copy((49, 2, 8), "older")
+    bench.turn(53, (9, WRITE))
+    bench.turn(54, (8, WriteRequest(2, KEY, older, kind)))
+    assert (dict(bench.sent)[8].copy == older) == bool(bench.events) == is_confirmed
+
+
+def test_a_leaving_replica_answers_no_query_and_takes_no_copies() -> None:
+    bench = Bench(REPLICAS[0])
+    bench.node.leave(50, deadline=70)
+    bench.turn(51, (9, CREATE), (8, LeaveTransfer(49, (), ((KEY, COPY),))))
+    assert [sent for sent in bench.sent if sent[0] in (8, 9)] == [
+        (8, LeaveReply(49, (), is_leaving=True))
+    ]
+    assert not bench.node.can_answer(KEY, REPLICAS)
+
+
+def test_a_relayed_term_is_confirmed_to_its_source_on_request() -> None:
+    bench = Bench(REPLICAS[0])
+    bench.turn(51, (7, Relay(8, bench.peer, TermNotice(0, wants_reply=True))), (9, TermNotice(0)))
+    assert bench.sent == [(8, TermNotice(0))]
+
+
+# --- contested copies ----------------------------------------------------------------------------
+
+
+def with_contested_copy(peer: int) -> Bench:
+    bench = Bench(peer)
+    bench.node.restore_from_disk(50, {KEY: COPY})
+    bench.node.replica.inherit(KEY, Promise((55, 2, 8), (55, 2, 8)))
+    return bench
+
+
+def repairs_by_tick(bench: Bench, now: int, end: int) -> dict[int, QueryRequest]:
+    """Give the node only the turns that it requests, and return its queries."""
+    queries = {}
+    while now < end:
+        following = bench.turn(now)
+        queries.update((now, sent) for _, sent in bench.sent if isinstance(sent, QueryRequest))
+        assert bench.events == [], "no client is involved"
+        now = following
+    return queries
+
+
+def test_replicas_repair_a_contested_copy_one_after_the_other() -> None:
+    queries = {peer: repairs_by_tick(with_contested_copy(peer), 60, 101) for peer in RING.members}
+    assert [[*queries.pop(peer)] for peer in REPLICAS] == [
+        [80, 83, 86, 89, 100],
+        [87, 90, 93, 96],
+        [94, 97, 100],
+    ]
+    assert not any(queries.values())
+
+
+def test_a_new_writer_postpones_the_repair_which_then_outranks_it() -> None:
+    bench = with_contested_copy(REPLICAS[0])
+    bench.turn(60)
+    bench.node.replica.inherit(KEY, Promise((79, 3, 8)))
+    [(tick, repair)] = repairs_by_tick(bench, 80, 101).items()
+    assert (tick, repair.transaction, repair.repairs) == (100, CREATE.transaction, True)
+    assert repair.version == make_repair_version((79, 3, 8), 100, -bench.peer)
+    bench.turn(101, (bench.peer, repair))
+    assert bench.events == []
+
+
+def test_a_leaving_replica_requests_a_turn_to_resend_its_copies() -> None:
+    bench = Bench(REPLICAS[0])
+    bench.node.leave(50, deadline=70)
+    assert bench.turn(50) == 53
+
+
+def test_a_serving_node_sends_its_term_to_an_uninformed_member() -> None:
+    bench = Bench(REPLICAS[0])
+    bench.node.hand_over.uninformed[8] = 50
+    assert (bench.turn(50), bench.sent) == (53, [(8, TermNotice(0, wants_reply=True))])
+
+
+def test_a_contested_copy_is_still_contested_after_a_hand_over() -> None:
+    assert restarted(with_contested_copy(REPLICAS[1])).node.replica.is_contested(KEY)

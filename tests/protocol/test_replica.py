@@ -207,3 +207,24 @@ def test_changed_records_the_version_before_the_first_change() -> None:
     subject.store("key", Copy(NEW, "new"))
     subject.drop("key")
     assert subject.changed == {"key": OLD}
+
+
+@pytest.mark.parametrize(("tick", "holder"), [(21, 2), (22, 0)])
+def test_only_leases_from_before_the_given_tick_are_forgotten(tick: int, holder: int) -> None:
+    subject = replica()
+    subject.on_request(9, request("create"), 21, {})
+    subject.expire_leases(tick)
+    assert subject.lease_holder("key") == holder
+
+
+def test_a_dropped_copy_is_no_longer_contested() -> None:
+    subject = replica(Copy(OLD, "old"))
+    subject.inherit("key", Promise(NEW, NEW))
+    subject.drop("key")
+    assert not subject.is_contested("key")
+
+
+def test_a_promise_is_inherited_for_a_key_without_a_copy() -> None:
+    subject, older = replica(), Copy(OLD, "old")
+    subject.inherit("key", Promise(NEW, NEW), older)
+    assert (subject.rejects("key", older), subject.is_contested("key")) == (True, False)

@@ -11,6 +11,7 @@ from ringscope.protocol.store.messages import (
     OfferReply,
     StoreMessage,
     Transfer,
+    make_repair_version,
 )
 from ringscope.protocol.store.replica import Replica
 from ringscope.protocol.store.stabilisation import (
@@ -258,6 +259,17 @@ def test_a_new_ring_with_the_same_members_triggers_no_offers() -> None:
     assert bench.work(1) == []
     bench.subject.set_ring(2, Ring([peer for peer in RING.members if peer != TERTIARY], 3))
     assert bench.work(2) != []
+
+
+def test_digests_distinguish_writes_of_the_same_tick_and_repairs() -> None:
+    versions = (1, 1, 1), (1, 2, 1), make_repair_version((1, 2, 1), 3, 4)
+    digests = {settled(PRIMARY, Copy(version, "v")).work(SWEEP_TICKS)[0] for version in versions}
+    assert len(digests) == 3
+
+
+def test_a_single_peer_waits_for_no_confirmation() -> None:
+    bench = Bench(1, ring=Ring([1], 3))
+    assert (bench.work(0), bench.subject.is_idle) == ([], True)
 
 
 # --- rules 6: what is lacking ---
