@@ -347,4 +347,5 @@ def test_an_extra_result_line_counts_only_with_the_right_key_and_tick(
 
 def test_the_create_test_is_decided_when_its_last_operation_has_timed_out() -> None:
     log = read_log(" a [100] CREATE OPERATION KEY: k\n a [130] CREATE OPERATION KEY: l")
-    assert grade_store("create", log, timeout=5)[0].decided_at == 136
+    timeout_ticks = 5
+    assert grade_store("create", log, timeout_ticks)[0].decided_at == 136
