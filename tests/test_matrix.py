@@ -417,7 +417,7 @@ def test_the_grade_book_has_the_points_and_the_verdict_of_a_node(tmp_path, addit
 def test_every_host_has_a_row_in_the_feature_matrix(tmp_path, monkeypatch):
     write_code(tmp_path)
     monkeypatch.chdir(tmp_path)
-    modules = pkgutil.iter_modules(hosts.__path__, f"{hosts.__name__}.")
+    modules = pkgutil.walk_packages(hosts.__path__, f"{hosts.__name__}.")
     defined = {member for module in modules for member in vars(import_module(module.name)).values()
                if inspect.isclass(member) and issubclass(member, Host)}  # fmt: skip
     scenarios = (
