@@ -61,6 +61,13 @@ def test_check_is_pending_until_its_deciding_tick_is_over(
     assert check_at(decided + 1).points > 0
 
 
+@pytest.mark.parametrize(("tick", "passed"), [(316, None), (317, True)])
+def test_last_check_waits_for_the_timeout_of_its_scenario(tick, passed, scenarios, perfect):
+    patient = scenarios["read"].with_(operation_timeout=30)  # The last reads start at tick 285.
+    _, mp2 = grade_run(patient, lines_before(perfect["read"], tick), tick)
+    assert mp2.checks[-1].passed is passed
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
 def test_a_passed_check_stays_passed(

@@ -153,6 +153,14 @@ def test_join_requests_go_to_the_introducer_and_sometimes_to_other_peers() -> No
     assert [m.join_target(3, attempt, 5) for attempt in range(8)] == [0, 4, 0, 0, 0, 1, 0, 2]
 
 
+@pytest.mark.parametrize(("ticks_since_turn", "sent"), [(1, []), (2, [(m.JOIN_REQUEST, 1, 2)])])
+def test_a_slow_peer_sends_the_join_request_that_fell_due_between_its_turns(ticks_since_turn, sent):
+    me, now = a_peer(1, m.JOINING, heartbeat=row(-1, 0, -1)), m.JOIN_RETRY_TICKS + 1
+    me.own[m.LAST_TURN] = now - ticks_since_turn
+    m.send_join_request(me, now, outbox := box())
+    assert content(outbox) == sent
+
+
 def test_a_peer_starts_a_new_group_after_all_join_requests_fail() -> None:
     assert m.join_target(3, 9, 5) == m.join_target(3, 20, 5) == -1
     assert [m.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
