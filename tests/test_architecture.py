@@ -21,7 +21,7 @@ LAYERS = (
     "system", "testcases", "compat", "lazy", "kernel", "output", "randomness", "phrasing", "intake",
     "user_classes", "time_limit", "parallel", "actions", "events",
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
-    "history", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
+    "history", "tolerance", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
     "grader", "server", "notebook",
     "site", "benchmarks", "cli", "wrappers",
 )  # fmt: skip

@@ -224,6 +224,8 @@ export interface RunInfo {
  *     lacking_evidence: The properties that the run must test to pass, but has not tested.
  *     verdict: The overall result. It is null until the run ends, and always null for a replayed
  *         log.
+ *     tolerance: Whether the peers have survived so far. It is null until a fault that the user
+ *         has added takes effect. At the end of the run, it then equals `verdict.tolerance`.
  */
 export interface RunGrade {
   run: string;
@@ -234,6 +236,7 @@ export interface RunGrade {
   note: string;
   lacking_evidence: readonly string[];
   verdict: RunVerdict | null;
+  tolerance: ToleranceReport | null;
 }
 
 /**
@@ -1487,12 +1490,44 @@ export interface Section {
  *     check: The first failed check, or else the first undecided one. Null if the run passed.
  *     of_properties: The outcome if only the checked properties, such as linearizability, count.
  *         It ignores the points of the course's test.
+ *     fault_tolerance: Whether the peers have survived the faults of the run.
+ *     tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
+ *         stored, if the run cannot be repeated.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
   summary: string;
   check: Check | null;
   of_properties: "failed" | "passed" | "undecided";
+  fault_tolerance: "beyond_limits" | "broken" | "survived" | "unchecked";
+  tolerance: ToleranceReport | null;
+}
+
+/**
+ * Whether the peers have survived the faults of a run so far, with the evidence.
+ *
+ * Attributes:
+ *     headline: The result in a few words, such as "Survived your crash of peer 9".
+ *     evidence: What the result is based on, as text that follows `headline` after a colon.
+ *     limit: The name of the limit that the faults exceeded, such as "no-quorum", or "".
+ *     guarantee: The name of the property that is violated or undecided, or "".
+ *     tick: The tick of the violation or the harm, if there is one.
+ *     key: The key concerned, if any.
+ *     transaction: The operation concerned, if any.
+ *     exempt: The names of the violated properties for which the peers are not to blame.
+ *     is_recovering: Whether the result is "unchecked" because recovery is not over.
+ */
+export interface ToleranceReport {
+  result: "beyond_limits" | "broken" | "survived" | "unchecked";
+  headline: string;
+  evidence: string;
+  limit: string;
+  guarantee: string;
+  tick: number | null;
+  key: string | null;
+  transaction: number | null;
+  exempt: readonly string[];
+  is_recovering: boolean;
 }
 
 /**
@@ -3666,6 +3701,13 @@ export interface WorkloadInfo {
  *         one. A check of a simulated run may have only its `reason`.
  *     expected_failures: The transaction numbers of the operations that this check expects to
  *         fail. They are filled in only when a run is shown with its operations.
+ *     starts_at: The tick in which the check's test starts. Only the grade of a run that is
+ *         shown tick by tick has this and the next three fields.
+ *     result_at: The tick in which the test got its result, or None while it has none.
+ *     closes_at: The last tick whose log lines count for the check.
+ *     provisional: The result so far, if the test has ended but `passed` is still None.
+ *     changed_premise: What the check assumes, if an added action has made that untrue. An
+ *         example is "expects exactly one crash". The points still follow the course's rule.
  */
 export interface Check {
   id: string;
@@ -3678,6 +3720,11 @@ export interface Check {
   tick: number | null;
   explanation: LostPoints | null;
   expected_failures: readonly number[];
+  starts_at: number | null;
+  result_at: number | null;
+  closes_at: number | null;
+  provisional: boolean | null;
+  changed_premise: string;
 }
 
 /**

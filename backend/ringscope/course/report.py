@@ -122,6 +122,13 @@ class Check(msgspec.Struct, frozen=True, gc=False):
             one. A check of a simulated run may have only its `reason`.
         expected_failures: The transaction numbers of the operations that this check expects to
             fail. They are filled in only when a run is shown with its operations.
+        starts_at: The tick in which the check's test starts. Only the grade of a run that is
+            shown tick by tick has this and the next three fields.
+        result_at: The tick in which the test got its result, or None while it has none.
+        closes_at: The last tick whose log lines count for the check.
+        provisional: The result so far, if the test has ended but `passed` is still None.
+        changed_premise: What the check assumes, if an added action has made that untrue. An
+            example is "expects exactly one crash". The points still follow the course's rule.
     """
 
     id: str
@@ -134,6 +141,11 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     tick: int | None = None
     explanation: LostPoints | None = None
     expected_failures: Sequence[int] = ()
+    starts_at: int | None = None
+    result_at: int | None = None
+    closes_at: int | None = None
+    provisional: bool | None = None
+    changed_premise: str = ""
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):

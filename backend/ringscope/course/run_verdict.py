@@ -28,6 +28,7 @@ from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventObserver
+from ringscope.tolerance.report import FaultTolerance, ToleranceReport
 
 if TYPE_CHECKING:
     from ringscope.history.properties import PropertySummary
@@ -41,12 +42,17 @@ class RunVerdict(msgspec.Struct, frozen=True):
         check: The first failed check, or else the first undecided one. Null if the run passed.
         of_properties: The outcome if only the checked properties, such as linearizability, count.
             It ignores the points of the course's test.
+        fault_tolerance: Whether the peers have survived the faults of the run.
+        tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
+            stored, if the run cannot be repeated.
     """
 
     outcome: GradingVerdict
     summary: str
     check: Check | None
     of_properties: GradingVerdict
+    fault_tolerance: FaultTolerance = "unchecked"
+    tolerance: ToleranceReport | None = None
 
     @classmethod
     def of(

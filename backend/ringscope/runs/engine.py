@@ -35,6 +35,7 @@ from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import TEST_TICKS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
+from ringscope.tolerance.report import ToleranceReport
 
 _log = logging.getLogger(__name__)
 
@@ -49,6 +50,8 @@ class RunGrade(msgspec.Struct, frozen=True):
         lacking_evidence: The properties that the run must test to pass, but has not tested.
         verdict: The overall result. It is null until the run ends, and always null for a replayed
             log.
+        tolerance: Whether the peers have survived so far. It is null until a fault that the user
+            has added takes effect. At the end of the run, it then equals `verdict.tolerance`.
     """
 
     run: str
@@ -59,6 +62,7 @@ class RunGrade(msgspec.Struct, frozen=True):
     note: str = ""
     lacking_evidence: tuple[str, ...] = ()
     verdict: RunVerdict | None = None
+    tolerance: ToleranceReport | None = None
 
 
 def is_graded_live(scenario: Scenario) -> bool:

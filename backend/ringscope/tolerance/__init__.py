@@ -1,0 +1,1 @@
+"""Decide whether the peers have survived the faults of a run."""
