@@ -4,35 +4,31 @@ The server's live runs, the saved HTML page and the notebook's `Run` are all bui
 """
 
 import logging
-from bisect import bisect_left, bisect_right
+from bisect import bisect_right
 from collections.abc import Callable, Iterable
 
 import msgspec
-from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.course.expected_failures import with_expected_failures
+from ringscope.course.live_checks import LiveChecks
 from ringscope.course.official import (
     GRADED_PEERS,
     MAX_MEMBERSHIP_PEERS,
-    course_test,
     evaluate_rules,
     grading_note,
     sections_after,
 )
-from ringscope.course.report import Check, Section
+from ringscope.course.report import Section
 from ringscope.course.rubric import OfficialResult
 from ringscope.course.run_verdict import RunJudge, RunVerdict
-from ringscope.events import AnyEvent, NodeFailed, OperationStarted, PeerFailed
+from ringscope.events import AnyEvent, NodeFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.registry import parse_line
 from ringscope.history.properties import summarize_properties
 from ringscope.history.properties.evidence import lacking_evidence
 from ringscope.history.properties.key_histories import KEYS_LISTED, KeyHistories, KeyHistoryBuilder
 from ringscope.history.run_history import History, HistoryBuilder
-from ringscope.phrasing import count
 from ringscope.scenario import Scenario
-from ringscope.scenario.course_driver import TEST_TICKS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
 from ringscope.tolerance.report import ToleranceReport
@@ -102,22 +98,14 @@ class RunEngine:
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
         observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
-        # Only the kind of operation that the course's test checks.
-        self._operations: list[OperationStarted] = []
-        self._crash_ticks: list[int] = []
-        self._tested = course_test(inputs.scenario)
-        events_for_grade = (OperationStarted, PeerFailed) if self._tested else ()
-        self.handlers = dict.fromkeys((NodeFailed, *events_for_grade), self.on_event)
-        self._observers = EventDispatcher([*observers, self])
+        self._checks = LiveChecks(inputs.scenario, self.log)
+        self.handlers = dict.fromkeys((NodeFailed,), self.on_event)
+        self._observers = EventDispatcher([*observers, *self._checks.observers, self])
 
     def on_event(self, event: AnyEvent) -> None:
-        """Record crashes and tested operations for the grade, and the first error of a node."""
+        """Record the first error of a node."""
         if isinstance(event, NodeFailed):
             self.node_failure = self.node_failure or event
-        elif isinstance(event, OperationStarted) and event.kind == self._tested:
-            self._operations.append(event)
-        elif isinstance(event, PeerFailed):
-            self._crash_ticks.append(event.tick)
 
     def report_prints(self) -> None:
         """Start recording the nodes' printed output, so that the dashboard can show it."""
@@ -185,14 +173,11 @@ class RunEngine:
         if final:
             properties = summarize_properties(self.history_builder.property_changes)
             verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, self.judge.errors)
-        started = [operation for operation in self._operations if operation.tick < tick]
-        mp2 = with_expected_failures(mp2, started, TEST_TICKS[2] + scenario.schedule_delay)
+        changes = self.history_builder.property_changes
+        mp1, mp2 = self._checks.annotate((mp1, mp2), results, changes, tick)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        if misfit := self._extra_crashes_note(tick):
-            mp1 = Section.of([_with_note_if_failed(check, misfit) for check in mp1.checks])
-            note = f"{grading_note(scenario)} {misfit}".strip()
         return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick), verdict)
 
     def _lacking_at(self, tick: int) -> tuple[str, ...]:
@@ -202,26 +187,6 @@ class RunEngine:
             lacking = lacking_evidence(self.cluster.scenario, summarize_properties(changes[:known]))
             self._lacking = {known: tuple(summary.name for summary in lacking)}
         return self._lacking[known]
-
-    def _extra_crashes_note(self, tick: int) -> str:
-        """Return a note if more peers crashed before `tick` than the MP1 test expects, else ""."""
-        scenario = self.cluster.scenario
-        expected = 1 if scenario.single_failure else scenario.peers // 2
-        crashes = bisect_left(self._crash_ticks, tick)
-        if scenario.single_failure is None or crashes <= expected:
-            return ""
-        misfit = (
-            f"The course's test expects {count(expected, 'crash', 'crashes')}, but this run has "
-            f"{crashes}, so the test no longer applies."
-        )
-        changes = self.history().properties
-        latest = {change.name: change.standing for change in changes if change.tick <= tick}
-        if latest.get("completeness") == latest.get("accuracy") == "holds":
-            return (
-                "The protocol worked correctly: it removed all crashed peers, and no others. "
-                f"{misfit}"
-            )
-        return misfit
 
     def _results_at(self, tick: int) -> list[OfficialResult]:
         if (lines := self.log.count_before(tick)) not in self._results:
@@ -245,10 +210,6 @@ class RunEngine:
                 self._inputs.play([log])
                 self._last_results = evaluate_rules(scenario, log.lines)
         return self._last_results
-
-
-def _with_note_if_failed(check: Check, misfit: str) -> Check:
-    return replace(check, reason=f"{misfit} {check.reason}") if check.passed is False else check
 
 
 _INJECTED = "The course's grading rules do not cover the actions that were injected into this run."

@@ -1,0 +1,46 @@
+/** The state and the points of each check in a grade. Rows, total and headline all use these, so they always agree. */
+import type { Check, RunGrade } from "../wire";
+
+/** A check is "inapplicable" if it has failed because the user's action changed what it assumes. */
+export type CheckState = "pending" | "passed" | "failed" | "inapplicable";
+
+/** The sum of a grade's rows, in points. `won + lost + open` equals `max`. */
+export interface Score {
+  readonly won: number;
+  readonly lost: number;
+  /** The part of `lost` that belongs to inapplicable checks. */
+  readonly inapplicable: number;
+  /** The points of the pending checks. */
+  readonly open: number;
+  readonly max: number;
+}
+
+export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
+
+/** Return the state of a check. A provisional result counts like a final one. */
+export function stateOf({ passed, provisional, changed_premise }: Check): CheckState {
+  const result = passed ?? provisional ?? null;
+  if (result === null) return "pending";
+  if (result) return "passed";
+  return changed_premise ? "inapplicable" : "failed";
+}
+
+/** Return the points that a check's row shows. The server awards no points while a result is provisional. */
+export const pointsOf = ({ passed, provisional, points, max }: Check): number =>
+  passed === null && provisional ? max : points;
+
+/** Return the sum of the rows of both assignments, or null if the grade has no checks. */
+export function scoreOf(grade: RunGrade | null): Score | null {
+  const checks = checksOf(grade);
+  if (!checks.length) return null;
+  const sum = (points: (check: Check) => number) => checks.reduce((total, check) => total + points(check), 0);
+  const missing = (state: CheckState) => sum((check) => (stateOf(check) === state ? check.max - pointsOf(check) : 0));
+  const inapplicable = missing("inapplicable");
+  return {
+    won: sum(pointsOf),
+    lost: missing("failed") + inapplicable,
+    inapplicable,
+    open: missing("pending"),
+    max: sum(({ max }) => max),
+  };
+}
