@@ -181,6 +181,9 @@ export function votesMislead(operation: OperationView): boolean {
   return answerCount ? answerCount >= operation.quorum : meaningOf(operation).writes && !operation.replies;
 }
 
+/** One character for each vote, for lists of operations. */
+export const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
+
 const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
   yes: "yes",
   no: "no",
