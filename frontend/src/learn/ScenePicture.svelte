@@ -284,10 +284,8 @@
       font-weight: 400;
     }
     /* The legend is one row that scrolls sideways, so that the headline stays in sight. */
-    .legend :global(ul.legend) {
-      flex-wrap: nowrap;
-      justify-content: safe center;
-      overflow-x: auto;
+    .legend {
+      --legend-lines: 1;
     }
     .aside {
       grid-area: auto;

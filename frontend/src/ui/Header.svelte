@@ -74,6 +74,11 @@
     min-width: 2rem;
     padding: 0.25rem;
   }
+  @media (min-width: 761px) and (max-height: 48rem) {
+    header {
+      min-height: 2.5rem;
+    }
+  }
   @media (max-width: 720px) {
     header {
       gap: 0.5rem;

@@ -4,6 +4,7 @@
   const KEYS: KeyHelp = [
     ["← →", "go one tick back or forward"],
     ["Shift ← →", "go ten ticks back or forward"],
+    ["↑ ↓", "move between the lines of Events"],
     ["p  n", "go to the previous or next mark on the timeline"],
     [
       "1 … 7",

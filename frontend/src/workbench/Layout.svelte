@@ -1,6 +1,7 @@
 <script lang="ts">
   /** The layout of a run's page: the main view in the middle, small panels on both sides, and the timeline below. */
   import { type Snippet, untrack } from "svelte";
+  import { MediaQuery } from "svelte/reactivity";
   import ActiveFaults from "../faults/ActiveFaults.svelte";
   import FaultBar from "../faults/FaultBar.svelte";
   import FaultPalette from "../faults/FaultPalette.svelte";
@@ -8,12 +9,14 @@
   import type { Run } from "../run/run.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import SidePanel from "../ui/SidePanel.svelte";
+  import { scale } from "../ui/theme.svelte";
   import { viewIn } from "../views";
   import Events from "../views/events/Events.svelte";
   import Grade from "../views/grade/Grade.svelte";
   import Members from "../views/members/Members.svelte";
   import Output from "../views/output/Output.svelte";
   import WhyPanel from "../why/WhyPanel.svelte";
+  import { arrangeColumns, type PartName } from "./columns";
   import HeadlineBar from "./HeadlineBar.svelte";
   import LiveAnnouncer from "./LiveAnnouncer.svelte";
   import Part from "./Part.svelte";
@@ -57,19 +60,55 @@
     if (panel === "why") untrack(() => run.hold());
   });
   const closePanel = () => (run.focus.panel = null);
+  const isPhone = new MediaQuery("max-width: 760px");
+  const isLow = new MediaQuery("max-height: 56rem");
+  let width = $state(innerWidth);
+  const columns = $derived(
+    arrangeColumns({
+      widthRem: width / (16 * scale.value),
+      isLow: isLow.current,
+      isPhone: isPhone.current,
+      hasExercise: card !== undefined,
+      isLeftCovered: panel !== null && run.focus.panel !== null,
+      hasTest: run.hasTest,
+      hasNode: Boolean(run.node),
+      hasLists: run.has.lists,
+      hasClients: run.has.clients,
+    }),
+  );
   let timelineHeight = $state(0);
   // Toasts are placed above the timeline, whose height varies.
   $effect(() => document.documentElement.style.setProperty("--below", `${timelineHeight}px`));
 </script>
 
-{#snippet events()}<Part {run} name="events"><Events {run} compact /></Part>{/snippet}
-{#snippet output()}
-  <Part {run} name="output" summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
-    <Output {run} compact />
-  </Part>
+{#snippet column(side: "left" | "right")}
+  <div class="side {side}" aria-busy={!ready}>
+    {#each ready ? columns[side] : [] as name (name)}{@render part(name)}{/each}
+  </div>
 {/snippet}
 
-<div class="page" translate="no">
+{#snippet part(name: PartName)}
+  {#if name === "grade"}
+    <Part {run} {name}><Grade {run} compact /></Part>
+    <Part {run} name="guarantees"><Grade {run} compact /></Part>
+  {:else if name === "events"}
+    <Part {run} {name}><Events {run} compact /></Part>
+  {:else if name === "members"}
+    <Part {run} {name} summary="who hears whom"><Members {run} compact /></Part>
+  {:else if name === "output"}
+    <Part {run} {name} summary={run.selection?.type === "peer" ? `of peer ${run.selection.peer}` : ""}>
+      <Output {run} compact />
+    </Part>
+  {:else if name === "faults" && run.isSimulated}
+    <ActiveFaults {run} />
+  {:else if name === "selected" && run.selection}
+    <div class="selected" class:inspected={run.focus.inspect}>
+      <SelectionPanel {run} hasActions={viewIn(run).name !== "ring" || run.focus.table} />
+    </div>
+  {/if}
+{/snippet}
+
+<div class="page" translate="no" bind:clientWidth={width}>
   <div>
     <RunHeader {run} />
     {#if !run.model.problem}
@@ -80,7 +119,13 @@
   {#if run.model.problem}
     <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
   {:else}
-    <main class="desk" class:guided={card} class:asking={panel} class:staged={isStage}>
+    <main
+      class="desk"
+      class:three={columns.left.length}
+      class:guided={card}
+      class:asking={panel}
+      class:staged={isStage}
+    >
       <h1 class="visually-hidden">{run.info?.name ?? "Run"}</h1>
       {#if card}<div class="card">
           {#if ready}{@render card(run)}{/if}
@@ -96,6 +141,7 @@
           {/if}
         </div>
       {/if}
+      {#if columns.left.length}{@render column("left")}{/if}
       <div class="centre">
         {#if ready}
           <ViewTabs {run}>
@@ -105,32 +151,7 @@
           <div class="blank" aria-hidden="true"></div>
         {/if}
       </div>
-      <div class="sides" aria-busy={!ready}>
-        <div class="side right">
-          {#if ready}
-            <Part {run} name="grade" summary={run.isAtFailedCheck && run.inPast ? "includes later ticks" : ""}>
-              <Grade {run} compact />
-            </Part>
-            <Part {run} name="guarantees"><Grade {run} compact /></Part>
-            <!-- Events and Output both need a lot of height, so they go in different columns. -->
-            {@render (run.has.lists ? events : output)()}
-          {/if}
-        </div>
-        <div class="side left">
-          {#if ready}
-            {#if run.selection}
-              <div class="selected" class:inspected={run.focus.inspect}>
-                <SelectionPanel {run} hasActions={viewIn(run).name !== "ring" || run.focus.table} />
-              </div>
-            {/if}
-            {#if run.isSimulated}<ActiveFaults {run} />{/if}
-            {@render (run.has.lists ? output : events)()}
-            <Part {run} name="members" summary="who hears whom">
-              <Members {run} compact />
-            </Part>
-          {/if}
-        </div>
-      </div>
+      {@render column("right")}
     </main>
     <datalist id="keys">
       {#each run.keys.slice(0, MAX_SUGGESTED_KEYS) as { key } (key)}<option value={key}></option>{/each}
@@ -154,8 +175,9 @@
     container: page / inline-size;
   }
   .desk {
+    --right: clamp(20rem, 24cqw, 30rem);
     display: grid;
-    grid-template: "centre right" minmax(0, 1fr) / minmax(0, 1fr) 20rem;
+    grid-template: "centre right" minmax(0, 1fr) / minmax(0, 1fr) var(--right);
     min-height: 0;
     background: var(--surface);
   }
@@ -168,7 +190,7 @@
   }
   .card,
   .panel,
-  .sides {
+  .side {
     position: relative;
     grid-area: right;
     overflow: auto;
@@ -178,48 +200,61 @@
   .card {
     grid-area: left;
   }
-  .sides {
+  .side {
     display: flex;
     flex-direction: column;
-  }
-  .side {
-    display: contents;
+    margin-top: -1px; /* The first panel's top border overlaps the status bar's bottom border. */
+    overflow-x: hidden;
+    scrollbar-width: thin;
   }
   .side > :global(*) {
     flex: none;
   }
-  .asking .sides {
+  .asking .side {
     display: none;
   }
   .selected {
-    order: -1;
     padding: 0.375rem 0.75rem 0.75rem;
     border-top: 1px solid var(--line);
   }
   .side > :global([data-part="members"].open) {
     height: 17rem;
   }
+  /* Grade keeps its full height. The other panels share the rest, and the column scrolls if that is too little. */
   @media (min-width: 761px) {
-    /* The Events panel fills the space that the other panels leave. */
-    .page .desk .sides .side > :global([data-part="events"].open) {
-      flex: 1 1 14rem;
+    .side > :global([data-part="events"].open) {
+      flex: 2 1 0;
       min-height: 7.5rem;
     }
-    @container page (min-width: 68rem) {
-      .page .desk .sides .side > :global([data-part="events"].open) {
-        flex-basis: 0;
-        min-height: max(11.5rem, 38%);
-      }
+    .side > :global([data-part="events"].open:has(input)) {
+      min-height: 10rem;
+    }
+    .desk:not(.guided) .side > :global([data-part="members"].open) {
+      flex: 2 1 0;
+      min-height: 8rem;
+      max-height: calc(var(--right) + 2rem);
+    }
+    .desk:not(.guided) .side > :global([data-part="output"].open) {
+      flex: 1 1 0;
+      min-height: 7.5rem;
+    }
+    .desk:not(.guided, .three) .side > :global([data-part="guarantees"].open) {
+      flex: 0 1 auto;
+      min-height: 7.5rem;
+    }
+    .three .selected:not(.inspected) {
+      max-height: 60%;
+      overflow: auto;
+      scrollbar-width: thin;
     }
   }
   .status {
-    min-height: 2.75rem;
+    min-height: 3.625rem;
   }
   .bottom {
     display: grid;
     grid-template-columns: minmax(0, 1fr);
-    /* Reserve the height of four lanes, so that the ring does not move when a fault adds a lane. */
-    min-height: 6.0625rem;
+    min-height: 5.3125rem;
   }
   .blank {
     width: min(60vh, 80%);
@@ -247,93 +282,41 @@
       }
     }
   }
+  .three:not(.asking) {
+    grid-template: "left centre right" minmax(0, 1fr) / min(var(--left), 30rem) minmax(0, 1fr) var(--right);
+  }
+  .left {
+    grid-area: left;
+    border-right: 1px solid var(--line);
+    border-left: 0;
+  }
   @container page (width < 68rem) {
+    .three:not(.asking) {
+      --left: 23cqw;
+      --right: 19rem;
+    }
     /* Leave enough width to show the ring and the table of cells side by side, even next to an editor. */
-    .desk:not(.guided, .asking):has(:global([data-cells])) {
-      grid-template-columns: minmax(0, 1fr) clamp(16.5rem, 100% - 38rem, 20rem);
-    }
-    .side > :global([data-part="output"]) {
-      order: -1;
+    .desk:not(.guided, .asking, .three):has(:global([data-cells])) {
+      --right: clamp(16.5rem, 100cqw - 38rem, 20rem);
     }
   }
 
-  /* The panels share the height of their column, so that all of them are visible. */
-  @media (min-width: 761px) {
-    @container page (width < 68rem) {
-      .desk:not(.guided) .side > :global(.open) {
-        flex: 0 1 auto;
-        min-height: 7.5rem;
-      }
-      .desk:not(.guided) .side > :global([data-part="members"].open) {
-        flex-shrink: 3;
-        min-height: 11rem;
-      }
-    }
-  }
-
-  /* A wide page has three columns, so that all panels are visible. */
+  /* On a wide page, an exercise or an open panel takes the left column, and Grade stays visible. */
   @container page (min-width: 68rem) {
-    .desk,
-    .desk.guided {
-      grid-template: "left centre right" minmax(0, 1fr) / clamp(16.5rem, 20cqw, 28rem) minmax(0, 1fr) clamp(
-          20rem,
-          24cqw,
-          30rem
-        );
+    .desk {
+      --left: 22cqw;
     }
     .desk:is(.guided, .asking) {
-      grid-template-columns: clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) clamp(20rem, 24cqw, 30rem);
+      grid-template: "left centre right" minmax(0, 1fr) / clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) var(--right);
     }
     .card,
-    .desk:not(.guided) :is(.panel, .left) {
+    .three .panel {
       grid-area: left;
       border-right: 1px solid var(--line);
       border-left: 0;
     }
-    .desk:not(.guided) .sides {
-      display: contents;
-    }
-    .desk:not(.guided) .side {
+    .three .right {
       display: flex;
-      flex-direction: column;
-      margin-top: -1px; /* The first panel's top border overlaps the status bar's bottom border. */
-      overflow: hidden auto;
-    }
-    .desk:not(.guided) .right {
-      grid-area: right;
-      border-left: 1px solid var(--line);
-    }
-    .desk.asking:not(.guided) .left {
-      display: none;
-    }
-    .desk:not(.guided) .side > :global(.open) {
-      flex: 0 1 auto;
-      min-height: 6rem;
-      max-height: none;
-    }
-    .desk:not(.guided) .side > :global([data-part="grade"].open) {
-      min-height: 8.5rem; /* This is enough to show the line about the guarantees. */
-    }
-    .desk:not(.guided) .side > :global([data-part="output"].open) {
-      flex: 1 1 0;
-      min-height: 8.5rem;
-    }
-    .desk:not(.guided) .side > :global([data-part="members"]) {
-      order: -2;
-    }
-    .desk:not(.guided) .side > :global([data-part="members"].open) {
-      height: min(50%, clamp(16.5rem, 20cqw, 28rem) + 2.5rem);
-      min-height: 11rem;
-    }
-    .desk:not(.guided) .selected {
-      flex: 0 1 auto;
-      min-height: 6rem;
-      overflow: auto;
-    }
-    /* A peer that was opened for inspection comes first, at full height. The other panels follow below. */
-    .desk:not(.guided) .selected.inspected {
-      flex: none;
-      order: -3;
     }
   }
 
@@ -362,18 +345,18 @@
     }
     .card,
     .panel,
-    .sides {
+    .side {
       overflow: visible;
       border: 0;
     }
-    .asking .sides {
+    .asking .side {
       display: flex;
     }
     /* A scrollable list would capture the swipe that is meant to scroll the page. */
     .side :global(.body) {
       overflow: hidden;
     }
-    .sides :global(*) {
+    .side :global(*) {
       scroll-margin-bottom: var(--below);
     }
     .bottom {

@@ -73,4 +73,9 @@
     overflow: hidden auto;
     scrollbar-width: thin;
   }
+  @media (min-width: 761px) and (max-height: 48rem) {
+    .head {
+      height: 1.625rem;
+    }
+  }
 </style>

@@ -1,9 +1,10 @@
 <script lang="ts">
   /** The header of a run's page. It shows the scenario, the code that the peers run, the run's state and its points. */
+  import { MediaQuery } from "svelte/reactivity";
   import FindFailure from "../hunt/FindFailure.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
-  import { scoreOf } from "../run/results";
+  import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { fileOpener } from "../run/userFiles";
   import ChooseFiles from "../ui/ChooseFiles.svelte";
@@ -17,6 +18,8 @@
   let { run }: { run: Run } = $props();
   /** Scenes are numbered from 1. This value opens the story at the scene of the current tick. */
   const SCENE_AT_CURSOR = 0;
+  /** On a phone, the timeline shows the score. */
+  const isPhone = new MediaQuery("max-width: 760px");
   const info = $derived(run.info);
   const score = $derived(scoreOf(run.lastGrade));
   /** Whether the score includes checks that are still undecided at the tick on screen. */
@@ -70,11 +73,11 @@
           {stateLabel}
         </span>{/if}
       <!-- The score is normally hidden here, because the status bar and the grade panel show it. -->
-      {#if score && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
+      {#if score && !isPhone.current && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
         <button
           class="score"
           class:full={!isAhead && !score.lost && run.properties.every(({ standing }) => standing !== "violated")}
-          class:lost={!isAhead && score.lost}
+          class:lost={!isAhead && score.lost > score.inapplicable}
           data-score
           title="The final grade"
           onclick={() => (run.goToEnd(), (run.focus.tab = "grade"))}
@@ -93,7 +96,7 @@
   </div>
   {#snippet tools()}
     {@render ownTools("wide")}
-    {#if !isOffline && !nodeOnPage.editing}<div class="load">
+    {#if !isOffline && !nodeOnPage.editing}<div class="load" class:optional={isOwn}>
         <ChooseFiles text="Load a .conf" label="Choose a file" many bare onchoose={fileOpener.open} />
       </div>{/if}
     {#if info}<button class="bare story" title="Show the run as a story, starting at this tick" onclick={openStory}>
@@ -118,6 +121,9 @@
     align-items: center;
     min-width: 0;
   }
+  .what > span {
+    flex-shrink: 100000;
+  }
   .name {
     min-width: 0;
     max-width: 100%;
@@ -135,7 +141,7 @@
     padding: 0.25rem 0.5rem;
   }
   /* Hide only the buttons. Hiding their parent would also hide an open dialog, which would still block the page. */
-  @container page (width > 68rem) {
+  @container page (width > 55rem) {
     .below:not(:has(:global(dialog))),
     .narrow > :global(button) {
       display: none;
@@ -144,7 +150,7 @@
   .below:not(:has(.own)) {
     display: none;
   }
-  @container page (max-width: 68rem) {
+  @container page (max-width: 55rem) {
     .wide {
       display: contents;
     }
@@ -155,6 +161,12 @@
       padding: 0.25rem 0.5rem;
       border-bottom: 1px solid var(--line);
       background: var(--surface);
+    }
+  }
+  /* The buttons for the user's node need this space. The scenario panel also has a button to load files. */
+  @container page (55rem < width < 68rem) {
+    .optional {
+      display: none;
     }
   }
   .label {
@@ -207,9 +219,7 @@
   @media (max-width: 480px) {
     /* The playback controls show these states, too. */
     .pill:not(.lost, .broken),
-    .label,
-    .score span,
-    .score:has(.ahead) {
+    .label {
       display: none;
     }
   }

@@ -53,7 +53,9 @@
           The connection was lost. The page shows the last state that it received. Reconnecting…
         </p>
       {:else if isLate}
-        <p class="notice small">Computing tick {run.tick}. The page still shows tick {lastTickOf(run.shown!.tick)}.</p>
+        <p class="notice small late">
+          Computing tick {run.tick}. The page still shows tick {lastTickOf(run.shown!.tick)}.
+        </p>
       {/if}
       {#if run.info?.error && run.info.error !== run.headlines[0]!.text}
         <p class="notice bad small" role="alert">
@@ -92,6 +94,13 @@
   .banners p {
     margin: 0.25rem 1rem;
   }
+  /* This notice comes and goes during play, so it must not take space from the view. */
+  .late {
+    position: absolute;
+    right: 0;
+    z-index: 6;
+    pointer-events: none;
+  }
   .view {
     position: relative;
     min-width: 0;
@@ -100,6 +109,37 @@
   .list {
     padding: 0.75rem max(1rem, 50% - 26rem) 3.5rem;
     overflow: auto;
+  }
+  @media (min-width: 761px) {
+    /* The fault buttons change their words. With a fixed width, that cannot push the tabs to another line. */
+    .bar > :global([role="group"]) {
+      flex: 0 1 24.75rem;
+      flex-wrap: nowrap;
+      min-width: 0;
+    }
+    .options :global([role="tablist"]) {
+      flex-wrap: wrap;
+    }
+    @container page (width < 60rem) {
+      .bar {
+        padding-left: 0.25rem;
+      }
+      .bar > :global([role="group"]) > :global(button) {
+        padding-inline: 0.125rem;
+        flex: auto;
+      }
+    }
+  }
+  @media (min-width: 761px) and (max-height: 48rem) {
+    .bar > :global([role="group"]) > :global(button),
+    .options :global(.menu > button) {
+      min-height: 1.75rem;
+      padding-block: 0;
+    }
+    .bar .options :global([role="tab"]) {
+      min-height: 1.5rem;
+      padding-block: 0;
+    }
   }
   @media (max-width: 760px) {
     .bar {

@@ -4,7 +4,7 @@
   import type { LegendEntry } from "./entries";
   import Symbol from "./Symbol.svelte";
 
-  /** `notes` are plain texts to show after the entries. */
+  /** `notes` are plain texts to show before the entries. */
   let { entries, notes = [] }: { entries: readonly LegendEntry[]; notes?: readonly string[] } = $props();
   const id = $props.id();
 
@@ -19,13 +19,15 @@
   /** The entry that the Tab key focuses: the open entry, or else the first. All entries share one tab stop. */
   const tabStop = $derived((shown.find(({ name }) => name === open?.name) ?? shown[0])?.name);
 
-  // The legend keeps its greatest height so far, so that the ring does not grow and shrink as marks come and go.
-  let [width, height] = $state([0, 0]);
-  let tallest = { width: 0, height: 0 };
-  const minHeight = $derived.by(() => {
-    tallest = { width, height: width === tallest.width ? Math.max(tallest.height, height) : height };
-    return tallest.height;
-  });
+  // The legend has a fixed height, so that it never resizes the ring. Further lines unfold over the ring.
+  let [height, listHeight] = $state([0, 0]);
+  let isUnfolded = $state(false);
+  const hasMore = $derived(listHeight > height + 1);
+
+  function closeOutside({ target }: PointerEvent) {
+    if (!(target as Element).closest?.("[data-entry]")) open = null;
+    if (!(target as Element).closest?.("[data-legend-sheet]")) isUnfolded = false;
+  }
 
   function onKey(event: KeyboardEvent) {
     const step = arrowStep(event);
@@ -55,39 +57,86 @@
   }
 </script>
 
-<svelte:window onpointerdown={({ target }) => (target as Element).closest?.("[data-entry]") || (open = null)} />
-<div class="holder" data-own-keys style:min-height="{minHeight}px" bind:clientWidth={width}>
-  <ul class="legend" aria-label="Legend" bind:clientHeight={height}>
-    {#each shown as entry (entry.name)}
-      <li>
-        <button
-          class="bare"
-          data-entry={entry.name}
-          tabindex={entry.name === tabStop ? 0 : -1}
-          aria-describedby={open?.name === entry.name ? id : undefined}
-          onpointerenter={(event) => point(event, entry)}
-          onpointerleave={(event) => point(event, null)}
-          onfocus={(event) => focus(event, entry)}
-          onblur={blur}
-          onclick={() => (open = entry)}
-          onkeydown={onKey}
-        >
-          <Symbol symbol={entry.symbol} />{entry.label}
-        </button>
-      </li>
-    {/each}
-    {#each notes as note (note)}<li>{note}</li>{/each}
-  </ul>
-  {#if open}
-    <p class="raised small" role="tooltip" {id}><strong>{open.label}</strong><br />{open.help}</p>
-  {/if}
+<svelte:window onpointerdown={closeOutside} />
+<div class="holder" data-own-keys bind:clientHeight={height}>
+  <div class="sheet" class:unfolded={hasMore && (isUnfolded || frozenByFocus)} data-legend-sheet>
+    <div class="lines">
+      <ul class="legend" aria-label="Legend" bind:clientHeight={listHeight}>
+        {#each notes as note (note)}<li class="note">{note}</li>{/each}
+        {#each shown as entry (entry.name)}
+          <li>
+            <button
+              class="bare"
+              data-entry={entry.name}
+              tabindex={entry.name === tabStop ? 0 : -1}
+              aria-describedby={open?.name === entry.name ? id : undefined}
+              onpointerenter={(event) => point(event, entry)}
+              onpointerleave={(event) => point(event, null)}
+              onfocus={(event) => focus(event, entry)}
+              onblur={blur}
+              onclick={() => (open = entry)}
+              onkeydown={onKey}
+            >
+              <Symbol symbol={entry.symbol} />{entry.label}
+            </button>
+          </li>
+        {/each}
+      </ul>
+    </div>
+    {#if hasMore}
+      <!-- The keyboard needs no stop here, because the legend unfolds while an entry has the focus. -->
+      <button
+        class="link small more"
+        tabindex="-1"
+        aria-expanded={isUnfolded}
+        onclick={() => (isUnfolded = !isUnfolded)}
+      >
+        {isUnfolded ? "less" : "more"}<span class="visually-hidden">&nbsp;of the legend</span>
+      </button>
+    {/if}
+    {#if open}
+      <p class="raised small" role="tooltip" {id}><strong>{open.label}</strong><br />{open.help}</p>
+    {/if}
+  </div>
 </div>
 
 <style>
   .holder {
     position: relative;
+    flex: none;
+    width: 100%;
+    height: calc(1.5rem * var(--legend-lines, 2));
+  }
+  .sheet {
+    position: absolute;
+    inset: auto 0 0;
+    display: flex;
+    height: 100%;
+  }
+  .unfolded {
+    z-index: 6;
+    height: auto;
+    border-radius: var(--radius);
+    background: var(--raised);
+    box-shadow:
+      0 0 0 1px var(--line),
+      var(--shadow);
+  }
+  .lines {
     display: grid;
-    align-content: center;
+    flex: 1;
+    align-content: safe center;
+    overflow: hidden;
+  }
+  .note {
+    padding-right: 0.5rem;
+    line-height: 1.5rem;
+  }
+  button.more {
+    align-self: end;
+    width: 2.5rem;
+    min-height: 1.5rem;
+    cursor: pointer;
   }
   ul.legend {
     gap: 0 0.125rem;
@@ -97,6 +146,7 @@
     min-height: 1.5rem;
     padding: 0 0.25rem 0 0;
     border: 0;
+    outline-offset: -2px;
     cursor: help;
   }
   p {

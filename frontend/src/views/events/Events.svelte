@@ -2,7 +2,7 @@
   /** Lists the events and operations up to the cursor. Each line links to its tick, and many have a "Why?" button. */
   import { untrack } from "svelte";
   import { MediaQuery, SvelteMap } from "svelte/reactivity";
-  import { describeVotes, failureReason, matches, type Vote, votes, votesMislead } from "../../run/history";
+  import { describeVotes, failureReason, matches, VOTE_SYMBOLS, votes, votesMislead } from "../../run/history";
   import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
   import { plural } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
@@ -24,7 +24,6 @@
   const MAX_LINES = 500;
   /** The height of the compact list on a phone, in lines. There the whole page scrolls, so nothing else limits it. */
   const PHONE_LINES = 10;
-  const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
   const isPhone = new MediaQuery("max-width: 760px");
 
   let list: HTMLElement | undefined = $state();
@@ -91,6 +90,22 @@
     });
   });
 
+  /** The key of the line that has the focus. Tab stops at only one line, or the list would delay the way to the ring. */
+  let focusedKey = $state("");
+  $effect(() => {
+    if (!compact) return;
+    const tabStop = Math.max(0, keys.indexOf(focusedKey));
+    for (const [i, item] of [...list!.children].entries())
+      for (const button of item.querySelectorAll("button")) button.tabIndex = i === tabStop ? 0 : -1;
+  });
+
+  function moveFocus(event: KeyboardEvent) {
+    const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
+    if (!step) return;
+    event.preventDefault();
+    list!.children[keys.indexOf(focusedKey) + step]?.querySelector("button")!.focus();
+  }
+
   function show(tick: number, operation: OperationView | undefined) {
     if (operation) run.selectKey(operation.key, operation.transaction);
     run.goToMark(tick);
@@ -117,7 +132,8 @@
     bind:clientWidth={null, (now) => (width = now || width)}
     bind:clientHeight={null, (now) => (height = now || height)}
   >
-    <ol aria-label="Events, the newest first" bind:this={list}>
+    <!-- svelte-ignore a11y_no_noninteractive_element_interactions -->
+    <ol aria-label="Events, the newest first" onkeydown={moveFocus} bind:this={list}>
       {#each lines as line, i (keys[i])}
         {@const { tick, text, tone, why } = line}
         {@const isQuiet = tone !== "bad" || (compact && run.status[0]?.why !== undefined)}
@@ -127,6 +143,7 @@
           class:chosen={operation && operation.transaction === run.operation?.transaction}
           class:pinned={compact && line === newestUserLine}
           data-tone={tone}
+          onfocusin={() => (focusedKey = keys[i]!)}
           data-transaction={line.operation?.transaction}
         >
           <button
@@ -141,15 +158,15 @@
                   {operation.value}
                 </span>{/if}
               {#if operation && !compact}<span class="quiet">· {detailsOf(operation)}</span>{/if}
+              {#if operation && run.has.ring && !votesMislead(operation)}
+                {@const votesText = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
+                <span class="pips quiet" role="img" title={votesText} aria-label={votesText}>
+                  {votes(operation)
+                    .map((vote) => VOTE_SYMBOLS[vote])
+                    .join("")}
+                </span>
+              {/if}
             </span>
-            {#if operation && run.has.ring && !votesMislead(operation)}
-              {@const votesText = describeVotes(run.node ? { ...operation, quorum: 0 } : operation)}
-              <span class="pips quiet" role="img" title={votesText} aria-label={votesText}>
-                {votes(operation)
-                  .map((vote) => VOTE_SYMBOLS[vote])
-                  .join("")}
-              </span>
-            {/if}
           </button>
           {#if why && operation && hasFailed(operation)}
             {@const label = `${OUTCOME_WORDS[endingOf(operation)].question} ${text}`}
@@ -227,6 +244,8 @@
     background: var(--accent-soft);
   }
   .pips {
+    float: right;
+    margin-left: 0.375rem;
     letter-spacing: 0.1em;
     white-space: nowrap;
   }
@@ -237,7 +256,7 @@
   li > .link {
     display: grid;
     flex: 1;
-    grid-template-columns: minmax(3ch, auto) 0.5rem minmax(0, 1fr) auto;
+    grid-template-columns: minmax(3ch, auto) 0.5rem minmax(0, 1fr);
     gap: 0.375rem;
     align-items: start;
     justify-content: start;

@@ -4,6 +4,7 @@
    *
    * A cell's colour shows the age of the member's last heartbeat. The mouse and the arrow keys select a cell.
    */
+  import { textWidth } from "../../ring/textWidth";
   import { ageOf, agesOf, peersOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { colours, scale } from "../../ui/theme.svelte";
@@ -12,6 +13,7 @@
   import { NOT_LISTED } from "../../wire";
   import MatrixMarks, { type MatrixHighlights } from "./MatrixMarks.svelte";
   import { parseColor, type MatrixColors, matrixPixels, mix, zoneOf } from "./matrixImage";
+  import { chooseLabels } from "./matrixLabels";
 
   let {
     run,
@@ -57,10 +59,6 @@
   );
   const size = $derived(side / n);
   const left = $derived(Math.max(margin, (width - side + margin) / 2));
-  const every = $derived.by(() => {
-    const labelSpacing = (run.size > 99 ? 40 : n > 10 ? 20 : 14) * scale.value;
-    return [1, 2, 5, 10, 20, 50, 100, 200, 500].find((step) => step * size >= labelSpacing) ?? 1000;
-  });
   // These are separate derived values, so that the image is redrawn only when they change and not in every frame.
   const ages = $derived(agesOf(shown));
   const tFail = $derived(run.info!.t_fail);
@@ -108,6 +106,24 @@
     zoneOf(ageOf(shown, order[row]!, order[column]!), row === column, run.info!.t_fail, cleanup);
 
   const isHighlighted = (peer = 0) => Boolean(peer === highlights?.observer || highlights?.members.includes(peer));
+  const highlighted = $derived(order.flatMap((peer, i) => (isHighlighted(peer) ? i : [])));
+  const fontSize = $derived(13 * scale.value);
+  const labelledRows = $derived(
+    chooseLabels(
+      order.map(() => fontSize * (n > 10 ? 1.5 : 1.1)),
+      size,
+      highlighted,
+    ),
+  );
+  const labelledColumns = $derived.by(() => {
+    // Two numbers read as one unless the gap between them is almost as wide as a digit.
+    const digitWidth = fontSize * textWidth("0");
+    return chooseLabels(
+      order.map((peer) => digitWidth * (String(peer + block - 1).length + 0.75)),
+      size,
+      highlighted,
+    );
+  });
 
   function move(event: PointerEvent) {
     isPointed = true;
@@ -155,27 +171,28 @@
     <p class="empty">Peer 1 is the only peer.</p>
   {:else if width}
     <svg {width} {height} aria-hidden="true">
-      {#each order as peer, i (peer)}
-        {#if isHighlighted(peer) || ((i === 0 || (i + 1) % every === 0) && (every === 1 || ![order[i - 1], order[i + 1]].some(isHighlighted)))}
-          <text
-            class="observer"
-            class:highlighted={peer === highlights?.observer}
-            class:down={["failed", "left"].includes(shown.peers[peer - 1]!.state)}
-            x={left - 6}
-            y={top + (i + 0.5) * size}
-            dy="0.35em"
-          >
-            {label(i)}
-          </text>
-          <text
-            class="column"
-            class:highlighted={highlights?.members.includes(peer)}
-            x={left + (i + 0.5) * size}
-            y={top - 6}
-          >
-            {label(i)}
-          </text>
-        {/if}
+      {#each labelledRows as i (i)}
+        {@const peer = order[i]!}
+        <text
+          class="observer"
+          class:highlighted={peer === highlights?.observer}
+          class:down={["failed", "left"].includes(shown.peers[peer - 1]!.state)}
+          x={left - 6}
+          y={top + (i + 0.5) * size}
+          dy="0.35em"
+        >
+          {label(i)}
+        </text>
+      {/each}
+      {#each labelledColumns as i (i)}
+        <text
+          class="column"
+          class:highlighted={highlights?.members.includes(order[i]!)}
+          x={left + (i + 0.5) * size}
+          y={top - 6}
+        >
+          {label(i)}
+        </text>
       {/each}
     </svg>
     <!-- svelte-ignore a11y_no_noninteractive_tabindex, a11y_no_noninteractive_element_interactions -->

@@ -85,13 +85,15 @@
 </script>
 
 {#if compact}
-  <div class="members compact">
-    <Matrix {run} {order} {block} {cleanup} compact onchoose={choose} />
-    <p class="row small quiet">
-      <span><i class={listedOnly ? "listed" : "ramp"}></i>{listedOnly ? "listed" : "heard"}</span>
-      {#if !listedOnly}<span><i class="suspected"></i>suspected</span>{/if}
-      <span><i class="unlisted"></i>gone</span>
-    </p>
+  <div class="room">
+    <div class="members compact">
+      <Matrix {run} {order} {block} {cleanup} compact onchoose={choose} />
+      <p class="row small quiet">
+        <span><i class={listedOnly ? "listed" : "ramp"}></i>{listedOnly ? "listed" : "heard"}</span>
+        {#if !listedOnly}<span><i class="suspected"></i>suspected</span>{/if}
+        <span><i class="unlisted"></i>gone</span>
+      </p>
+    </div>
   </div>
 {:else if run.focus.table}
   <!-- svelte-ignore a11y_no_noninteractive_tabindex -->
@@ -209,6 +211,20 @@
     --gap: 0 0.625rem;
     min-height: 0;
     padding: 0;
+  }
+  .room {
+    height: 100%;
+    container-type: size;
+  }
+  /* In a low panel, the colours are explained beside the matrix, which then gets the whole height. */
+  @container (min-aspect-ratio: 3 / 2) {
+    .compact {
+      grid-template: minmax(0, 1fr) / minmax(0, 1fr) auto;
+    }
+    .compact .row {
+      flex-direction: column;
+      align-items: start;
+    }
   }
   .compact i {
     width: 0.75rem;

@@ -98,7 +98,7 @@
   }
   .parts {
     display: grid;
-    grid-template: "above" auto "ring" minmax(0, 1fr) "cells" auto "legend" minmax(3.25rem, auto) / minmax(0, 1fr);
+    grid-template: "above" auto "ring" minmax(0, 1fr) "cells" auto "legend" auto / minmax(0, 1fr);
     height: 100%;
   }
   .above {
@@ -147,7 +147,7 @@
   @container (min-width: 32rem) and (min-aspect-ratio: 9 / 8) {
     .with-cells {
       grid-template:
-        "above above" auto "ring cells" minmax(0, 1fr) "legend legend" minmax(3.25rem, auto) / minmax(21rem, 1fr)
+        "above above" auto "ring cells" minmax(0, 1fr) "legend legend" auto / minmax(21rem, 1fr)
         fit-content(40%);
     }
     .cells {
@@ -157,9 +157,14 @@
       font-size: clamp(var(--small), 1.75cqw, 1.125rem);
     }
   }
+  @container (max-height: 23rem) {
+    .below {
+      --legend-lines: 1;
+    }
+  }
   @container (max-width: 30rem) {
     .ring {
-      margin-top: 1.5rem;
+      margin-top: 1rem;
     }
   }
 </style>

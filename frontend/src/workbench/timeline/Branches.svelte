@@ -114,7 +114,7 @@
 </script>
 
 {#if rows.length > 1}
-  <section class="branches" aria-label="Branches">
+  <section class="branches" class:folded={!shown} aria-label="Branches">
     <div class="row bar">
       <button class="bare small" aria-expanded={shown} onclick={toggle}>
         <span class="arrow" class:shown><Icon name="chevron" size={0.625} /></span>Branches

@@ -24,6 +24,8 @@
 
   /** The margin at each end of the axis, in SVG units. */
   const MARGIN = 8;
+  /** The lanes share this height, in SVG units, so that a new lane does not resize the ring. */
+  const LANES_HEIGHT = 60;
   /** The height of the tick labels below the lanes, in SVG units. */
   const LABELS_HEIGHT = 20;
   /** The tooltip lists the marks within this distance of the pointer, in SVG units. */
@@ -38,7 +40,7 @@
   const live = $derived(lastTickOf(time.end));
   const width = $derived(outerWidth / scale.value);
   const narrow = $derived(windowWidth <= PHONE_WIDTH);
-  const laneHeight = $derived(narrow ? 12 : Math.max(16, 48 / lanes.length));
+  const laneHeight = $derived(narrow ? 12 : LANES_HEIGHT / lanes.length);
   const axisWidth = $derived(Math.max(1, width - 2 * MARGIN));
   const height = $derived(lanes.length * laneHeight + LABELS_HEIGHT);
   const bottom = $derived(lanes.length * laneHeight);

@@ -118,7 +118,7 @@
   }
   @media (max-width: 760px) {
     .transport {
-      gap: 0.375rem;
+      gap: 0.125rem;
       justify-content: space-between;
     }
     .rare {

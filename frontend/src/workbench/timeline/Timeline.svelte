@@ -2,6 +2,7 @@
   /**
    * The timeline at the bottom of a run's page: the playback controls, the tree of branches, and the rows of events.
    */
+  import { MediaQuery } from "svelte/reactivity";
   import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
   import { hasFailed } from "../../run/operations";
   import { checksOf } from "../../run/results";
@@ -15,11 +16,13 @@
   import Branches from "./Branches.svelte";
   import Lanes from "./Lanes.svelte";
   import { axisOf, type LaneMark, type LaneView } from "./lanes";
+  import PhoneScore from "./PhoneScore.svelte";
   import PlaybackControls from "./PlaybackControls.svelte";
 
   let { run }: { run: Run } = $props();
 
   const ZOOM_FACTOR = 4;
+  const isPhone = new MediaQuery("max-width: 760px");
 
   /** The ticks in which operations failed, and the course's test expected every one of those failures. */
   const expectedTicks = $derived.by(() => {
@@ -140,30 +143,33 @@
         {/if}
       </Menu>
     </PlaybackControls>
-    <p class="note row small quiet">
-      {#if run.focus.why !== null}
-        Click a step to go to its tick. Press Esc to go back.
-      {:else if run.isHeld}
-        The run is paused while you choose.
-      {:else if run.isAtFailedCheck}
-        The run paused at the failure. Press Play to continue.
-      {:else if run.inPast}
-        {#if !run.disabledReason && !run.playing}<span data-banner="past">
-            This tick is in the past. An action here creates a branch.
-          </span>{/if}
-        {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
-      {:else if run.isOver}
-        <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
-      {:else if run.isAtRest}
-        Your action has taken effect. Press Play to continue.
-      {:else if run.keptGrade && run.isGraded}
-        The graded part ended at tick {run.keptGrade.tick - 1}.
-      {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
-        Click any peer on the ring to crash it.
-      {/if}
-    </p>
+    <div class="foot">
+      <p class="note small quiet">
+        {#if run.focus.why !== null}
+          Click a step to go to its tick. Press Esc to go back.
+        {:else if run.isHeld}
+          The run is paused while you choose.
+        {:else if run.isAtFailedCheck}
+          The run paused at the failure. Press Play to continue.
+        {:else if run.inPast}
+          {#if !run.disabledReason && !run.playing}<span data-banner="past">
+              This tick is in the past. An action here creates a branch.
+            </span>{/if}
+          {#if isUnfinished}<button class="link" title="End" onclick={() => run.goToEnd()}>Back to live</button>{/if}
+        {:else if run.isOver}
+          <span data-finished>The scenario ends here. Press Play or add an action to continue.</span>
+        {:else if run.isAtRest}
+          Your action has taken effect. Press Play to continue.
+        {:else if run.keptGrade && run.isGraded}
+          The graded part ended at tick {run.keptGrade.tick - 1}.
+        {:else if run.isSimulated && !run.disabledReason && !run.info!.actions.length}
+          Click any peer on the ring to crash it.
+        {/if}
+      </p>
+      {#if isPhone.current}<PhoneScore {run} />{/if}
+    </div>
   </div>
-  <div>
+  <div class="tracks">
     <Branches {run} {axis} />
     <Lanes {lanes} time={run} {axis} />
   </div>
@@ -175,13 +181,34 @@
     grid-template-columns: 28rem minmax(0, 1fr);
     gap: 0 0.75rem;
     align-items: end;
-    padding: 0.375rem 1rem;
+    padding: 0.25rem 1rem 0;
     border-top: 1px solid var(--line);
     background: var(--surface);
   }
+  /* There is space for two lines, so that a longer note does not resize the ring. */
+  .foot {
+    display: flex;
+    gap: 0.5rem;
+    align-items: center;
+    min-height: 2.25rem;
+  }
   .note {
-    min-height: 1.5rem;
+    flex: 1;
     padding-left: 0.5rem;
+    line-height: 1.2;
+  }
+  /* For the same reason, the folded list of branches is beside the note, and not above the lanes. */
+  @media (min-width: 761px) {
+    .tracks {
+      position: relative;
+    }
+    .tracks > :global(.folded) {
+      position: absolute;
+      inset: auto 100% 0.375rem auto;
+    }
+    .timeline:has(:global(.folded)) .note {
+      padding-right: 6rem;
+    }
   }
   .speed {
     width: 5.25rem;
@@ -189,10 +216,10 @@
     padding-inline: 0.25rem;
     border-color: var(--line);
   }
-  @media (max-width: 880px) {
+  @media (max-width: 760px) {
     .timeline {
       grid-template-columns: minmax(0, 1fr);
-      padding-inline: 0.5rem;
+      padding: 0.375rem 0.5rem;
     }
   }
   /* On a phone the timeline sticks to the bottom and grows upwards. The buttons come last so that they do not move. */
