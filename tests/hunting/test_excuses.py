@@ -8,11 +8,11 @@ import pytest
 import ringscope as rs
 from history.verdicts import Chatty
 from ringscope.hunting import RandomSchedules, Violation, quiet_scenario, search
-from ringscope.hunting.excuses.evidence import Evidence
-from ringscope.hunting.excuses.table import EXCUSES, with_excuse
 from ringscope.hunting.guarantees import first_violation
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.table import EXCUSES, with_excuse
 
 #: Under rules 8 the read returns 'old': peer 1 is paused while all others reboot.
 STALE = (

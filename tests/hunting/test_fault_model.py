@@ -11,11 +11,11 @@ from ringscope.cli import main
 from ringscope.faults.peers import Fail, Leave
 from ringscope.hunting import ExhaustiveSchedules, RandomSchedules, search
 from ringscope.hunting.guarantees import first_violation
-from ringscope.hunting.lost_state import max_lost_peers
 from ringscope.hunting.survey import survey
 from ringscope.nodes.loading.code import from_source
 from ringscope.scenario.with_node import scenario_of
 from ringscope.testcases import NODES_DIR
+from ringscope.tolerance.lost_state import max_lost_peers
 
 NODES = Path(__file__).parent / "fault_model"
 

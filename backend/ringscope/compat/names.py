@@ -42,7 +42,10 @@ MOVED = {
     "ringscope.history.why": "ringscope.why",
     "ringscope.history.wrong_answers": "ringscope.history.properties.wrong_answers",
     "ringscope.hunting.demands": "ringscope.hunting.cpp_requirements",
+    "ringscope.hunting.excuses": "ringscope.tolerance.excuses",
+    "ringscope.hunting.lost_state": "ringscope.tolerance.lost_state",
     "ringscope.hunting.needs": "ringscope.hunting.required_faults",
+    "ringscope.hunting.violation": "ringscope.tolerance.violation",
     "ringscope.kernel.folders": "ringscope.system.files",
     "ringscope.nodes.code": "ringscope.nodes.loading.code",
     "ringscope.nodes.complaints": "ringscope.nodes.inspection.complaints",
@@ -363,12 +366,12 @@ ALIASES = {
         "Reached.at_stake": "exercised",
         "Reached.notes": "callbacks",
     },
-    "ringscope.hunting.excuses.evidence": {
+    "ringscope.tolerance.excuses.evidence": {
         "Group.are_parted": "were_separated",
         "Group.are_parted(one)": "first",
         "Group.are_parted(other)": "second",
     },
-    "ringscope.hunting.excuses.key_risks": {
+    "ringscope.tolerance.excuses.key_risks": {
         "HoldersCrashed": "compat.wrappers.histories:HoldersCrashed",
         "NewestCrashed": "compat.wrappers.histories:NewestCrashed",
     },

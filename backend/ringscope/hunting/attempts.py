@@ -10,11 +10,11 @@ from ringscope.hunting.guarantees import first_violation, play_unwatched
 from ringscope.hunting.node_schedules import SWARM
 from ringscope.hunting.schedules import RandomSchedules, Schedule, SchedulePlan
 from ringscope.hunting.swarm import Swarm
-from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, play
 from ringscope.time_limit import until
+from ringscope.tolerance.violation import Violation
 
 #: The properties that have to hold only after a fault-free period.
 LIVENESS = ("progress", "convergence", "eventually")

@@ -15,10 +15,10 @@ import msgspec
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.nodes import FORMS_ADVICE, Code, Invariant, describe_unchanged
 from ringscope.history.properties.property import DueRecord
-from ringscope.hunting.excuses.table import LOST_STATE, REASONS
 from ringscope.hunting.profiles import profile_of
 from ringscope.phrasing import verb
 from ringscope.scenario import Scenario
+from ringscope.tolerance.excuses.table import LOST_STATE, REASONS
 
 #: The reason that is recorded when a history was too complex for the consistency checker.
 TOO_HARD = "too-hard"

@@ -26,10 +26,10 @@ from ringscope.faults.peers import (
     cuts_power,
 )
 from ringscope.faults.steps import StepCrash
-from ringscope.hunting.lost_state import max_lost_peers
 from ringscope.hunting.values import RandBelow
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.scenario import Scenario
+from ringscope.tolerance.lost_state import max_lost_peers
 
 #: A forbidden network fault is replaced by at most `_CLOGS` clogs of at most `_CLOG_TICKS` ticks.
 _CLOGS, _CLOG_TICKS = 4, 20

@@ -16,10 +16,10 @@ from ringscope.faults.messages import DropMessage, DropMessages, DuplicateMessag
 from ringscope.faults.network import Cut, Drop, Duplicate
 from ringscope.faults.peers import Crash, Fail
 from ringscope.hunting.assignment import is_contended
-from ringscope.hunting.excuses.course import CourseLimits
 from ringscope.phrasing import join_words
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.excuses.course import CourseLimits
 from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker
 
 _LOSSES = (Drop, Cut, DropMessage, DropMessages)

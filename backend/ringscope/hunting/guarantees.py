@@ -1,59 +1,35 @@
-"""Decide which violations of properties count as bugs, and which are due to extreme faults.
-
-The built-in store guarantees the following:
-
-- A write that is reported as failed has no effect.
-- All operations are linearizable, provided that quorums overlap, no live member is taken for dead,
-  and the newest copy survives. If the whole group crashes, a copy on a disk is enough.
-- An operation gets an answer if its quorum is reachable.
-- After the faults end, member lists and copies recover in time.
-
-A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count. A
-user's node is exempt if the faults are worse than it has to survive; see `lost_state`.
-"""
+"""Run one schedule of a search, and return its first violation of a guarantee."""
 
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from contextlib import closing
 
-from ringscope.actions.operations import OPERATIONS
-from ringscope.events import AnyEvent, MembersRemoved, OperationEnded, OperationStarted
-from ringscope.history.breaches import BreachTracker
+from ringscope.events import AnyEvent
 from ringscope.history.properties import (
-    NODE_PROPERTIES,
     PropertyMonitor,
     PropertySummary,
     assumptions,
     faults,
     monitor_events,
-    new_monitor,
     properties_of,
     summarize_properties,
 )
-from ringscope.history.properties.store import Consistency
 from ringscope.hunting.arguments import Names, read_names
 from ringscope.hunting.checks import TOO_HARD, RunCheck
-from ringscope.hunting.excuses.evidence import Evidence
-from ringscope.hunting.excuses.table import (
-    EXCUSES,
-    LOST_STATE,
-    OUTSIDE,
-    STORE_PROPERTIES,
-    unexcused_removals,
-    with_excuse,
-)
 from ringscope.hunting.profiles import profile_of
-from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, deferred_gc, play
+from ringscope.tolerance.blame import ALWAYS_COUNTED, sort_violations
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.table import (
+    LOST_STATE,
+    OUTSIDE,
+    STORE_PROPERTIES,
+)
+from ringscope.tolerance.violation import Violation
 
-#: The properties of users' nodes whose violations count even if they have an exemption.
-ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
 #: The properties that count as unchecked while the nodes are idle and change no variable.
 _NEED_ACTIVITY = ("code", "invariant", "eventually")
-#: The properties whose verdict is about one key, and the maximum number of exempted keys that are
-#: skipped in search of a violation that counts.
-_PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
 
 
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
@@ -130,19 +106,8 @@ def first_violation(
                 if verdict.is_unchecked and verdict.name not in unknown
             ]
         )
-    run, never_exempt = Evidence(scenario, events), {*chosen, *ALWAYS_COUNTED}
-    excuses, counted, excused = profile_of(scenario).excuses, list[Violation](), list[Violation]()
-    for first in _violations(verdicts):
-        if first.property in never_exempt:
-            counted.append(with_excuse(first, run, excuses))
-        else:
-            for violation in _with_hidden_violations(first, run, excuses):
-                (excused if violation.excuse else counted).append(violation)
-    dirty_read = _DirtyReads(events).first if Consistency in properties_of(scenario) else None
-    if dirty_read and not _is_outside(run, dirty_read.tick):
-        counted.append(dirty_read)
-    if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
-        excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
+    run = Evidence(scenario, events)
+    counted, excused = sort_violations(run, verdicts, profile_of(scenario).excuses, chosen)
     if on_excused and excused and not counted:
         on_excused(excused)
     if on_checked:
@@ -198,71 +163,6 @@ def _checks_of(
             yield RunCheck(name, is_checked=verdict.standing == "holds" or may_seem_idle)
 
 
-def _is_outside(run: Evidence, tick: int) -> bool:
-    """Return whether the run has violated one of the peers' assumptions by `tick`."""
-    return bool(
-        run.show(BreachTracker(run.scenario.assumptions, run.scenario.peers), tick).breaches
-    )
-
-
-def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
-    violated = (verdict for verdict in verdicts if not verdict.kept)
-    return [
-        Violation.of(verdict, verdict.violated_at)
-        for verdict in violated
-        if verdict.violated_at is not None
-    ]
-
-
-def _with_hidden_violations(
-    broken: Violation, run: Evidence, excuses: Collection[str]
-) -> Iterator[Violation]:
-    """Yield the violation `broken`, and later violations of its property that it may be hiding.
-
-    A violation that is due to extreme faults is yielded with that reason in its `excuse`. It may
-    hide a real bug, so where possible we drop its events and check the run again.
-    """
-    name, events = broken.property, run.events
-    for _ in range(_MAX_EXCUSED_KEYS):
-        yield (broken := with_excuse(broken, run, excuses))
-        if not broken.excuse:
-            return
-        if name == "accuracy":
-            shown = [
-                unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
-                for event in events
-            ]
-            later = (event for event in shown if event.tick >= broken.tick)
-            has_more = any(type(event) is MembersRemoved and event.members for event in later)
-        elif name in _PER_KEY_PROPERTIES and broken.key and EXCUSES[broken.excuse_name].is_of_key:
-            shown = events = [
-                event for event in events if getattr(event, "key", None) != broken.key
-            ]
-            has_more = any(type(event) is OperationStarted for event in shown)
-        else:
-            return
-        again = _check_again(run.scenario, events, shown) if has_more else ()
-        if not (hidden := [violation for violation in again if violation.property == name]):
-            return
-        [broken] = hidden
-
-
-def _check_again(
-    scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
-) -> list[Violation]:
-    """Return the violations that the properties find in `shown`, an edited copy of `events`.
-
-    Member lists and copies are still tracked from the original `events`, so that they stay correct.
-    Both sequences must have the same length.
-    """
-    monitor, observers = new_monitor(scenario)
-    trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])
-    for event, seen in zip(events, shown, strict=True):
-        trackers.dispatch([event])
-        properties.dispatch([seen])
-    return _violations(summarize_properties(monitor.changes))
-
-
 def _record(
     cluster: Cluster, drive: Callable[[Cluster, EventDispatcher], object]
 ) -> list[AnyEvent]:
@@ -283,35 +183,3 @@ class _Recorder(EventDispatcher):
 
     def dispatch(self, events: Iterable[AnyEvent]) -> None:
         self.events += events
-
-
-class _DirtyReads:
-    """Finds reads that returned the value of a write that had been reported as failed.
-
-    `first` is the earliest such violation, or None.
-    """
-
-    def __init__(self, events: Iterable[AnyEvent]) -> None:
-        self.first: Violation | None = None
-        # For each (key, value) pair, the number of its writes that have not failed.
-        self._writes: dict[tuple[str, str | None], int] = {}
-        for event in events:
-            if type(event) is OperationStarted or type(event) is OperationEnded:
-                self._on_event(event)
-
-    def _on_event(self, event: OperationStarted | OperationEnded) -> None:
-        kind, write = OPERATIONS[event.kind], (event.key, event.value)
-        if isinstance(event, OperationStarted):
-            if kind.stores:
-                self._writes[write] = self._writes.get(write, 0) + 1
-        elif event.outcome == "failure":
-            # If the pair is unknown, the value is a workload's answer and was not written.
-            if kind.stores and write in self._writes:
-                self._writes[write] -= 1
-        elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
-            text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at tick "
-            text += f"{event.tick}, although the write of this value had been reported as failed."
-            self.first = self.first or Violation(
-                "consistency", event.tick, text, kind="wrong-answer", key=event.key,
-                peers=(event.coordinator,), transaction=event.transaction,
-            )  # fmt: skip

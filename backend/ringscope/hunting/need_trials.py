@@ -22,12 +22,12 @@ from ringscope.hunting.required_faults import Need
 from ringscope.hunting.schedules import RandomSchedules
 from ringscope.hunting.shrink import FindViolation, ShrinkState
 from ringscope.hunting.survey import bare_scenario, has_only_demo_lines
-from ringscope.hunting.violation import Violation
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import ErrorCollector, parse_entries
 from ringscope.time_limit import OutOfTimeError, until
+from ringscope.tolerance.violation import Violation
 
 #: The number of schedules that all needs of a finding share, and the minimum for each need.
 SCHEDULES, LEAST_SCHEDULES = 30, 10

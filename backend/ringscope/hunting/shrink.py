@@ -35,11 +35,11 @@ from ringscope.history.incidents import IncidentTracker
 from ringscope.hunting.guarantees import violation_kind
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.values import GenerationContext, settle_tick, smaller_values
-from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings, word_of
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.violation import Violation
 
 #: Returns the violation of a run of a scenario with a seed, or None.
 FindViolation = Callable[[Scenario, int], Violation | None]

@@ -6,7 +6,7 @@ from typing import NamedTuple
 from ringscope.events import AnyEvent, PeerStarted
 from ringscope.history.properties.linearizability import LinearizabilityMonitor
 from ringscope.history.properties.single_copy import STORE_MODEL, Call
-from ringscope.hunting.excuses.key_risks import LastHolderCrashed
+from ringscope.tolerance.excuses.key_risks import LastHolderCrashed
 from ringscope.workloads.checker import Overlap, TooHardError
 from ringscope.workloads.linearizable import Linearizable
 from ringscope.workloads.workload import Operation

@@ -9,8 +9,9 @@ from ringscope.hunting.cpp_requirements import judge_finding
 from ringscope.hunting.profiles.profile import SearchProfile
 from ringscope.hunting.profiles.python import RELIED_ON
 from ringscope.hunting.values import RandBelow
-from ringscope.hunting.violation import Violation
 from ringscope.scenario import Scenario
+from ringscope.tolerance.excuses.table import CPP_EXCUSES
+from ringscope.tolerance.violation import Violation
 from ringscope.why.remarks import Remarks
 
 
@@ -18,11 +19,7 @@ class CppProfile(SearchProfile):
     """The failure search's settings for a student's C++. By default they follow the assignment."""
 
     unfit_classes = (*STORE_CLASSES, "swarm")
-    # Without versions, the newest copy is usually overwritten by an older one, not lost in a crash.
-    excuses = (
-        "missed-write", "removed-for-good", "replicas-disagree", "left-or-returned", "active-fault",
-        "no-member", "silence", "not-promised", "lost-holders",
-    )  # fmt: skip
+    excuses = CPP_EXCUSES
     # The course's template has no replicas with fewer than three peers, which would be another bug.
     shrinks_group = False
     breaks_on_hyphens = False

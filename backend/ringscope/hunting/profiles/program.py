@@ -8,7 +8,7 @@ from ringscope.actions.action import Action
 from ringscope.faults.peers import Fail, Join, Kill
 from ringscope.hunting.profiles.python import RELIED_ON, PythonProfile, passes_property
 from ringscope.hunting.required_faults import POWER_CUT, Need
-from ringscope.hunting.violation import Violation
+from ringscope.tolerance.violation import Violation
 
 if TYPE_CHECKING:
     from ringscope.nodes.programs.code import ProgramCode

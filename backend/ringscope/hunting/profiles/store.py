@@ -1,6 +1,7 @@
 """Adapt the failure search to the built-in store."""
 
 from ringscope.hunting.profiles.profile import SearchProfile
+from ringscope.tolerance.excuses.table import STORE_EXCUSES
 
 
 class StoreProfile(SearchProfile):
@@ -11,9 +12,6 @@ class StoreProfile(SearchProfile):
     """
 
     unfit_classes = ("swarm",)
-    excuses = (
-        "active-fault", "no-member", "silence", "not-promised", "split", "lost-replicas",
-        "second-quorum", "all-leaving", "quorum-gap",
-    )  # fmt: skip
+    excuses = STORE_EXCUSES
     is_unknown_code = False
     runs_in_any_group = True

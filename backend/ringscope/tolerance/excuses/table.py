@@ -1,6 +1,6 @@
 """The table of exemptions: situations in which the peers are not blamed for a violation.
 
-Each `SearchProfile` names the exemptions that apply to its kind of peer.
+`excuses_of` names the exemptions that apply to each kind of peer.
 """
 
 from collections.abc import Callable, Collection
@@ -17,13 +17,14 @@ from ringscope.history.properties import PROPERTIES
 from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import LivenessProperty
 from ringscope.history.properties.store import describe_quorum_gap
-from ringscope.hunting.excuses import key_risks
-from ringscope.hunting.excuses.course import CourseLimits
-from ringscope.hunting.excuses.evidence import Evidence
-from ringscope.hunting.excuses.replica_risks import QuorumsMissed, Turnover
-from ringscope.hunting.excuses.silences import Silences
-from ringscope.hunting.violation import Violation
+from ringscope.scenario import Scenario
 from ringscope.scenario.rules import WITNESSES
+from ringscope.tolerance.excuses import key_risks
+from ringscope.tolerance.excuses.course import CourseLimits
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.replica_risks import QuorumsMissed, Turnover
+from ringscope.tolerance.excuses.silences import Silences
+from ringscope.tolerance.violation import Violation
 
 #: Properties that the store guarantees for its operations.
 STORE_PROPERTIES = ("consistency", "durability")
@@ -246,6 +247,31 @@ EXCUSES = {excuse.name: excuse for excuse in (
         _left_or_returned, is_of_key=True,
     ),
 )}  # fmt: skip
+
+STORE_EXCUSES = (
+    "active-fault", "no-member", "silence", "not-promised", "split", "lost-replicas",
+    "second-quorum", "all-leaving", "quorum-gap",
+)  # fmt: skip
+#: Without versions, the newest copy is usually overwritten by an older one, not lost in a crash.
+CPP_EXCUSES = (
+    "missed-write", "removed-for-good", "replicas-disagree", "left-or-returned", "active-fault",
+    "no-member", "silence", "not-promised", "lost-holders",
+)  # fmt: skip
+#: `no-member` and `not-promised` concern only the member lists that Ringscope keeps for a node.
+_PYTHON_EXCUSES = ("no-member", "silence", "not-promised", LOST_STATE)
+
+
+def excuses_of(scenario: Scenario) -> tuple[str, ...]:
+    """Return the names of the exemptions for the peers of `scenario`, in the order to try them."""
+    capabilities = scenario.capabilities
+    if capabilities.kind == "store":
+        return STORE_EXCUSES
+    if capabilities.kind == "C++":
+        return CPP_EXCUSES
+    # Under older rules, the properties expect correct member lists even across a cut, so a fault
+    # that is still active needs an exemption.
+    is_strict = capabilities.recovery.is_strict
+    return _PYTHON_EXCUSES if is_strict else ("active-fault", *_PYTHON_EXCUSES)
 
 
 def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Violation:

@@ -19,11 +19,11 @@ from ringscope.events import (
 )
 from ringscope.history.properties.missing_writes import find_lost_write
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
-from ringscope.hunting.lost_state import find_excess_loss
-from ringscope.hunting.violation import Violation
 from ringscope.protocol.ring import Ring
 from ringscope.scenario import Scenario
 from ringscope.simulation.play import EventDispatcher, EventObserver
+from ringscope.tolerance.lost_state import find_excess_loss
+from ringscope.tolerance.violation import Violation
 
 _Observer = TypeVar("_Observer", bound=EventObserver)
 

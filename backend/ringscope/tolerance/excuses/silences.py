@@ -18,11 +18,11 @@ from ringscope.faults.fault import Fault, NetworkFault
 from ringscope.faults.peers import Skew
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.obstacles import Obstacle
-from ringscope.hunting.excuses.evidence import Evidence
 from ringscope.nodes.assumptions import Assumptions
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.scenario import Scenario
 from ringscope.scenario.settings import ScenarioSettings
+from ringscope.tolerance.excuses.evidence import Evidence
 
 
 class Silences:

@@ -22,10 +22,10 @@ from ringscope.events import (
     PeerStarted,
 )
 from ringscope.faults.peers import Forget
-from ringscope.hunting.excuses.evidence import Group
 from ringscope.protocol.store.messages import TIME, Version, get_repair_tick, is_repair_version
 from ringscope.scenario import Scenario
 from ringscope.scenario.rules import REPAIRS_KEEP_RANK
+from ringscope.tolerance.excuses.evidence import Group
 
 #: A placeholder that compares as older than every real version.
 OLDEST_VERSION: Version = (-1, 0, 0)

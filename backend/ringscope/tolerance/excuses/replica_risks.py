@@ -13,8 +13,8 @@ from ringscope.events import (
     PeerLeft,
     PeerStarted,
 )
-from ringscope.hunting.excuses.key_risks import OLDEST_VERSION, KeyRisk
 from ringscope.scenario import Scenario
+from ringscope.tolerance.excuses.key_risks import OLDEST_VERSION, KeyRisk
 
 
 def _replicas_and_holders(risk: KeyRisk) -> set[int]:

@@ -1,0 +1,174 @@
+"""Decide which violations of properties count as bugs, and which are due to extreme faults.
+
+The built-in store guarantees the following:
+
+- A write that is reported as failed has no effect.
+- All operations are linearizable, provided that quorums overlap, no live member is taken for dead,
+  and the newest copy survives. If the whole group crashes, a copy on a disk is enough.
+- An operation gets an answer if its quorum is reachable.
+- After the faults end, member lists and copies recover in time.
+
+A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count. A
+user's node is exempt if the faults are worse than it has to survive; see `lost_state`.
+"""
+
+from collections.abc import Collection, Iterable, Iterator, Sequence
+
+from ringscope.actions.operations import OPERATIONS
+from ringscope.events import AnyEvent, MembersRemoved, OperationEnded, OperationStarted
+from ringscope.history.breaches import BreachTracker
+from ringscope.history.properties import (
+    NODE_PROPERTIES,
+    PropertySummary,
+    assumptions,
+    new_monitor,
+    properties_of,
+    summarize_properties,
+)
+from ringscope.history.properties.store import Consistency
+from ringscope.scenario import Scenario
+from ringscope.simulation.play import EventDispatcher
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.table import (
+    EXCUSES,
+    OUTSIDE,
+    unexcused_removals,
+    with_excuse,
+)
+from ringscope.tolerance.violation import Violation
+
+#: The properties of users' nodes whose violations count even if they have an exemption.
+ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
+#: The properties whose verdict is about one key, and the maximum number of exempted keys that are
+#: skipped in search of a violation that counts.
+_PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
+
+
+def sort_violations(
+    run: Evidence,
+    verdicts: Sequence[PropertySummary],
+    excuses: Collection[str],
+    chosen: Collection[str] = (),
+) -> tuple[list[Violation], list[Violation]]:
+    """Return the violations in `run` that count as bugs, and those that are exempt.
+
+    Args:
+        excuses: The names of the exemptions that apply to the peers.
+        chosen: The properties whose violations count even if they are exempt.
+    """
+    never_exempt = {*chosen, *ALWAYS_COUNTED}
+    counted, excused = list[Violation](), list[Violation]()
+    for first in _violations(verdicts):
+        if first.property in never_exempt:
+            counted.append(with_excuse(first, run, excuses))
+        else:
+            for violation in with_hidden_violations(first, run, excuses):
+                (excused if violation.excuse else counted).append(violation)
+    if dirty_read := find_dirty_read(run):
+        counted.append(dirty_read)
+    if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
+        excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
+    return counted, excused
+
+
+def find_dirty_read(run: Evidence) -> Violation | None:
+    """Return the first read of a failed write, unless the run had broken an assumption by then."""
+    first = _DirtyReads(run.events).first if Consistency in properties_of(run.scenario) else None
+    return first if first and not _is_outside(run, first.tick) else None
+
+
+def _is_outside(run: Evidence, tick: int) -> bool:
+    """Return whether the run has violated one of the peers' assumptions by `tick`."""
+    return bool(
+        run.show(BreachTracker(run.scenario.assumptions, run.scenario.peers), tick).breaches
+    )
+
+
+def _violations(verdicts: Sequence[PropertySummary]) -> list[Violation]:
+    violated = (verdict for verdict in verdicts if not verdict.kept)
+    return [
+        Violation.of(verdict, verdict.violated_at)
+        for verdict in violated
+        if verdict.violated_at is not None
+    ]
+
+
+def with_hidden_violations(
+    broken: Violation, run: Evidence, excuses: Collection[str]
+) -> Iterator[Violation]:
+    """Yield the violation `broken`, and later violations of its property that it may be hiding.
+
+    A violation that is due to extreme faults is yielded with that reason in its `excuse`. It may
+    hide a real bug, so where possible we drop its events and check the run again.
+    """
+    name, events = broken.property, run.events
+    for _ in range(_MAX_EXCUSED_KEYS):
+        yield (broken := with_excuse(broken, run, excuses))
+        if not broken.excuse:
+            return
+        if name == "accuracy":
+            shown = [
+                unexcused_removals(event, run, excuses) if type(event) is MembersRemoved else event
+                for event in events
+            ]
+            later = (event for event in shown if event.tick >= broken.tick)
+            has_more = any(type(event) is MembersRemoved and event.members for event in later)
+        elif name in _PER_KEY_PROPERTIES and broken.key and EXCUSES[broken.excuse_name].is_of_key:
+            shown = events = [
+                event for event in events if getattr(event, "key", None) != broken.key
+            ]
+            has_more = any(type(event) is OperationStarted for event in shown)
+        else:
+            return
+        again = _check_again(run.scenario, events, shown) if has_more else ()
+        if not (hidden := [violation for violation in again if violation.property == name]):
+            return
+        [broken] = hidden
+
+
+def _check_again(
+    scenario: Scenario, events: Sequence[AnyEvent], shown: Sequence[AnyEvent]
+) -> list[Violation]:
+    """Return the violations that the properties find in `shown`, an edited copy of `events`.
+
+    Member lists and copies are still tracked from the original `events`, so that they stay correct.
+    Both sequences must have the same length.
+    """
+    monitor, observers = new_monitor(scenario)
+    trackers, properties = EventDispatcher(observers[:-1]), EventDispatcher([monitor])
+    for event, seen in zip(events, shown, strict=True):
+        trackers.dispatch([event])
+        properties.dispatch([seen])
+    return _violations(summarize_properties(monitor.changes))
+
+
+class _DirtyReads:
+    """Finds reads that returned the value of a write that had been reported as failed.
+
+    `first` is the earliest such violation, or None.
+    """
+
+    def __init__(self, events: Iterable[AnyEvent]) -> None:
+        self.first: Violation | None = None
+        # For each (key, value) pair, the number of its writes that have not failed.
+        self._writes: dict[tuple[str, str | None], int] = {}
+        for event in events:
+            if type(event) is OperationStarted or type(event) is OperationEnded:
+                self._on_event(event)
+
+    def _on_event(self, event: OperationStarted | OperationEnded) -> None:
+        kind, write = OPERATIONS[event.kind], (event.key, event.value)
+        if isinstance(event, OperationStarted):
+            if kind.stores:
+                self._writes[write] = self._writes.get(write, 0) + 1
+        elif event.outcome == "failure":
+            # If the pair is unknown, the value is a workload's answer and was not written.
+            if kind.stores and write in self._writes:
+                self._writes[write] -= 1
+        elif event.outcome == "success" and not kind.writes and self._writes.get(write) == 0:
+            text = f"Key {event.key}: Peer {event.coordinator} read '{event.value}' at tick "
+            text += f"{event.tick}, although the write of this value had been reported as failed."
+            self.first = self.first or Violation(
+                "consistency", event.tick, text, kind="wrong-answer", key=event.key,
+                peers=(event.coordinator,), transaction=event.transaction,
+            )  # fmt: skip
