@@ -200,6 +200,8 @@ def run(
     elif judged:
         for result in judged:
             console_on(sys.stdout).print(_properties_table(result))
+            if result.verdict.tolerance:
+                click.echo(result.verdict.tolerance.text)
             click.echo(result.verdict.summary)
             _explain_exit_code([result])
     if has_errors:
@@ -337,6 +339,9 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
             detail = f"{detail or 'none'} (never exercised: {quoted(unchanged)})"
         table.add_row(title, f"[{colour}]{rate}[/]", escape(detail))
     console.print(table)
+    answers = Counter(run.verdict.fault_tolerance.replace("_", " ") for run in runs)
+    counts = ", ".join(f"{count} {answer}" for answer, count in answers.most_common())
+    click.echo(f"Fault tolerance: {counts}.")
 
 
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:

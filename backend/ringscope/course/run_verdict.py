@@ -61,15 +61,25 @@ class RunVerdict(msgspec.Struct, frozen=True):
         points: tuple[Section, Section],
         properties: "Sequence[PropertySummary]",
         errors: NodeErrors,
+        tolerance: ToleranceReport | None = None,
     ) -> "RunVerdict":
-        """Compute the verdict from a run's (MP1, MP2) sections, properties and node errors."""
+        """Compute the verdict from a run's (MP1, MP2) sections, properties and node errors.
+
+        Without `tolerance`, which `RunJudge` computes, the fault tolerance is "unchecked".
+        """
         from ringscope.history.properties.evidence import lacking_evidence
 
         report = run_report(run, points, properties, errors)
         lacking = lacking_evidence(run.scenario, properties)
         alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
-        check = deciding_check(report)
-        return cls(verdict_of([report]), summary_of([report]), check, verdict_of([alone]))
+        return cls(
+            verdict_of([report]),
+            summary_of([report]),
+            deciding_check(report),
+            verdict_of([alone]),
+            tolerance.result if tolerance else "unchecked",
+            tolerance,
+        )
 
 
 def counts_properties(run: RunInputs) -> bool:
@@ -148,10 +158,14 @@ class RunJudge:
     """
 
     def __init__(self, run: RunInputs) -> None:
+        from ringscope.tolerance.assessment import ToleranceJudge
+
         self._run, self._test, self.errors = run, course_test(run.scenario), NodeErrors()
         scenario, is_small = run.scenario, run.scenario.peers <= GRADED_PEERS
         self.log = DebugLog(store=scenario.crud_test is not None, members=is_small)
         self.observers: list[EventObserver] = [self.errors, *([self.log] if self._test else [])]
+        self._tolerance = ToleranceJudge(scenario, is_course_test=self._test is not None)
+        self.observers.append(self._tolerance.record)
         self._counted: CountedLog | None = None
         if self._test in MEMBERSHIP_TESTS and not is_small:
             self._counted = CountedLog(scenario.peers)
@@ -166,7 +180,16 @@ class RunJudge:
             )
         return evaluate_rules(scenario, self.log.lines)
 
+    def has_added_fault(self, tick: int) -> bool:
+        """Return whether a user has added a fault to the scenario's own before `tick`."""
+        return self._tolerance.has_added_fault(tick)
+
+    def tolerance(self, properties: "Sequence[PropertySummary]", tick: int) -> ToleranceReport:
+        """Return whether the peers had survived after `tick` ticks, given the properties then."""
+        return self._tolerance.report(properties, tick)
+
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
         """Return the verdict, given the run's property results. The run must have ended."""
         points = sections_after(self._run.scenario, self.results(), None)
-        return RunVerdict.of(self._run, points, properties, self.errors)
+        tolerance = self.tolerance(properties, self._run.ticks)
+        return RunVerdict.of(self._run, points, properties, self.errors, tolerance)

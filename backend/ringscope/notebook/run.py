@@ -257,7 +257,10 @@ class Run:
 
     @cached_property
     def verdict(self) -> RunVerdict:
-        """The verdict on the run. Its `outcome` is "passed", "failed" or "undecided"."""
+        """The verdict on the run. Its `outcome` is "passed", "failed" or "undecided".
+
+        Its `fault_tolerance` is "survived", "beyond_limits", "broken" or "unchecked".
+        """
         return self._played.judge.verdict(summarize_properties(self.history.properties))
 
     @cached_property

@@ -24,7 +24,7 @@ from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.events import AnyEvent, NodeFailed
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.registry import parse_line
-from ringscope.history.properties import summarize_properties
+from ringscope.history.properties import PropertySummary, summarize_properties
 from ringscope.history.properties.evidence import lacking_evidence
 from ringscope.history.properties.key_histories import KEYS_LISTED, KeyHistories, KeyHistoryBuilder
 from ringscope.history.run_history import History, HistoryBuilder
@@ -46,8 +46,8 @@ class RunGrade(msgspec.Struct, frozen=True):
         lacking_evidence: The properties that the run must test to pass, but has not tested.
         verdict: The overall result. It is null until the run ends, and always null for a replayed
             log.
-        tolerance: Whether the peers have survived so far. It is null until a fault that the user
-            has added takes effect. At the end of the run, it then equals `verdict.tolerance`.
+        tolerance: Whether the peers have survived so far. It is null until the user adds a
+            fault. At the end of the run, it then equals `verdict.tolerance`.
     """
 
     run: str
@@ -94,7 +94,7 @@ class RunEngine:
         # The latest results, cached by the number of log lines, since most ticks add no lines.
         self._results: dict[int, list[OfficialResult]] = {}
         # A similar cache, by the number of property changes.
-        self._lacking: dict[int, tuple[str, ...]] = {}
+        self._properties: dict[int, tuple[list[PropertySummary], tuple[str, ...]]] = {}
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
         observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
@@ -169,24 +169,28 @@ class RunEngine:
         scenario = self.cluster.scenario
         results = self._results_at_end(final) if self._is_graded_last else self._results_at(tick)
         mp1, mp2 = sections_after(scenario, results, None if final else tick)
-        verdict = None
+        properties, lacking = self._properties_at(tick)
+        judge, verdict = self.judge, None
+        tolerance = judge.tolerance(properties, tick) if judge.has_added_fault(tick) else None
         if final:
-            properties = summarize_properties(self.history_builder.property_changes)
-            verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, self.judge.errors)
+            at_end = tolerance or judge.tolerance(properties, tick)
+            verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, judge.errors, at_end)
         changes = self.history_builder.property_changes
         mp1, mp2 = self._checks.annotate((mp1, mp2), results, changes, tick)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        return RunGrade(self._run, tick, final, mp1, mp2, note, self._lacking_at(tick), verdict)
+        return RunGrade(self._run, tick, final, mp1, mp2, note, lacking, verdict, tolerance)
 
-    def _lacking_at(self, tick: int) -> tuple[str, ...]:
+    def _properties_at(self, tick: int) -> tuple[list[PropertySummary], tuple[str, ...]]:
+        """Return the properties after `tick` ticks, and the names of those that lack evidence."""
         changes = self.history_builder.property_changes
         known = bisect_right(changes, tick, key=lambda change: change.tick)
-        if known not in self._lacking:
-            lacking = lacking_evidence(self.cluster.scenario, summarize_properties(changes[:known]))
-            self._lacking = {known: tuple(summary.name for summary in lacking)}
-        return self._lacking[known]
+        if known not in self._properties:
+            properties = summarize_properties(changes[:known])
+            lacking = lacking_evidence(self.cluster.scenario, properties)
+            self._properties = {known: (properties, tuple(summary.name for summary in lacking))}
+        return self._properties[known]
 
     def _results_at(self, tick: int) -> list[OfficialResult]:
         if (lines := self.log.count_before(tick)) not in self._results:

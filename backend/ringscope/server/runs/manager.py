@@ -136,13 +136,13 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
-            if stored and stored.verdict:
+            if stored and stored.verdict and stored.verdict.tolerance:
                 return stored
-            # An older release stored this grade without a verdict. Computing the verdict can fail,
-            # because the run's code may no longer exist.
+            # An older release stored this grade without a verdict, or without its fault tolerance.
+            # Computing them can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
-                    return replace(stored, verdict=self.get_viewable(run).grade().verdict)
+                    return _completed(stored, self.get_viewable(run).grade())
                 return stored
         return self.get_viewable(run).grade(tick)
 
@@ -386,3 +386,13 @@ class RunManager:
 
 def _unknown(run: str) -> ProblemError:
     return not_found(f"there is no run {run[:64]!r}; it may have been deleted", "unknown-run")
+
+
+def _completed(stored: RunGrade, computed: RunGrade) -> RunGrade:
+    """Return the grade that an older release has `stored`, with the fields that it lacks."""
+    verdict = computed.verdict
+    if stored.verdict and verdict:
+        verdict = replace(
+            stored.verdict, fault_tolerance=verdict.fault_tolerance, tolerance=verdict.tolerance
+        )
+    return replace(stored, verdict=verdict or stored.verdict, tolerance=computed.tolerance)

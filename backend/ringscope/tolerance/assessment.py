@@ -1,0 +1,228 @@
+"""Answer the question "Did the system survive?" for one run, at any of its ticks.
+
+The first of these rules that applies gives the result:
+
+1. A violation has no exemption: "broken".
+2. A client or data was harmed, and a limit explains it: "beyond_limits".
+3. Something is not explained, not checked or not recovered yet: "unchecked".
+4. Otherwise: "survived".
+
+The course's tests leave some clients without an answer on purpose. That does not count as harm.
+"""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+from msgspec.structs import replace
+
+from ringscope.history.incidents import Incident
+from ringscope.history.properties import PropertySummary, assumptions
+from ringscope.phrasing import join_words, peer_set, verb
+from ringscope.scenario import Scenario
+from ringscope.tolerance.excuses.table import OUTSIDE, REASONS
+from ringscope.tolerance.record import MAX_EVENTS, RunRecord, count_before
+from ringscope.tolerance.recovery import Doubt, find_early_removal, list_doubts
+from ringscope.tolerance.report import ToleranceReport
+from ringscope.tolerance.run_blame import RunBlame
+from ringscope.tolerance.unanswered import Limit, Unanswered
+from ringscope.tolerance.violation import Violation
+from ringscope.tolerance.wording import as_clause, describe_survival, name_faults
+
+#: What an exempt violation of each property means for the user. `{key}` is its key.
+_HARM = {
+    "consistency": "a client got a wrong answer about {key}",
+    "durability": "a write to {key} was lost",
+    "replicas": "the copies of {key} are not on its replicas",
+    "progress": "an operation on {key} did not succeed",
+    "completeness": "the member lists stay wrong",
+    "agreement": "the member lists stay different",
+}
+
+
+class ToleranceJudge:
+    """Decides whether the peers of a run have survived. Attach its observer `record` to the run."""
+
+    def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
+        self.record = RunRecord(scenario, is_course_test=is_course_test)
+        self._blame = RunBlame(self.record)
+
+    def has_added_fault(self, tick: int) -> bool:
+        """Return whether a user has added a fault to the scenario's own before `tick`."""
+        return count_before(self.record.added, tick) > 0
+
+    def report(self, properties: Sequence[PropertySummary], tick: int) -> ToleranceReport:
+        """Return the answer after `tick` ticks, given the state of the `properties` then."""
+        return _Assessment(self.record, self._blame, properties, tick).report()
+
+
+class _Assessment:
+    """The state of a run after `tick` ticks, from which `report` computes the answer."""
+
+    def __init__(
+        self, record: RunRecord, blame: RunBlame, properties: Sequence[PropertySummary], tick: int
+    ) -> None:
+        self._record, self._blame, self._properties, self._tick = record, blame, properties, tick
+        self._faults = record.faults_before(tick)
+        self._added = record.added[: count_before(record.added, tick)]
+        unanswered = record.unanswered[: count_before(record.unanswered, tick)]
+        self._unanswered = [entry for entry in unanswered if not entry.is_scripted]
+        violations = sorted(blame.violations(properties, tick), key=lambda found: found.tick)
+        self._bugs = [violation for violation in violations if not violation.excuse]
+        self._exempt = [violation for violation in violations if violation.excuse]
+
+    def report(self) -> ToleranceReport:
+        """Return whether the peers have survived so far, with the evidence."""
+        names = {found.property for found in self._exempt} - {bug.property for bug in self._bugs}
+        report = (
+            self._find_bug()
+            or self._find_unexamined()
+            or next(self._list_harm(), None)
+            or self._find_unexplained()
+            or next(map(self._unchecked, self._list_doubts()), None)
+            or self._survived()
+        )
+        # These were violated for a while, but only as long as a fault explained it.
+        names |= {
+            summary.name
+            for summary in self._properties
+            if summary.kept and self._blame.was_first_exempt(summary)
+        }
+        return replace(report, exempt=tuple(sorted(names)))
+
+    # --- the faults that the answer is about ------------------------------------------------------
+
+    @cached_property
+    def _incidents(self) -> list[Incident]:
+        """The effects of the faults that the user added, or of all faults if there are none."""
+        added, faults = {*self._added}, self._faults
+        return [
+            incident
+            for incident in faults.incidents.all
+            if incident.action is not None and incident.action not in faults.unstruck
+            if not added or incident.action in added
+        ]
+
+    def _name_faults(self) -> str:
+        return f"{'your' if self._added else 'the'} {name_faults(self._incidents)}"
+
+    def _headline(self, words: str, tick: int | None = None) -> str:
+        """Return `words` with the faults. `tick` is the time of a problem, which may be earlier."""
+        if not self._incidents:
+            return words
+        is_earlier = tick is not None and tick < self._incidents[0].began
+        return f"{words} {'before' if is_earlier else 'after'} {self._name_faults()}"
+
+    # --- broken -----------------------------------------------------------------------------------
+
+    def _find_bug(self) -> ToleranceReport | None:
+        if not self._bugs:
+            return None
+        bug = self._bugs[0]
+        evidence = f"this is a bug, because no limit explains it. {bug.text}"
+        return _about(bug, ToleranceReport("broken", self._headline("Broken", bug.tick), evidence))
+
+    # --- beyond the limits ------------------------------------------------------------------------
+
+    def _list_harm(self) -> Iterator[ToleranceReport]:
+        for violation in sorted(self._exempt, key=lambda found: found.key is None):
+            # A removed peer can still be taken back, and a fault can still end.
+            if violation.property in _HARM and violation.excuse_name != "active-fault":
+                key = f"key {violation.key}" if violation.key else "the data"
+                limit = Limit(violation.excuse_name, REASONS[violation.excuse_name])
+                harm = _HARM[violation.property].format(key=key)
+                yield _about(violation, self._beyond(harm, limit, violation.tick))
+        # A write that is on fewer disks may have been confirmed too early.
+        quorum = self._record.scenario.write_quorum
+        by_name = {summary.name: summary for summary in self._properties}
+        for summary in self._properties:
+            if summary.kind == "outside" and summary.name != assumptions.NAME:
+                limit = Limit(OUTSIDE, as_clause(by_name[assumptions.NAME].text).rstrip("."))
+                report = self._beyond(f"the guarantee “{summary.name}” does not hold", limit)
+            elif summary.kind == "missing-write" and len(summary.peers) >= quorum:
+                crashed = f"{peer_set(summary.peers)} {verb(len(summary.peers), 'is', 'are')} down"
+                limit = Limit("lost-replicas", f"{REASONS['lost-replicas']} ({crashed})")
+                report = self._beyond(f"no running peer has key {summary.key}", limit)
+            else:
+                continue
+            yield replace(report, guarantee=summary.name, key=summary.key)
+        for entry in self._unanswered:
+            if entry.limit:
+                harm = self._describe_unanswered(entry)
+                yield _about_operation(entry, self._beyond(harm, entry.limit, entry.tick))
+
+    def _beyond(self, harm: str, limit: Limit, tick: int | None = None) -> ToleranceReport:
+        headline = self._headline("Beyond the limits", tick)
+        evidence = f"{harm}. This is expected, because {limit.clause}."
+        return ToleranceReport("beyond_limits", headline, evidence, limit.name)
+
+    def _describe_unanswered(self, entry: Unanswered) -> str:
+        text = f"“{entry.operation.asked}” got no answer at tick {entry.tick}"
+        count = len(self._unanswered)
+        return f"{text} (one of {count:,} such operations)" if count > 1 else text
+
+    # --- unchecked --------------------------------------------------------------------------------
+
+    def _find_unexamined(self) -> ToleranceReport | None:
+        if self._record.is_complete(self._tick):
+            return None
+        for summary in self._properties:
+            if not summary.kept:
+                text = (
+                    f"{summary.name} is violated, but the run is too large to find out whether the "
+                    f"faults explain it (over {MAX_EVENTS:,} events). Use fewer peers or keys."
+                )
+                return self._unchecked(Doubt(text, summary.name))
+        return None
+
+    def _find_unexplained(self) -> ToleranceReport | None:
+        if not self._unanswered:
+            return None
+        entry = self._unanswered[0]
+        text = f"{self._describe_unanswered(entry)}, and no limit explains it."
+        if self._record.scenario.code and entry.operation.replicas:
+            text += " This may be a bug, because a quorum of its replicas was reachable."
+        return _about_operation(entry, self._unchecked(Doubt(text)))
+
+    def _list_doubts(self) -> Iterator[Doubt]:
+        if not self._incidents:
+            lines = join_words((fault.text for fault in self._added), 3)
+            yield Doubt(f"{lines} had no effect." if lines else "no fault has taken effect.")
+        yield from list_doubts(self._record, self._properties, self._tick)
+        removals = (found for found in self._exempt if found.property == "accuracy")
+        yield from filter(None, (find_early_removal(found, self._faults) for found in removals))
+
+    def _unchecked(self, doubt: Doubt) -> ToleranceReport:
+        is_open = doubt.is_recovering and self._tick < self._record.scenario.ticks
+        headline = self._headline("Not decided yet" if is_open else "Survival is not checked")
+        return ToleranceReport(
+            "unchecked",
+            headline,
+            doubt.text,
+            guarantee=doubt.guarantee,
+            is_recovering=doubt.is_recovering,
+        )
+
+    # --- survived ---------------------------------------------------------------------------------
+
+    def _survived(self) -> ToleranceReport:
+        properties, exempt = self._properties, {found.property for found in self._exempt}
+        clauses = describe_survival(self._record, self._incidents, properties, exempt, self._tick)
+        evidence = f"{', '.join(clauses) or 'all checked guarantees hold'}."
+        if late := next(filter(None, map(self._blame.find_missed_deadline, properties)), None):
+            evidence += f" But recovery was slow: {late.property} was due by tick {late.tick - 1}."
+        return ToleranceReport("survived", f"Survived {self._name_faults()}", evidence)
+
+
+def _about(violation: Violation, report: ToleranceReport) -> ToleranceReport:
+    return replace(
+        report,
+        guarantee=violation.property,
+        tick=violation.tick,
+        key=violation.key,
+        transaction=violation.transaction,
+    )
+
+
+def _about_operation(entry: Unanswered, report: ToleranceReport) -> ToleranceReport:
+    operation = entry.operation
+    return replace(report, tick=entry.tick, key=operation.key, transaction=operation.transaction)

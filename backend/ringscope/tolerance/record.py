@@ -1,0 +1,164 @@
+"""Record what is needed to decide, for any past tick, whether the peers had survived until then."""
+
+from bisect import bisect_left
+from collections import defaultdict
+from collections.abc import Callable, Sequence
+from operator import attrgetter
+from typing import Any
+
+import numpy as np
+
+from ringscope.actions.action import Action
+from ringscope.events import (
+    ActionApplied,
+    ActionRejected,
+    AnyEvent,
+    CopyDropped,
+    CopyStored,
+    MembersJoined,
+    MembersRemoved,
+    NodeFailed,
+    OperationAnsweredLate,
+    OperationEnded,
+    OperationStarted,
+    RunStarted,
+    TickEnded,
+    WaitChanged,
+)
+from ringscope.faults.fault import Fault
+from ringscope.history.properties.property import DISTURBANCES, Disturbances
+from ringscope.scenario import Scenario
+from ringscope.tolerance.unanswered import Unanswered, explain_unanswered
+
+#: The most events that are kept for the exemptions. Each change of a member list counts as one.
+MAX_EVENTS = 300_000
+
+_OTHER_EVENTS = CopyStored, CopyDropped, WaitChanged, OperationAnsweredLate
+_tick_of = attrgetter("tick")
+
+
+def count_before(records: Sequence[Any], tick: int) -> int:
+    """Return how many of `records`, which are sorted by their `tick`, come before `tick`."""
+    return bisect_left(records, tick, key=_tick_of)
+
+
+class RunRecord:
+    """An observer that keeps the faults of a run, its unanswered operations, and its main events.
+
+    Attributes:
+        events: The events that the exemptions read. See `is_complete`.
+        outline: All events about faults, and about peers that start or stop.
+        added: The faults that a user added to the scenario's own, up to the current tick.
+        removals: The ticks in which a peer removed a member.
+        removals_of: For each peer, the ticks in which it was removed while it was down.
+        busy_ticks: The ticks after which a client was waiting for an answer.
+    """
+
+    def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
+        self.scenario, self.is_course_test = scenario, is_course_test
+        self.events: list[AnyEvent] = []
+        self._full_at: int | None = None  # The tick in which `MAX_EVENTS` was exceeded.
+        self.outline: list[AnyEvent] = []
+        self.added: list[Fault] = []
+        self.unanswered: list[Unanswered] = []
+        self.removals: list[int] = []
+        self.removals_of: dict[int, list[int]] = defaultdict(list)
+        self.busy_ticks: set[int] = set()
+        self._size = 0
+        self._unscripted = {action for action in scenario.timeline if isinstance(action, Fault)}
+        self._faults = Disturbances(scenario)
+        self._faults_by_count: dict[int, Disturbances] = {}
+        self._pending: dict[int, OperationStarted] = {}
+        self._given_up: list[tuple[OperationStarted, OperationEnded]] = []  # in this tick
+        self.handlers: dict[type[Any], Callable[[Any], None]] = {
+            **dict.fromkeys(_OTHER_EVENTS, self._keep),
+            **dict.fromkeys((RunStarted, NodeFailed, *DISTURBANCES), self._on_outline),
+            **dict.fromkeys((ActionApplied, ActionRejected), self._on_action),
+            MembersJoined: lambda event: self._keep(event, len(event.members)),
+            MembersRemoved: self._on_removal,
+            OperationStarted: self._on_request,
+            OperationEnded: self._on_answer,
+            TickEnded: self._on_tick,
+        }
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Record `event`, if it is of a kind that matters."""
+        if handler := self.handlers.get(type(event)):
+            handler(event)
+
+    def is_scripted(self, action: Action | None) -> bool:
+        """Return whether `action` is a fault that the course's test itself contains."""
+        return self.is_course_test and action is not None and action not in self._unscripted
+
+    def is_complete(self, tick: int) -> bool:
+        """Return whether `events` covers the first `tick` ticks."""
+        return self._full_at is None or tick <= self._full_at
+
+    def faults_before(self, tick: int) -> Disturbances:
+        """Return the faults, and the states of the peers, after `tick` ticks."""
+        count = count_before(self.outline, tick)
+        if count == len(self.outline):
+            return self._faults
+        if count not in self._faults_by_count:
+            self._faults_by_count = {count: Disturbances(self.scenario)}
+            for event in self.outline[:count]:
+                _track(self._faults_by_count[count], event)
+        return self._faults_by_count[count]
+
+    def _keep(self, event: AnyEvent, size: int = 1) -> None:
+        self._size += size
+        if self._size <= MAX_EVENTS:
+            self.events.append(event)
+        elif self._full_at is None:
+            self._full_at = event.tick
+
+    def _on_outline(self, event: AnyEvent) -> None:
+        self._keep(event)
+        self.outline.append(event)
+        _track(self._faults, event)
+
+    def _on_action(self, event: ActionApplied | ActionRejected) -> None:
+        if not isinstance(fault := event.action, Fault):
+            return
+        self._on_outline(event)
+        is_injected = isinstance(event, ActionApplied) and event.injected
+        if is_injected or (self.is_course_test and fault in self._unscripted):
+            self._unscripted.add(fault)
+            if fault.does != "ends":
+                self.added.append(fault)
+
+    def _on_removal(self, event: MembersRemoved) -> None:
+        self._keep(event, len(event.members))
+        self.removals.append(event.tick)
+        for peer in self._faults.presence.down.intersection(np.asarray(event.members).tolist()):
+            self.removals_of[peer].append(event.tick)
+
+    def _on_request(self, event: OperationStarted) -> None:
+        self._keep(event)
+        self._pending[event.transaction] = event
+
+    def _on_answer(self, event: OperationEnded) -> None:
+        self._keep(event)
+        started = self._pending.pop(event.transaction, None)
+        if started and event.outcome in ("timeout", "lost"):
+            self._given_up.append((started, event))
+
+    def _on_tick(self, event: TickEnded) -> None:
+        self._keep(event)
+        if self._pending:
+            self.busy_ticks.add(event.tick)
+        if self._given_up:
+            # A crash is reported before its action, so its cause is known only now.
+            self.unanswered += (
+                explain_unanswered(started, ended, self._faults, self.is_scripted)
+                for started, ended in self._given_up
+            )
+            self._given_up.clear()
+
+
+def _track(faults: Disturbances, event: AnyEvent) -> None:
+    if type(event) in DISTURBANCES:
+        faults.on_disturbance(event)
+    else:
+        faults.presence.on_event(event)
+        faults.incidents.on_event(event)

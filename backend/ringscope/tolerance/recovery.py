@@ -1,0 +1,124 @@
+"""Decide whether a run without violations has really shown that the peers recover.
+
+Just after a split, every property still holds, because no timeout has expired yet. And a store
+that no client uses after a crash proves nothing. Neither has survived yet.
+"""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from ringscope.faults.peers import Skew
+from ringscope.history.properties import PropertySummary
+from ringscope.history.properties.calm import find_calm_start, recovery_ticks
+from ringscope.history.properties.evidence import lacking_evidence
+from ringscope.history.properties.property import Disturbances, recovery_limits
+from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.tolerance.record import RunRecord, count_before
+from ringscope.tolerance.violation import Violation
+from ringscope.tolerance.wording import as_clause, name_fault
+
+#: The properties that show that the peers work again after a fault.
+_OF_RECOVERY = frozenset(
+    {"completeness", "replicas", "progress", "convergence", "eventually", "detection"}
+)
+#: What is still missing while a property has time to recover.
+_NOT_YET = {
+    "completeness": "the member lists are not correct yet",
+    "agreement": "the member lists are not correct yet",
+    "replicas": "some copies are not restored yet",
+}
+
+
+class Doubt(NamedTuple):
+    """A reason why a run has not shown that the peers survive, with the property concerned."""
+
+    text: str
+    guarantee: str = ""
+    is_recovering: bool = False
+
+
+def list_doubts(
+    record: RunRecord, properties: Sequence[PropertySummary], tick: int
+) -> Iterator[Doubt]:
+    """Yield the reasons why the run proves too little after `tick` ticks, the main one first."""
+    scenario, faults = record.scenario, record.faults_before(tick)
+    by_name = {summary.name: summary for summary in properties}
+    if outside := by_name.get("assumptions"):
+        yield Doubt(as_clause(outside.text), outside.name)
+    unanswered = record.unanswered[: count_before(record.unanswered, tick)]
+    scripted = {entry.operation.transaction for entry in unanswered if entry.is_scripted}
+    unsettled = [
+        summary
+        for summary in properties
+        if summary.standing != "holds" and not summary.is_unchecked
+        if summary.name != "accuracy" and summary.transaction not in scripted
+    ]
+    for obstacle in faults.obstacles:
+        # Peers can work through loss and delay, but not across a complete block.
+        is_in_the_way = not (obstacle.loss or obstacle.delay) or not all(
+            summary.kept for summary in unsettled
+        )
+        if obstacle.incident.ended is None and is_in_the_way:
+            text = f"the {name_fault(obstacle.incident)} is still active."
+            yield Doubt(f"{text} End it to see whether the peers recover.", is_recovering=True)
+    for summary in sorted(unsettled, key=lambda summary: summary.name != "completeness"):
+        text = f"{_NOT_YET[summary.name]}." if summary.name in _NOT_YET else as_clause(summary.text)
+        can_recover = summary.kind not in ("too-hard", "workload-error")
+        yield Doubt(text, summary.name, is_recovering=can_recover)
+    if tick <= (due := _last_tick_of_effects(faults, has_lists="completeness" in by_name)):
+        yield Doubt(f"a fault can still have effects until tick {due}.", is_recovering=True)
+    is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
+    if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
+        yield Doubt("a client is still waiting for an answer.", "progress", is_recovering=True)
+    lacking = lacking_evidence(scenario, properties)
+    of_recovery = [summary for summary in properties if summary.name in _OF_RECOVERY]
+    if all(summary.standing != "holds" for summary in of_recovery):
+        lacking += of_recovery
+    for summary in lacking:
+        yield Doubt(f"{summary.name} was not checked. {summary.text}", summary.name)
+    if all(summary.standing != "holds" or summary.name == "code" for summary in properties):
+        yield Doubt("the run has checked no guarantee.")
+
+
+def _last_tick_of_effects(faults: Disturbances, *, has_lists: bool) -> int:
+    """Return the tick until which a fault may still do harm that no property shows yet."""
+    scenario = faults.scenario
+    if not has_lists:
+        return find_calm_start(faults) + recovery_ticks(scenario)
+    # A crash makes the member lists wrong at once. A lasting fault does so only after a timeout.
+    patience = recovery_limits(scenario).members
+    ticks = [
+        incident.began + patience if incident.ended is None else incident.ended + scenario.t_fail
+        for incident in faults.faults_in_force(0, scenario.ticks)
+    ]
+    ended = (obstacle for obstacle in faults.obstacles if obstacle.incident.ended is not None)
+    return max([faults.last_disturbance + 1, *ticks, *(int(entry.cleared) for entry in ended)])
+
+
+def find_early_removal(removal: Violation, faults: Disturbances) -> Doubt | None:
+    """Return a doubt if a live peer was removed although no fault had silenced it for long.
+
+    The search does not blame a detector for that, because it does not know its timeout. But the
+    removal is only known to be correct after a silence of `T_CLEANUP` ticks.
+    """
+    scenario = faults.scenario
+    if scenario.membership != "NODE" and removal.excuse_name == "silence":
+        return None  # The built-in protocols wait for exactly that long.
+    first = removal.tick - recovery_ticks(scenario)
+    recent = faults.faults_in_force(first, removal.tick)
+    silence = sum(
+        obstacle.delay or obstacle.cleared - obstacle.began
+        for obstacle in faults.obstacles
+        if obstacle.began <= removal.tick and first < obstacle.cleared and not obstacle.loss
+    )
+    # The first heartbeat after the fault needs time to spread, which adds to the silence.
+    spread = PROTOCOLS[scenario.membership].spread(scenario.peers) if silence else 0
+    has_wrong_clock = any(isinstance(incident.fault, Skew) for incident in recent)
+    if has_wrong_clock or silence + min(spread, scenario.t_cleanup // 4) >= scenario.t_cleanup:
+        return None
+    observer, member = removal.peers
+    return Doubt(
+        f"peer {observer} removed the live peer {member} at tick {removal.tick}, although no fault "
+        f"had cut it off for T_CLEANUP ({scenario.t_cleanup}) ticks. Its timeout may be too short.",
+        removal.property,
+    )

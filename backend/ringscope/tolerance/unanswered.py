@@ -1,0 +1,130 @@
+"""Name the limit that explains why an operation got no answer.
+
+This module exempts nothing: the property "progress" decides whether the peers are to blame. But a
+client without an answer was harmed in any case, so the run has not simply survived.
+"""
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from ringscope.actions.action import Action
+from ringscope.events import OperationEnded, OperationStarted
+from ringscope.history.incidents import ABSENCES, Incident
+from ringscope.history.properties.calm import recovery_ticks
+from ringscope.history.properties.property import Disturbances, recovery_limits
+from ringscope.phrasing import peer_set, verb
+
+
+class Limit(NamedTuple):
+    """A limit that faults have exceeded: its stable `name`, and a clause that says how."""
+
+    name: str
+    clause: str
+
+
+class Unanswered(NamedTuple):
+    """An operation that ended in `tick` without an answer.
+
+    Attributes:
+        limit: The limit that explains this, or None if no limit is known to be exceeded.
+        is_scripted: Whether the faults of the course's test alone exceed that limit.
+    """
+
+    tick: int
+    operation: OperationStarted
+    limit: Limit | None
+    is_scripted: bool
+
+
+def explain_unanswered(
+    started: OperationStarted,
+    ended: OperationEnded,
+    faults: Disturbances,
+    is_scripted: Callable[[Action | None], bool],
+) -> Unanswered:
+    """Find the limit that explains a timeout or a lost operation, in the tick in which it ends."""
+    of_script = _Causes(started, ended, faults, lambda incident: is_scripted(incident.action))
+    of_all = _Causes(started, ended, faults, lambda incident: True)
+    # A direct cause comes first, even if the peers were also recovering from the test's faults.
+    for find in (_Causes.find_direct_limit, _Causes.find_recovery_limit):
+        for causes in (of_script, of_all):
+            if limit := find(causes):
+                return Unanswered(ended.tick, started, limit, is_scripted=causes is of_script)
+    return Unanswered(ended.tick, started, None, is_scripted=False)
+
+
+class _Causes(NamedTuple):
+    """The possible causes of a missing answer: the incidents for which `counts` is true."""
+
+    started: OperationStarted
+    ended: OperationEnded
+    faults: Disturbances
+    counts: Callable[[Incident], bool]
+
+    def find_direct_limit(self) -> Limit | None:
+        started, coordinator = self.started, self.started.coordinator
+        if self._was_down(coordinator):
+            return Limit("coordinator-down", f"its coordinator, peer {coordinator}, went down")
+        obstacles = [
+            obstacle
+            for obstacle in self.faults.obstacles
+            if obstacle.cleared > started.tick and self.counts(obstacle.incident)
+        ]
+        if any(obstacle.incident.peer == coordinator for obstacle in obstacles):
+            clause = f"its coordinator, peer {coordinator}, was paused, slow or cut off"
+            return Limit("coordinator-down", clause)
+        down = {peer for peer in started.replicas if self._was_down(peer)}
+        hindered = {
+            peer
+            for peer in {*started.replicas} - down
+            if any(obstacle.is_between(coordinator, peer) for obstacle in obstacles)
+        }
+        missing, total = down | hindered, len(started.replicas)
+        if not missing or total - len(missing) >= started.quorum:
+            return None
+        states = ["down"] * bool(down) + ["not reliably reachable"] * bool(hindered)
+        return Limit(
+            "no-quorum",
+            f"it needs {started.quorum} of {total} replicas, but {peer_set(missing)} "
+            f"{verb(len(missing), 'was', 'were')} {' or '.join(states)}",
+        )
+
+    def find_recovery_limit(self) -> Limit | None:
+        started, faults, scenario = self.started, self.faults, self.faults.scenario
+        running = len(faults.presence.running)
+        if running < started.quorum and any(map(self._was_down, faults.presence.down)):
+            clause = f"it needs {started.quorum} replicas, but the group had shrunk to {running}"
+            return Limit("no-quorum", clause)
+        if not scenario.code:
+            limits = recovery_limits(scenario)
+            clause = "the store does not answer while a key's replicas are being replaced"
+            is_recent = self._has_recent_fault(limits.members + limits.handover)
+            return Limit("hand-over", clause) if is_recent else None
+        # A user's store on the ring could reach a quorum, so a recent fault explains nothing.
+        if started.replicas:
+            return None
+        if faults.too_many_down() and any(map(self._was_down, faults.presence.down)):
+            most = scenario.capabilities.recovery.may_be_down(len(faults.presence.lives))
+            down = len(faults.presence.down)
+            clause = f"{down} {verb(down, 'peer was', 'peers were')} down"
+            return Limit("too-many-down", f"{clause}, and the node tolerates {most}")
+        ticks = recovery_ticks(scenario)
+        clause = f"the node has to answer only after {ticks} ticks without a fault"
+        return Limit("recovery-time", clause) if self._has_recent_fault(ticks) else None
+
+    def _was_down(self, peer: int) -> bool:
+        first, last = self.started.tick, self.ended.tick
+        absence = self.faults.incidents.last(peer, last, *ABSENCES)
+        return absence is not None and absence.is_active(first, last) and self.counts(absence)
+
+    def _has_recent_fault(self, ticks: int) -> bool:
+        first = self.started.tick - ticks
+        recent = [
+            obstacle.incident for obstacle in self.faults.obstacles if obstacle.cleared > first
+        ]
+        for incident in reversed(self.faults.incidents.all):
+            if incident.began < first:
+                break
+            if incident.kind not in ("started", "fault"):
+                recent.append(incident)
+        return any(map(self.counts, recent))
