@@ -289,6 +289,25 @@ def test_a_running_run_sends_a_changed_grade_at_most_once_a_second(
     assert [grade.tick for grade in setup.sender.grades("ann")] == [0, 2, 4]
 
 
+@pytest.mark.parametrize(("cost", "ticks"), [(0.001, [0, 1, 2, 3]), (0.015, [0, 3])])
+def test_grade_keeps_up_with_a_slow_run_unless_it_is_expensive(
+    time: VirtualTime, cost: float, ticks: list[int]
+) -> None:
+    setup = Setup(time, speed=8)
+    grade, session = setup.session.grade(), setup.session
+
+    def compute_grade() -> RunGrade:
+        time.seconds += cost
+        return replace(grade, tick=session.tick, mp1=Section(session.tick, 9, ()))
+
+    session.grade = Mock(side_effect=compute_grade)
+    setup.broadcast.watch("ann", "run")
+    for tick in range(4):
+        time.seconds, session.tick = tick / 8, tick
+        setup.broadcast.send_frame("run")
+    assert [grade.tick for grade in setup.sender.grades("ann")] == ticks
+
+
 @pytest.mark.parametrize(
     ("runs", "size", "seconds", "pause"), [(1, 1, 0.5, 2), (4, 1, 0.5, 5), (1, 100_000, 0, 0.01)]
 )

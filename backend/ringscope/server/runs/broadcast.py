@@ -35,8 +35,11 @@ FRAME_SECONDS = 0.04
 _PAUSE_FACTOR, _PAUSE_FACTOR_PER_RUN = 4, 2.5
 #: The bandwidth limit for the frames of one run, summed over all its viewers.
 _MAX_BYTES_PER_SECOND = 20_000_000
-#: The minimum time between two grade updates of a running run, in seconds.
+#: The time between two grade updates of a run at full speed, in seconds.
 _GRADE_SECONDS = 1.0
+#: At a lower speed, the grade must keep up with the ring. After a grade that took t seconds, the
+#: pause is then `_GRADE_PAUSE_FACTOR` * t for each watched run, between this and `_GRADE_SECONDS`.
+_MIN_GRADE_SECONDS, _GRADE_PAUSE_FACTOR = 0.1, 20
 #: A client with this many unread messages is skipped until it catches up.
 _MAX_UNREAD = 4
 #: A frame of more bytes than this is only sent to clients that have no unread messages.
@@ -71,11 +74,13 @@ class _Viewers:
         behind: For each client, whether it has missed a message and needs a full frame.
         grade: The grade that was last computed, to detect changes.
         graded_at: The time at which the grade was last checked.
+        grading_seconds: How long the last grade took to compute and send.
     """
 
     behind: dict[str, bool] = field(default_factory=dict)
     grade: RunGrade | None = None
     graded_at: float = float("-inf")
+    grading_seconds: float = 0.0
 
     def forget_grade(self) -> None:
         """Make the broadcaster send the grade with the next frame, even if it has not changed."""
@@ -204,9 +209,9 @@ class Broadcaster:
         return 0.0
 
     def _send_grade(self, run: ViewableRun) -> None:
-        """Send the grade if it has changed, unless it was checked within `_GRADE_SECONDS`."""
+        """Send the grade if it has changed, unless it was checked only a moment ago."""
         viewers, now = self._viewers.get(run.id), self._runtime.now()
-        if viewers is None or now - viewers.graded_at < _GRADE_SECONDS:
+        if viewers is None or now - viewers.graded_at < self._grade_pause(run, viewers):
             return
         viewers.graded_at = now
         last = viewers.grade
@@ -214,6 +219,13 @@ class Broadcaster:
             grade = viewers.grade = run.grade()
             if last is None or replace(last, tick=grade.tick, note=grade.note) != grade:
                 self._send_all(run.id, "grade", lambda: grade)
+            viewers.grading_seconds = self._runtime.now() - now
+
+    def _grade_pause(self, run: ViewableRun, viewers: _Viewers) -> float:
+        if isinstance(run, ReplayedLog) or not run.speed:
+            return _GRADE_SECONDS
+        pause = _GRADE_PAUSE_FACTOR * viewers.grading_seconds * len(self._viewers)
+        return min(max(pause, _MIN_GRADE_SECONDS), _GRADE_SECONDS)
 
     def _draw(self, run: ViewableRun) -> float:
         """Build and send a frame, and return the seconds to wait before the next frame."""
