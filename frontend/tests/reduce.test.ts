@@ -102,7 +102,7 @@ describe("a past tick", () => {
     const model = fold(
       complete(50),
       { type: "seek", tick: 20 },
-      { type: "past", frame: frame(0, { complete: true, snapshot: snapshot(20) }) },
+      { type: "past", grade: null, frame: frame(0, { complete: true, snapshot: snapshot(20) }) },
       partial(51),
     );
     expect([model.pastTick, model.past?.tick, model.live?.tick]).toEqual([20, 20, 51]);
@@ -112,7 +112,7 @@ describe("a past tick", () => {
     const model = fold(
       complete(50),
       { type: "seek", tick: 20 },
-      { type: "past", frame: frame(0, { snapshot: snapshot(20) }) },
+      { type: "past", grade: null, frame: frame(0, { snapshot: snapshot(20) }) },
       { type: "seek", tick: 21 },
     );
     expect([model.pastTick, model.past?.tick]).toEqual([21, 20]);
@@ -123,7 +123,7 @@ describe("a past tick", () => {
       complete(50),
       { type: "seek", tick: 20 },
       { type: "live" },
-      { type: "past", frame: frame(0, { snapshot: snapshot(20) }) },
+      { type: "past", grade: null, frame: frame(0, { snapshot: snapshot(20) }) },
     );
     expect([model.pastTick, model.past]).toEqual([null, null]);
   });

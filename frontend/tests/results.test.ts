@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
-import { expectedFailures, failedChecks, failureSince, verdictOf, withVerdict } from "../src/run/results";
+import { expectedFailures, failedChecks, verdictOf, withVerdict } from "../src/run/results";
 import { whyViolated } from "../src/run/questions";
 import type { RunGrade, RunInfo } from "../src/wire";
 import { operation } from "./fixtures";
@@ -21,6 +21,7 @@ const graded = (passed: boolean | null) =>
           id: "read.3.1",
           title: "Read it",
           tick: 35,
+          points: passed ? 9 : 0,
           max: 9,
           passed,
           expected_failures: passed === false ? [] : [2, 3],
@@ -159,11 +160,4 @@ it("the verdict can start with the name of the graded code", () => {
     "mp2/ passed: 9 of 9 points.",
     "mp2/ failed 1 check: 0 of 9 points.",
   ]);
-});
-
-it("a check fails when the operation that it is about ends, else at its own tick", () => {
-  expect(failureSince(20, graded(false), [operation(1, { started: 34, ended: 44, outcome: "timeout" })])).toBe(44);
-  expect(failureSince(20, graded(false), [operation(1, { started: 34, ended: 44, outcome: "success" })])).toBe(35);
-  expect(failureSince(36, graded(false), READS)).toBeNull();
-  expect(failureSince(20, graded(true), READS)).toBeNull();
 });

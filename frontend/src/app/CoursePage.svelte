@@ -13,7 +13,8 @@
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
   import { joinWords, verdict } from "../run/phrasing";
-  import { checksOf, whyCheck } from "../run/results";
+  import { whyCheck } from "../run/results";
+  import { checksOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { standings, sumOf } from "../run/standings.svelte";
   import { type Assignment, ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";

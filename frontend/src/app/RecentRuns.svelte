@@ -4,7 +4,7 @@
   import { IS_SITE, runRoute } from "../routing/routes";
   import { fetchTopic } from "../run/api";
   import { plural } from "../run/phrasing";
-  import { scoreOf } from "../run/results";
+  import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import type { RunInfo } from "../wire";
 

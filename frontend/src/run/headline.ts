@@ -13,6 +13,7 @@ import type {
   PeerView,
   PropertyChange,
   Snapshot,
+  ToleranceReport,
 } from "../wire";
 import { NOT_LISTED } from "../wire";
 import { isUnanswered, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
@@ -40,10 +41,16 @@ export interface HeadlineInput {
   readonly isMembershipTest?: boolean;
   /** The names of the properties that the run must still exercise in order to pass. */
   readonly lacking?: readonly string[] | undefined;
+  /** Whether the run is a test of the course, and all faults so far belong to that test. */
+  readonly isScripted?: boolean;
+  /** The names of the violated properties for which the peers are not to blame. They are never "bad". */
+  readonly exempt?: ReadonlySet<string>;
 }
 
 export interface Headline {
   readonly text: string;
+  /** A second line in smaller type, such as the evidence for `text`. */
+  readonly detail?: string;
   /** A shorter text, for narrow spaces or pages that show the full text elsewhere. It may be empty. */
   readonly brief?: string;
   /** "bad" is drawn in red, and is only for a failed check or guarantee. A fault or a timeout alone is "doubtful". */
@@ -58,7 +65,13 @@ export interface Headline {
   readonly covers?: readonly string[];
   /** The suggested fixes, if the headline reports that the store is waiting for peers. */
   readonly cures?: readonly Cure[];
+  /** Whether the headline says how far the peers are in noticing a fault or repairing its effects. */
+  readonly isProgress?: boolean;
+  /** The server's result, if the headline reports whether the system has survived. */
+  readonly tolerance?: ToleranceReport["result"];
 }
+
+export const isTrouble = ({ tone }: Headline): boolean => tone === "bad" || tone === "doubtful";
 
 /** A failed operation or a false removal counts as recent for this many ticks. */
 const RECENT_TICKS = 10;
@@ -66,10 +79,14 @@ const RECENT_TICKS = 10;
 const WAITING_TICKS = 2;
 /** Like `WAITING_TICKS`, but for users' nodes, which may need more rounds of messages. */
 const NODE_WAITING_TICKS = 10;
+/** A longer wait is never routine. The course's tests give an operation this many ticks. */
+const ROUTINE_WAIT_TICKS = 25;
 /** The maximum number of errors, roles or leaders to list. */
 const MAX_LISTED = 5;
 /** The names of the properties that check the member lists. */
 const LIST_PROPERTIES = ["agreement", "completeness", "accuracy"];
+/** The properties that are undecided during normal work, such as while peers join or a write is on its way. */
+const RECOVERING_PROPERTIES = ["agreement", "completeness", "replicas", "progress", "eventually"];
 
 /**
  * Return the headlines for a snapshot: current problems first, sorted by severity, and then earlier problems.
@@ -80,6 +97,11 @@ export function headlines(input: HeadlineInput): Headline[] {
   const now = input.shown.tick - 1;
   const rows = new Map(propertiesAt(input.properties, input.shown.tick).map((row) => [row.name, row]));
   const violatedRow = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
+  const isBlamed = (name: string) => violatedRow(name) !== null && !input.exempt?.has(name);
+  // Without an unplanned fault, joining, waiting and repairing are normal. If they take too long, a property fails.
+  const isRoutine = input.isScripted || !hasHadFault(input);
+  const asRoutine = (line: Headline): Headline =>
+    isRoutine && line.tone === "doubtful" ? { ...line, tone: "plain" } : line;
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);
   const expected = describeUnanswered(input.operations.filter(isExpected)).map((headline): Headline => ({
     ...headline,
@@ -96,30 +118,29 @@ export function headlines(input: HeadlineInput): Headline[] {
   const isRecent = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = describeRoles(input);
   // If the store is waiting for peers, that explains its timeouts and seemingly lost keys, so it comes first.
-  const wait = describeAwaitedPeers(
-    rows.get("progress"),
-    [...rows.values()].some(({ standing }) => standing === "violated"),
-  );
+  const wait = describeAwaitedPeers(rows.get("progress"), [...rows.keys()].some(isBlamed));
   const falseRemovals = describeFalseRemoval(violatedRow("accuracy"));
   // A log may omit answers, so its clients are never reported as waiting.
   const waits = input.shown.unknown.length
     ? []
-    : describeWaitingClients(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS);
-  const copies = describeMissingCopies(input);
+    : describeWaitingClients(input, now, input.node ? NODE_WAITING_TICKS : WAITING_TICKS).map((line) =>
+        now - line.tick! > ROUTINE_WAIT_TICKS ? line : asRoutine(line),
+      );
+  const copies = describeMissingCopies(input).map(asRoutine);
   const found = [
     ...describeErrors(input.marks, now),
     ...describeFalseInvariant(violatedRow("invariant")),
     ...describeMissingWrite(rows.get("durability")),
     ...waits,
     ...clients.filter(isRecent),
-    ...describeSplit(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(violatedRow)),
+    ...describeSplit(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(violatedRow)).map(asRoutine),
     ...falseRemovals.filter(isRecent),
     ...(roles?.tone === "doubtful" ? [roles] : []),
     ...expected.filter(isRecent),
-    ...describeCrashed(input.shown.peers, nameStalledSubject(input, wait.length > 0)),
+    ...describeCrashed(input.shown.peers, nameStalledSubject(input, wait.length > 0)).map(asRoutine),
     ...input.shown.faults
       .toSorted((a, b) => cutsLinks(b) - cutsLinks(a))
-      .map(({ says, since }): Headline => ({ text: sentence(says), tone: "doubtful", tick: since })),
+      .map(({ says, since }): Headline => asRoutine({ text: sentence(says), tone: "doubtful", tick: since })),
     ...copies,
     ...describeJoining(input.shown.peers),
   ];
@@ -143,31 +164,40 @@ export function headlines(input: HeadlineInput): Headline[] {
     .map(({ name, text, brief, standing, changedAt, key }): Headline => ({
       text,
       brief,
-      tone: standing === "open" ? "doubtful" : "bad",
+      tone: standing === "violated" ? "bad" : isRoutine && RECOVERING_PROPERTIES.includes(name) ? "plain" : "doubtful",
       tick: changedAt - 1,
       key,
-      ...(standing === "violated" && { why: whyViolated(name) }),
+      ...(standing === "violated" && { why: whyViolated(name), covers: [name] }),
     }));
+  const unlessExempt = (line: Headline): Headline =>
+    line.tone === "bad" && line.covers?.some(violatedRow) && !line.covers.some(isBlamed)
+      ? { ...line, tone: "doubtful" }
+      : line;
   // Violations come before problems that may still resolve themselves.
   const all = [
     ...wait,
-    ...[...found, ...rest].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
-    ...before,
+    ...[...found, ...rest].map(unlessExempt).sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
+    ...before.map(unlessExempt),
   ];
   if (!all.length) return [describeAllWell(input, [...rows.values()], rolesText)];
   if (!input.isMembershipTest) return all;
   const ofStore = new Set([...waits, ...clients, ...copies]);
   const isNote = (line: Headline) => line.tone !== "bad" && (ofStore.has(line) || Boolean(line.key));
   const leading = all.filter((line) => !isNote(line));
-  return [...(leading.length ? leading : [describeAllListed(input)]), ...all.filter(isNote)];
+  return [...(leading.length ? leading : [describeAllListed(input)]), ...all.filter(isNote).map(asRoutine)];
 }
+
+const hasHadFault = ({ shown, marks }: HeadlineInput): boolean =>
+  shown.faults.length > 0 ||
+  shown.peers.some(({ state }) => state === "failed") ||
+  marks.some(({ tick, kind }) => tick < shown.tick && (kind === "crashed" || kind === "fault-began"));
 
 /** Return 1 for a fault that cuts links and 0 otherwise, so that these more serious faults can be sorted first. */
 const cutsLinks = ({ does }: FaultView): number => Number(does === "cuts");
 const sentence = (text: string): string => `${capitalize(text)}.`;
 
 /** Return the start of a sentence about some peers, such as "Peer 3 is" or "Peers 3 and 5 are". */
-const peersAre = (peers: readonly PeerView[]): string => {
+export const peersAre = (peers: readonly PeerView[]): string => {
   const numbers = peers.map(({ peer }) => peer);
   if (numbers.length === 1) return `Peer ${numbers[0]} is`;
   return numbers.length > 5 ? `${numbers.length} peers are` : `Peers ${joinWords(numbers)} are`;
@@ -314,7 +344,7 @@ function describeMissingCopies({ shown, keys }: HeadlineInput): Headline[] {
   const lacking = keys.filter(({ replicas, holders }) => replicas.some((peer) => !holders.includes(peer)));
   if (!lacking.length) return [];
   const text = `${plural(lacking.length, "key")} ${lacking.length === 1 ? "has" : "have"} too few copies.`;
-  return [{ text, tone: "doubtful", key: lacking[0]!.key, covers: ["replicas"] }];
+  return [{ text, tone: "doubtful", key: lacking[0]!.key, covers: ["replicas"], isProgress: true }];
 }
 
 // --- membership ---
@@ -355,6 +385,7 @@ function describeSplit(shown: Snapshot, agreement: PropertyRow | undefined, isVi
       tick: agreement.changedAt - 1,
       why: `removed=${other[0]}&by=${firstSide[0]}&tick=${shown.tick}`,
       covers: LIST_PROPERTIES,
+      isProgress: true,
     },
   ];
 }
@@ -369,7 +400,7 @@ function describeFalseRemoval(accuracy: PropertyRow | null): Headline[] {
 
 /** Return "The test" or "The key …" if that is waiting for crashed peers to be removed, and otherwise undefined. */
 function nameStalledSubject(input: HeadlineInput, isStoreWaiting: boolean): string | undefined {
-  if (input.isMembershipTest) return "The test";
+  if (input.isMembershipTest) return input.isScripted ? "The test" : undefined;
   const key = isStoreWaiting ? undefined : findStalledKey(input);
   return key && `The key ${key}`;
 }
@@ -393,6 +424,7 @@ function describeCrashed(peers: readonly PeerView[], stalled: string | undefined
       tone: "doubtful",
       tick,
       covers: ["completeness", "agreement"],
+      isProgress: true,
     },
   ];
 }

@@ -11,6 +11,7 @@ import {
   type RunGrade,
 } from "../wire";
 import { meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
+import { checksOf, stateOf } from "./score";
 
 // --- marks ---
 
@@ -36,12 +37,12 @@ export function previousSnapshot(ticks: readonly number[], shown: number): numbe
 
 /** Return a timeline mark for each failed check that has a tick. */
 export function lostPoints(grade: RunGrade | null): { tick: number; text: string; lane: "lost" }[] {
-  if (!grade) return [];
-  return [...grade.mp1.checks, ...grade.mp2.checks].flatMap((check) =>
-    check.passed === false && check.tick !== null
-      ? [{ tick: check.tick, text: `${check.title}: ${check.reason}`, lane: "lost" }]
-      : [],
-  );
+  return checksOf(grade).flatMap((check) => {
+    const tick = check.result_at ?? check.tick;
+    return stateOf(check) === "failed" && tick !== null
+      ? [{ tick, text: `${check.title}: ${check.reason}`, lane: "lost" }]
+      : [];
+  });
 }
 
 /** The kinds of marks that the user can jump to, with their labels. The digit keys select all kinds but the first. */

@@ -5,11 +5,15 @@ import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
 import { capitalize, joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
+import { type CheckState, checksOf, scoreOf, stateOf } from "./score";
+import { exemptIn } from "./survival";
 
 /** The transaction numbers of operations that failed as the test expects, and of those that got a wrong answer. */
 export interface Judged {
   readonly expected: ReadonlySet<number>;
   readonly wrong: ReadonlySet<number>;
+  /** The names of the violated properties for which the peers are not to blame. */
+  readonly exempt?: ReadonlySet<string>;
 }
 
 /** Return the transaction numbers of the failed operations that a check expects to fail. */
@@ -19,23 +23,16 @@ export function expectedFailures(operations: readonly OperationView[], grade: Ru
   return new Set(failed.map(({ transaction }) => transaction));
 }
 
-/** Return the points won, lost and still undecided (`open`) in both assignments, or null if the grade has no checks. */
-export function scoreOf(grade: RunGrade | null): { won: number; lost: number; open: number; max: number } | null {
-  const checks = checksOf(grade);
-  if (!grade || !checks.length) return null;
-  const [won, max] = [grade.mp1.total + grade.mp2.total, grade.mp1.max + grade.mp2.max];
-  const open = checks.reduce((sum, check) => sum + (check.passed === null ? check.max : 0), 0);
-  return { won, lost: max - won - open, open, max };
-}
-
 const isViolated = ({ standing, before }: PropertyRow): boolean => standing === "violated" || before;
 
 const isUndecided = ({ standing, isUntested }: PropertyRow): boolean => standing === "open" && !isUntested;
 
 /** Summarise all properties in a few words, such as "2 violated" or "all hold". Returns null if there are none. */
-export function propertiesResult(rows: readonly PropertyRow[]): Headline | null {
+export function propertiesResult(rows: readonly PropertyRow[], exempt?: ReadonlySet<string>): Headline | null {
   const [violated, open] = [rows.filter(isViolated), rows.filter(isUndecided)];
-  if (violated.length) return { text: `${violated.length} violated`, tone: "bad" };
+  const blamed = violated.filter(({ name }) => !exempt?.has(name));
+  if (blamed.length) return { text: `${blamed.length} violated`, tone: "bad" };
+  if (violated.length) return { text: `${violated.length} not promised under these faults`, tone: "plain" };
   const outside = open.find(({ name }) => name === "assumptions");
   if (outside) return { text: "outside the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
   if (open.length) return { text: `${open.length} not decided yet`, tone: "doubtful" };
@@ -44,12 +41,10 @@ export function propertiesResult(rows: readonly PropertyRow[]): Headline | null 
   return rows.length ? { text: "all hold", tone: "good" } : null;
 }
 
-export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
-
 /** Return the undecided check with the earliest tick, or undefined if all checks are decided. */
 export const nextCheck = (grade: RunGrade | null): Check | undefined =>
   checksOf(grade)
-    .filter(({ passed }) => passed === null)
+    .filter((check) => stateOf(check) === "pending")
     .toSorted((a, b) => (a.tick ?? Number.MAX_VALUE) - (b.tick ?? Number.MAX_VALUE))[0];
 
 /**
@@ -58,48 +53,49 @@ export const nextCheck = (grade: RunGrade | null): Check | undefined =>
 export const whyCheck = ({ id }: Check, end: number | null = null): string =>
   `check=${id}${end === null ? "" : `&tick=${end}`}`;
 
-/**
- * Return the tick of the first check that failed at or after tick `since`, or null if there is none.
- *
- * If a failed operation was in progress at that tick, the tick at which the operation ended is returned instead.
- */
-export function failureSince(
-  since: number,
-  grade: RunGrade | null,
-  operations: readonly OperationView[],
-): number | null {
-  const ticks = checksOf(grade).flatMap(({ passed, tick }) =>
-    passed === false && tick !== null && tick >= since ? tick : [],
-  );
-  if (!ticks.length) return null;
-  const tick = Math.min(...ticks);
-  return (
-    operations.find((operation) => hasFailed(operation) && operation.started <= tick && tick <= operation.ended!)
-      ?.ended ?? tick
-  );
-}
+const checksIn = (grade: RunGrade | null, state: CheckState): Check[] =>
+  checksOf(grade).filter((check) => stateOf(check) === state);
 
-/** Return a headline about the failed checks, or null if there are none. With `isAhead`, it says "will fail". */
-export function failedChecks(grade: RunGrade | null, isAhead = false): Headline | null {
-  const failed = checksOf(grade).filter(({ passed }) => passed === false);
+/** Return a headline about the failed checks, or null if there are none. For `end`, see `whyCheck`. */
+export function failedChecks(grade: RunGrade | null, end: number | null = null): Headline | null {
+  const failed = checksIn(grade, "failed");
   const [first] = failed;
   if (!first) return null;
   const which =
     failed.length > 1
-      ? `${failed.length} checks ${isAhead ? "will fail" : "have failed"}, starting with “${first.title}”`
-      : `The check “${first.title}” ${isAhead ? "will fail" : "has failed"}`;
+      ? `${failed.length} checks have failed, starting with “${first.title}”`
+      : `The check “${first.title}” has failed`;
+  const { lost, inapplicable } = scoreOf(grade)!;
   return {
-    text: `${which}: ${plural(scoreOf(grade)!.lost, "point")} lost.`,
+    text: `${which}: ${plural(lost - inapplicable, "point")} lost.`,
     tone: "bad",
-    tick: first.tick ?? undefined,
-    why: whyCheck(first),
+    tick: first.result_at ?? first.tick ?? undefined,
+    why: whyCheck(first, end),
   };
+}
+
+/** Return a clause such as "2 checks do not apply", or "" if all checks apply. */
+function describeInapplicable(grade: RunGrade | null): string {
+  const count = checksIn(grade, "inapplicable").length;
+  return count ? `${plural(count, "check")} ${count > 1 ? "do" : "does"} not apply` : "";
+}
+
+/** Return the course's points, with the reason for missing points as the `detail`. It is null without checks. */
+export function describePoints(grade: RunGrade | null): Headline | null {
+  const score = scoreOf(grade);
+  if (!score) return null;
+  const text = `${score.won} of ${score.max} points${score.open ? " so far" : ""}`;
+  const failed = checksIn(grade, "failed").length;
+  return failed
+    ? { text, detail: `${plural(failed, "check")} failed`, tone: "bad" }
+    : { text, detail: describeInapplicable(grade), tone: "plain" };
 }
 
 /** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
 export function passedChecks(grade: RunGrade | null, subject = ""): Headline | null {
   const score = scoreOf(grade);
-  if (!score || score.won < score.max) return null;
+  // A provisional result can still change.
+  if (!score || score.won < score.max || checksOf(grade).some(({ passed }) => passed === null)) return null;
   const passed = subject ? `${subject} has passed all checks` : "All checks have passed";
   return { text: `${passed}: ${score.won} of ${score.max} points.`, tone: "good" };
 }
@@ -192,14 +188,19 @@ export function verdictOf(
   const withSubject = (words: string) => (subject ? `${subject} ${words}` : capitalize(words));
   const [score, failed] = [scoreOf(grade), failedChecks(grade)];
   const points = score && `${score.won} of ${score.max} points`;
-  const count = checksOf(grade).filter(({ passed }) => passed === false).length;
+  const count = checksIn(grade, "failed").length;
   if (failed) return { ...failed, text: withSubject(`failed ${plural(count, "check")}: ${points}.`) };
   // The replay of a log has only its points.
   if (!grade.verdict) return { text: withSubject(points ? `passed: ${points}.` : "finished."), tone: "good" };
 
   const { outcome, check } = grade.verdict;
   const word = outcome === "undecided" && subject ? "is undecided" : outcome;
-  const violated = describeViolations(rows.filter(({ standing }) => standing === "violated"));
+  const violations = rows.filter(({ standing }) => standing === "violated");
+  const blamed = describeViolations(violations.filter(({ name }) => !exemptIn(grade).includes(name)));
+  if (score?.inapplicable && !blamed)
+    return { text: withSubject(`finished: ${points}; ${describeInapplicable(grade)} to this run.`), tone: "plain" };
+  const violated: Headline | null =
+    blamed ?? (violations.length ? { ...describeViolations(violations)!, tone: "doubtful" } : null);
   const reasons: Record<RunVerdict["outcome"], Headline | null> = {
     failed: violated ?? { text: `the check “${check?.title}” has failed`, tone: "bad" },
     undecided: describeUndecided(grade, rows) ?? {

@@ -40,7 +40,7 @@ import type {
   Snapshot,
   Unknown,
 } from "../wire";
-import { patienceOf, settledAt } from "./aftermath";
+import { failureSince, isPlayedOut, patienceOf } from "./aftermath";
 import { readOnlyReason } from "./peerActions";
 import {
   fetchTopic,
@@ -76,7 +76,10 @@ import {
   transition,
   INITIAL_PLAYBACK,
 } from "./playback";
-import { expectedFailures, failedChecks, failureSince, passedChecks, scoreOf, verdictOf, withVerdict } from "./results";
+import { expectedFailures, passedChecks } from "./results";
+import { scoreOf } from "./score";
+import { statusLines } from "./status";
+import { exemptIn } from "./survival";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { servedFiles } from "./servedFiles.svelte";
@@ -179,13 +182,17 @@ export class Run extends Cursor {
   readonly horizon = $derived((this.info?.ticks ?? 0) + (this.isOver ? EXTRA_BRANCH_TICKS : 0));
   /** If this run continues past the end of an ancestor, that ancestor's final grade, which still counts. */
   keptGrade: RunGrade | null = $state.raw(null);
-  /** The grade at the cursor. Until that has arrived, this is the last grade received, so check its `tick`. */
-  readonly grade: RunGrade | null = $derived.by(() => {
-    if (this.keptGrade && this.cursor >= this.keptGrade.tick) return this.keptGrade;
-    return this.inPast && !this.isReplay && !this.isAtFailedCheck
-      ? (this.grades.answer ?? this.model.grade)
-      : this.model.grade;
-  });
+  /** This run's grade for the snapshot `shown`. A past snapshot and its grade arrive together. */
+  private readonly shownGrade = $derived(this.model.past && !this.isReplay ? this.model.pastGrade : this.model.grade);
+  private readonly isPastGrade = $derived.by(() => (this.shown?.tick ?? 0) >= (this.keptGrade?.tick ?? Infinity));
+  /** The grade whose points count at the cursor. A replayed log has only the grade of the whole log. */
+  readonly grade: RunGrade | null = $derived.by(() => (this.isPastGrade ? this.keptGrade : this.shownGrade));
+  /** Whether the system has survived the user's faults up to the cursor. It is null before the first such fault. */
+  readonly tolerance = $derived(this.shownGrade?.tolerance ?? null);
+  // A string compares by value, so a new grade with the same names does not update the dependents of `exempt`.
+  private readonly exemptNames = $derived(exemptIn(this.shownGrade).join(" "));
+  /** The names of the properties that are violated at the cursor, but for which the peers are not to blame. */
+  readonly exempt: ReadonlySet<string> = $derived(new Set(this.exemptNames.match(/\S+/g)));
   /** Whether the grade has any checks. The scenarios of lessons and of users' nodes rarely have any. */
   readonly isGraded = $derived(scoreOf(this.grade) !== null);
   /** Whether the run is a test of the course. It then has a grade, or a note that explains why it has none. */
@@ -226,41 +233,48 @@ export class Run extends Cursor {
   /** Short sentences that describe the state at the cursor, the most serious first. */
   readonly headlines: readonly Headline[] = $derived.by(() => {
     const { shown, keys, operations, properties, marks, node, role, expected } = this;
-    const lacking = this.grade?.lacking_evidence;
-    const { isMembershipTest } = this;
-    return shown
-      ? headlines({ shown, keys, operations, properties, marks, node, role, expected, isMembershipTest, lacking })
-      : [];
+    if (!shown) return [];
+    const { isMembershipTest, exempt } = this;
+    const grading = {
+      expected,
+      exempt,
+      isMembershipTest,
+      isScripted: this.hasTest && !this.tolerance,
+      lacking: this.grade?.lacking_evidence,
+    };
+    return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });
   });
-  /** The headlines together with the verdict. Before the run ends, the verdict covers only the decided checks. */
+  /** The lines of the status bar: the headlines, led by the result at the cursor. */
   readonly status: readonly Headline[] = $derived.by(() => {
+    const { shown, operations, expected, wrong, hasEnded } = this;
+    if (!shown) return [];
     // If the user's code is being served, the verdict names the code that ran, so that the two are not confused.
     const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
     const code = isServing ? (this.node?.source ?? "The built-in store") : "";
     // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
-    // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
-    const newestGrade = this.model.grade;
-    if (this.hasEnded && (!this.keptGrade || scoreOf(newestGrade)?.won === scoreOf(this.keptGrade)?.won))
-      return withVerdict(verdictOf(newestGrade, this.operations, this, this.verdicts, subject), this.headlines);
-    if (this.grade === this.keptGrade) return this.headlines;
-    // In the past, `grade` may belong to a later tick until the grade at the cursor has arrived.
-    const hasPassed =
-      this.grade && this.grade.tick <= this.cursor && this.headlines.every(({ tone }) => tone !== "bad");
-    return withVerdict(
-      failedChecks(this.grade, this.isAtFailedCheck && this.inPast) ??
-        (hasPassed ? passedChecks(this.grade, subject) : null),
-      this.headlines,
-    );
+    return statusLines({
+      shown,
+      operations,
+      expected,
+      wrong,
+      hasEnded,
+      subject,
+      rows: this.verdicts,
+      headlines: this.headlines,
+      grade: this.shownGrade,
+      keptGrade: this.isPastGrade ? this.keptGrade : null,
+      hasOwnFaults: !this.hasTest && Boolean(this.info?.faults.length),
+    });
   });
   /** Whether the verdict at the cursor says that the run has passed. */
   readonly hasPassed = $derived(
     this.status[0]?.tone === "good" && (this.hasEnded || (this.grade !== this.keptGrade && !!passedChecks(this.grade))),
   );
-  /** The snapshot to which the page moved the cursor after a user's action made a check fail. */
+  /** The snapshot to which the page moved the cursor after a user's action caused a failure. */
   private failureShown: number | null = $state(null);
-  /** Whether the run is paused at `failureShown`. As the check may be decided later, `grade` is the newest grade. */
-  readonly isAtFailedCheck: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
+  /** Whether the run is paused at `failureShown`. *Play* then resumes the run instead of replaying it. */
+  readonly isPausedAtFailure: boolean = $derived.by(() => this.isAtRest && this.cursor === this.failureShown);
   /** The operation to draw on the ring. It is in progress at the cursor, or has just ended. */
   readonly currentOperation: OperationView | null = $derived.by(() => {
     const recent = this.operations.filter(({ ended }) => ended === null || this.tick - ended <= AFTERGLOW_TICKS);
@@ -340,10 +354,6 @@ export class Run extends Cursor {
   private computing: Promise<void> | null = null;
   /** The snapshot up to which `follow` has requested ticks from the server. */
   private computed = 0;
-  private readonly grades = new LatestQuery((query) => this.source.fetch("grade", query), {
-    interval: 120,
-    cacheSize: 400,
-  });
   private readonly histories = new LatestQuery((query) => this.source.fetch("consistency", query), { interval: 1000 });
   readonly source: RunSource;
 
@@ -362,7 +372,6 @@ export class Run extends Cursor {
     this.source = open((message) => this.update(message));
     this.story = new RunStory(this.source);
     this.isMomentShown = tick !== null;
-    if (tick !== null) this.grades.request(`tick=${tick}`);
     void this.load();
   }
 
@@ -372,7 +381,6 @@ export class Run extends Cursor {
     cancelAnimationFrame(this.frameRequest);
     this.story.close();
     this.playing = false;
-    this.grades.close();
     this.histories.close();
     this.why.close();
     this.source.close();
@@ -515,7 +523,6 @@ export class Run extends Cursor {
     const requested = Math.max(1, Math.round(tick)); // Snapshot 0 is empty.
     if (requested >= (this.next.live?.tick ?? Infinity)) return this.update({ type: "live" });
     this.update({ type: "seek", tick: requested });
-    if (!this.isReplay) this.grades.request(`tick=${requested}`);
     void this.fetchPast();
   }
 
@@ -552,7 +559,7 @@ export class Run extends Cursor {
 
   /** Handle the play button: start or stop a replay, pause or resume the run, or continue it past its end. */
   override togglePlay(): void {
-    if (this.isAtFailedCheck && !this.hasJustStopped) this.goToEnd();
+    if (this.isPausedAtFailure && !this.hasJustStopped) this.goToEnd();
     void this.handle({ type: "toggle" });
   }
 
@@ -649,13 +656,18 @@ export class Run extends Cursor {
         break;
       }
       requested = this.next.pastTick;
-      const answer = await this.source.seek(requested);
+      const [answer, grade] = await Promise.all([this.source.seek(requested), this.fetchGrade(requested)]);
       if (isProblem(answer)) {
         this.showRejection(answer);
         this.goToEnd();
-      } else this.update({ type: "past", frame: answer });
+      } else this.update({ type: "past", frame: answer, grade });
     }
     this.seeking = false;
+  }
+
+  /** Fetch the grade of snapshot `tick`. Resolves to null if that fails, and for a replayed log. */
+  private async fetchGrade(tick: number): Promise<RunGrade | null> {
+    return this.isReplay ? null : this.source.fetch("grade", `tick=${tick}`).catch(() => null);
   }
 
   /** Wait until the snapshot at the cursor has been fetched, and copy it to `model` at once. */
@@ -731,32 +743,20 @@ export class Run extends Cursor {
     return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, {}, "playsOut");
   }
 
-  /**
-   * Return whether the effects of an injected action are over, so that the run can pause.
-   *
-   * For an operation, that is when it has ended. For a fault, it is when a check has failed, or else when the group has
-   * settled and all checks are decided.
-   */
-  private isPlayedOut({ tick, is_fault }: ActionInfo): boolean {
-    const { live, info, operations, properties, grade } = this.next;
-    if (!live || !info) return false;
-    if (!is_fault)
-      return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
-    if (!this.keptGrade && grade && grade.tick <= live.tick && failureSince(tick, grade, operations) !== null)
-      return true;
-    const awaitsChecks = !this.keptGrade && (scoreOf(grade)?.open ?? 0) > 0;
-    return !awaitsChecks && settledAt(tick, properties, patienceOf(info), live.tick) !== null;
-  }
-
-  /** Pause the run. If the action is a fault and a check has failed since then, move the cursor to that failure. */
+  /** Pause the run. If the action is a fault that was followed by a failure, move the cursor to that failure. */
   private async stopAfter({ tick, is_fault }: ActionInfo): Promise<void> {
-    const { grade, operations, info, pastTick } = this.next;
-    const failure = is_fault && !this.keptGrade ? failureSince(tick, grade, operations) : null;
+    const { grade, info, pastTick } = this.next;
+    const failureIn = (grade: RunGrade | null) => (is_fault ? failureSince(tick, grade, !this.keptGrade) : null);
+    const failure = failureIn(grade);
     if (info?.state !== "running") return;
     await this.handle({ type: "playedOut" });
-    this.failureShown = failure === null ? null : snapshotAfter(failure);
-    // Do not move a cursor that the user has placed in the past.
-    if (this.failureShown !== null && pastTick === null && this.next.pastTick === null) this.seek(this.failureShown);
+    this.failureShown = null;
+    if (failure === null) return;
+    // Some failures are only known later. The cursor must not go back to a tick that does not show the failure yet.
+    const isKnownAtOnce = failureIn(await this.fetchGrade(snapshotAfter(failure))) !== null;
+    this.failureShown = isKnownAtOnce ? snapshotAfter(failure) : grade!.tick;
+    // Do not move the cursor if the user has placed it in the past, or has resumed the run.
+    if (pastTick === null && this.next.pastTick === null && this.playback.hasPlayedOut) this.seek(this.failureShown);
   }
 
   /** Undo the last injected action. If it has already taken effect, open a branch that forks just before it. */
@@ -805,7 +805,8 @@ export class Run extends Cursor {
     const isDecided = this.grade !== null && !scoreOf(this.grade)?.open;
     const isSuccessful =
       this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
-    return isSuccessful && this.isSimulated && !this.keptGrade
+    const hasSurvived = !this.tolerance || (this.tolerance.result === "survived" && !scoreOf(this.grade)?.lost);
+    return isSuccessful && hasSurvived && this.isSimulated && !this.keptGrade
       ? challengeOf(this.info!, this.operations, this.grade!)
       : null;
   });
@@ -854,10 +855,10 @@ export class Run extends Cursor {
       // At full speed the new ticks would be over before they are seen.
       if ((requested.ticks || requested.line) && !branch.speed) await setSpeed(branch.id, NORMAL_SPEED);
       if (then !== "waits") {
-        const { model, snapshot, grade } = this;
+        const { model, snapshot, shownGrade } = this;
         const info = await resumeRun(branch.id);
         const awaited = then === "playsOut" ? info.injected.at(-1)! : null;
-        leaveBranchStart({ model: modelOfBranch(model, info, snapshot, grade), awaited });
+        leaveBranchStart({ model: modelOfBranch(model, info, snapshot, shownGrade), awaited });
       }
       void this.handle({ type: "left" });
       this.onBranch(branch, focus);
@@ -886,7 +887,11 @@ export class Run extends Cursor {
     if (operations !== this.next.operations && isInconsistent(this.next))
       this.histories.request(`tick=${this.next.live!.tick}`);
     const { awaited } = this.playback;
-    if (awaited && (message.type === "frame" || message.type === "grade") && this.isPlayedOut(awaited))
+    if (
+      awaited &&
+      (message.type === "frame" || message.type === "grade") &&
+      isPlayedOut(awaited, this.next, !this.keptGrade)
+    )
       void this.stopAfter(awaited);
     if (this.next.missed) void this.source.watch();
     if (message.type === "linked" && message.link === "live") void this.load();

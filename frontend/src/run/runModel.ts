@@ -28,6 +28,8 @@ export interface RunModel {
   readonly live: Snapshot | null;
   /** The past snapshot on screen, or null while the newest snapshot is shown. */
   readonly past: Snapshot | null;
+  /** The grade of the snapshot `past`. It is null without that snapshot, or if it could not be fetched. */
+  readonly pastGrade: RunGrade | null;
   /** The number of the requested past snapshot, or null to follow the newest. `past` changes once it has arrived. */
   readonly pastTick: number | null;
   /** The sequence number of the last frame that was applied. */
@@ -52,7 +54,7 @@ export type ModelUpdate =
   | { type: "info"; info: RunInfo }
   | { type: "grade"; grade: RunGrade }
   | { type: "seek"; tick: number }
-  | { type: "past"; frame: Frame }
+  | { type: "past"; frame: Frame; grade: RunGrade | null }
   | { type: "live" }
   | { type: "problem"; problem: Problem };
 
@@ -77,6 +79,7 @@ export function emptyModel(run: string): RunModel {
     grade: null,
     live: null,
     past: null,
+    pastGrade: null,
     pastTick: null,
     number: 0,
     missed: false,
@@ -105,9 +108,9 @@ export function reduce(model: RunModel, update: ModelUpdate): RunModel {
       return { ...model, pastTick: update.tick };
     case "past":
       // The user may have returned to the end of the run meanwhile.
-      return model.pastTick === null ? model : { ...model, past: update.frame.snapshot };
+      return model.pastTick === null ? model : { ...model, past: update.frame.snapshot, pastGrade: update.grade };
     case "live":
-      return { ...model, pastTick: null, past: null };
+      return { ...model, pastTick: null, past: null, pastGrade: null };
     case "problem":
       return { ...model, problem: update.problem };
   }

@@ -1,7 +1,6 @@
 /** The interface through which a `Run` gets its data. See socketSource.ts (server) and savedSource.ts (saved run). */
 import type {
   BranchBody,
-  Comparison,
   Control,
   Frame,
   KeyHistories,
@@ -24,8 +23,6 @@ export interface Answers {
   readonly messages: MessageWindow;
   readonly why: Explanation;
   readonly consistency: KeyHistories;
-  /** Compares this run (`b`) with the same run (`a`) without the actions injected from the query's tick `since` on. */
-  readonly without: Comparison;
 }
 export type Topic = keyof Answers;
 

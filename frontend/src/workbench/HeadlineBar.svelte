@@ -2,16 +2,15 @@
   /**
    * The status bar of a run.
    *
-   * It shows the most important status message (a "headline") and the effects of the faults that the user injected.
-   * Next to them it shows the pending actions, or suggests an action.
+   * It shows the most important status message (a "headline") with its evidence. Next to it, it shows
+   * the pending actions, or suggests an action.
    */
-  import { tick, untrack } from "svelte";
-  import { followAftermath } from "../faults/followAftermath.svelte";
-  import type { Headline } from "../run/headline";
+  import { tick } from "svelte";
+  import { type Headline, isTrouble } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { plural } from "../run/phrasing";
-  import { withVerdict } from "../run/results";
+  import { describePoints, withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
   import Icon from "../ui/Icon.svelte";
   import Sentence from "../ui/Sentence.svelte";
@@ -36,14 +35,22 @@
     })),
     ...withVerdict(verdict, run.status),
   ]);
-  const aftermath = $derived.by(followAftermath(untrack(() => run)));
-  /**
-   * Whether the first headline and the summary of the injected faults are about the same failed check.
-   *
-   * The summary then replaces the headline, because it also names the cause. A final verdict is never replaced.
-   */
-  const replacesHeadline = $derived(aftermath?.why !== undefined && aftermath.why === lines[0]!.why && !run.hasEnded);
-  const isPassed = $derived(lines[0]!.tone === "good" && (verdict !== null || run.hasPassed));
+  const first = $derived(lines[0]!);
+  const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed || run.tolerance !== null));
+  /** The course's points. Without a user's fault, the headline itself is about the course's tests. */
+  const points = $derived(run.tolerance && describePoints(run.grade));
+  const canUndo = $derived(
+    run.isSimulated &&
+      !run.pendingActions.length &&
+      run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < run.cursor),
+  );
+  /** The lines that a click unfolds. They repeat a first line with evidence, which a narrow bar may have cut off. */
+  const further = $derived(first.tolerance ? lines : lines.slice(1));
+  const furtherLabel = $derived.by(() => {
+    // A count of routine notes would change every few ticks, and draw attention for no reason.
+    if (first.detail || !further.some(isTrouble)) return "Details";
+    return isPassed ? plural(further.length, "note") : `and ${further.length} more`;
+  });
   const suggestion = $derived(run.focus.suggestions[0]);
   // Fixes for a blocked store take priority over a suggestion. Fixes for a write that exists only on a disk do not.
   const cures = $derived(
@@ -51,6 +58,8 @@
   );
   const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
   const WORDS = { good: "good", doubtful: "attention", plain: "note", bad: "problem" };
+
+  const textOf = ({ text, brief }: Headline): string => (areErrorsShownElsewhere && brief) || text;
 
   async function takeChallenge() {
     run.takeChallenge(run.challenge!);
@@ -73,46 +82,42 @@
   }
 </script>
 
-{#snippet line(headline: Headline, summary: typeof aftermath = null)}
-  <Verdict state={VERDICTS[headline.tone]} word={WORDS[headline.tone]} />
-  <div class="words">
-    {#if !(summary && replacesHeadline)}
-      <span class="text" class:error={headline.covers?.includes("code")} title={headline.text}>
-        <Sentence text={(areErrorsShownElsewhere && headline.brief) || headline.text} />
-      </span>
-    {/if}
-    {#if summary}
-      <p
-        class={replacesHeadline ? "text" : "small"}
-        aria-live={run.isMoving ? "off" : "polite"}
-        data-aftermath={summary.isOver ? "over" : "lasts"}
-      >
-        <Sentence text={summary.text} />
-      </p>
-    {/if}
-  </div>
+{#snippet sign({ tone }: Headline)}
+  <Verdict state={VERDICTS[tone]} word={WORDS[tone]} />
+{/snippet}
+
+{#snippet question(headline: Headline)}
   {#if hasExplanation(headline) || headline.tick !== undefined || headline.key}
     {@const word = hasExplanation(headline) ? "Why?" : "Show"}
-    <button
-      class="why small"
-      aria-label="{word} {summary && replacesHeadline ? summary.text : headline.text}"
-      onclick={() => show(headline)}
-    >
-      {word}
-    </button>
+    <button class="why small" aria-label="{word} {headline.text}" onclick={() => show(headline)}>{word}</button>
   {/if}
 {/snippet}
 
-<section class="status {lines[0]!.tone}" class:passed={isPassed} data-tone={lines[0]!.tone} aria-label="Status">
-  <div class="line first">
-    {@render line(lines[0]!, aftermath)}
-    {#if (aftermath || (run.hasEnded && run.info!.injected.some((action) => action.is_fault))) && run.isSimulated && !run.pendingActions.length}
-      <button class="link undo" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}> Undo </button>
-    {/if}
-    {#if lines.length > 1}
-      <button class="link more" aria-expanded={open} onclick={() => (open = !open)}>
-        {isPassed ? plural(lines.length - 1, "note") : `and ${lines.length - 1} more`}
-      </button>
+<section
+  class="status {first.tone}"
+  class:passed={isPassed}
+  data-tone={first.tone}
+  data-tolerance={first.tolerance}
+  aria-label="Status"
+>
+  <div class="first" class:detailed={first.detail} class:error={first.covers?.includes("code")}>
+    {@render sign(first)}
+    <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
+    {#if first.detail}<p class="detail small" title={first.detail}><Sentence text={first.detail} /></p>{/if}
+    <div class="line buttons">
+      {@render question(first)}
+      {#if canUndo}
+        <button class="link" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
+      {/if}
+      {#if further.length}
+        <button class="link" aria-expanded={open} onclick={() => (open = !open)}>{furtherLabel}</button>
+      {/if}
+    </div>
+    {#if points}
+      <p class="points small" data-points={points.tone}>
+        <strong>{points.text}</strong>
+        {#if points.detail}<span>{points.detail}</span>{/if}
+      </p>
     {/if}
   </div>
   {#if run.pendingActions.length}
@@ -144,9 +149,15 @@
   {:else if run.challenge && !verdict}
     <button class="primary" onclick={takeChallenge}>Now make it fail</button>
   {/if}
-  {#if open && lines.length > 1}
+  {#if open && further.length}
     <ul class="raised">
-      {#each lines.slice(1) as headline, i (i)}<li class="line">{@render line(headline)}</li>{/each}
+      {#each further as headline, i (i)}
+        <li class="line">
+          {@render sign(headline)}
+          <span class="text"><Sentence text={[textOf(headline), headline.detail].join(" ")} /></span>
+          {@render question(headline)}
+        </li>
+      {/each}
     </ul>
   {/if}
 </section>
@@ -158,8 +169,9 @@
     display: flex;
     gap: 0.25rem 1.5rem;
     align-items: center;
-    min-height: 2.75rem;
-    padding: 0.125rem 1rem;
+    /* This fits a headline and two lines of evidence, so that the ring keeps its size when they appear. */
+    min-height: 3.625rem;
+    padding: 0 1rem;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
   }
@@ -169,8 +181,11 @@
   .passed {
     background: var(--alive-soft);
   }
-  .first :global(.sign) {
+  li :global(.sign) {
     flex: none;
+  }
+  .first :global(.sign) {
+    grid-area: sign;
     background: none;
   }
   .doubtful {
@@ -187,29 +202,73 @@
     min-width: 0;
   }
   .first {
+    display: grid;
     flex: 1;
-  }
-  .words {
+    grid-template: "sign text buttons points" "sign detail detail detail" / auto minmax(0, max-content) 1fr max-content;
+    gap: 0 0.625rem;
+    align-items: center;
     min-width: 0;
-    line-height: 1.2;
   }
-  .first .text {
-    font-size: 1rem;
-    font-weight: 600;
-    line-height: 1.2;
+  .text,
+  .detail {
+    line-height: 1.15;
     overflow-wrap: anywhere;
   }
-  /* Limit the text to four lines. Errors are shown in full, because the user needs all of the text to fix the code. */
+  .first .text {
+    grid-area: text;
+    font-size: 1rem;
+    font-weight: 600;
+  }
+  .detail {
+    grid-area: detail;
+  }
+  .buttons {
+    grid-area: buttons;
+    min-width: max-content;
+    min-height: 1.5rem;
+  }
+  .buttons button {
+    min-height: 1.5rem;
+    padding-block: 0;
+    font-size: var(--small);
+  }
+  .points {
+    display: flex;
+    grid-area: points;
+    gap: 0 0.625rem;
+    line-height: 1;
+  }
+  [data-points="bad"] {
+    color: var(--failed);
+    font-weight: 600;
+  }
+  /* Errors are shown in full, because the user needs all of the text to fix the code. */
   @media (min-width: 761px) {
-    .text:not(.error, li *) {
+    .first:not(.error) :is(.text, .detail),
+    .planned .text {
       display: -webkit-box;
       overflow: hidden;
       -webkit-box-orient: vertical;
-      -webkit-line-clamp: 4;
-      line-clamp: 4;
+      -webkit-line-clamp: var(--lines, 3);
+      line-clamp: var(--lines, 3);
+    }
+    .detailed .text {
+      --lines: 1;
+    }
+    .detail {
+      --lines: 2;
     }
     .planned {
       max-width: 50%;
+    }
+  }
+  @media (max-width: 1200px) {
+    .detailed .text {
+      font-size: var(--body);
+    }
+    .points {
+      flex-direction: column;
+      text-align: right;
     }
   }
   button {
@@ -235,29 +294,31 @@
       flex-wrap: wrap;
       padding: 0.375rem 0.5rem;
     }
-    /* Keep the height the same for any text, so that the buttons below do not move while the user taps them. */
+    /* Reserve space for the usual texts, so that the buttons below do not move while the user taps them. */
     .first {
-      display: grid;
       flex-basis: 100%;
-      grid-template: 1fr auto auto / auto minmax(0, 1fr) auto;
+      grid-template: "sign text buttons" "sign detail buttons" / auto minmax(0, 1fr) auto;
       gap: 0 0.5rem;
-      min-height: 3.375rem;
-    }
-    .first > :global(.sign),
-    .words {
-      grid-row: span 3;
+      align-content: center;
+      min-height: 5rem;
     }
     .first .text {
       font-size: var(--body);
     }
-    .first > button {
-      grid-column: 3;
-      justify-self: end;
+    .buttons {
+      flex-direction: column;
+      gap: 0;
+      align-items: end;
     }
-    .more,
-    .undo {
-      min-height: 1.5rem;
-      font-size: var(--small);
+    /* Evidence is long, so it gets the whole width. */
+    [data-tolerance] .first {
+      grid-template: "sign text text" "detail detail detail" 1fr "buttons buttons points" / auto 1fr auto;
+      row-gap: 0.125rem;
+      min-height: 7rem;
+    }
+    [data-tolerance] .buttons {
+      flex-direction: row;
+      gap: 0.5rem;
     }
   }
 </style>

@@ -1,5 +1,5 @@
 <script lang="ts">
-  /** Announces moves of the time cursor and new timeline events to screen readers. */
+  /** Announces moves of the time cursor, new timeline events and the result of a fault to screen readers. */
   import type { Run } from "../run/run.svelte";
   import { announce } from "../run/phrasing";
 
@@ -20,6 +20,15 @@
     return !moved ? "" : tick === null ? "Back at the newest tick." : `Looking at tick ${tick}.`;
   }
 
+  let lastResult = "";
+
+  function describeNewResult(): string {
+    const report = run.tolerance?.is_recovering ? null : run.tolerance;
+    const isNew = report && report.headline !== lastResult;
+    lastResult = report?.headline ?? "";
+    return isNew ? `${report.headline}: ${report.evidence}` : "";
+  }
+
   $effect(() => {
     if (handledMarks !== NOT_LOADED || !run.model.live) return;
     handledMarks = run.model.marks.length;
@@ -31,7 +40,9 @@
       if (handledMarks === NOT_LOADED) return;
       const marks = run.model.marks;
       if (handledMarks > marks.length) handledMarks = marks.length;
-      const text = [describeCursorMove(), announce(marks.slice(handledMarks))].filter(Boolean).join(" ");
+      const text = [describeCursorMove(), announce(marks.slice(handledMarks)), describeNewResult()]
+        .filter(Boolean)
+        .join(" ");
       handledMarks = marks.length;
       if (text) announced = text;
     }, INTERVAL_MS);

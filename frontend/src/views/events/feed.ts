@@ -157,12 +157,16 @@ const OPERATION_TONES: Record<Ending | "waiting", FeedLine["tone"]> = {
 };
 
 /** Return the event for an operation. Its tick is the operation's end, or its start if it is still running. */
-export function eventOfOperation(operation: OperationView, { expected, wrong }: Judged, isOwn = false): FeedEvent {
+export function eventOfOperation(
+  operation: OperationView,
+  { expected, wrong, exempt }: Judged,
+  isOwn = false,
+): FeedEvent {
   const { transaction, kind, key, request, started, ended } = operation;
   const end = ended === null ? "waiting" : wrong.has(transaction) ? "wrong" : endingOf(operation);
   const words = end === "waiting" ? { one: "waits", many: "wait" } : OUTCOME_WORDS[end];
   const aside = end !== "wrong" && end !== "waiting" && expected.has(transaction) ? ", as expected" : "";
-  const tone = aside ? "plain" : OPERATION_TONES[end];
+  const tone = aside ? "plain" : end === "wrong" && exempt?.has("consistency") ? "doubtful" : OPERATION_TONES[end];
   const many = (all: readonly FeedEvent[]) =>
     `${all.length.toLocaleString("en")} ${all.every(({ subject }) => subject === kind) ? kind : "operation"}s ${words.many}${aside}`;
   return {
@@ -220,7 +224,12 @@ export function feedEvents(
       ({ lane, tick, peer }) =>
         lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`)),
     )
-    .map((mark) => eventOfMark(mark, properties, userActions));
+    .map((mark): FeedEvent => {
+      const event = eventOfMark(mark, properties, userActions);
+      return mark.kind === "violated" && judged.exempt?.has(mark.detail)
+        ? { ...event, text: `${capitalize(mark.detail)} is not promised under these faults`, tone: "plain" }
+        : event;
+    });
   const ends = operations
     .filter(({ ended }) => ended !== null)
     .map((operation) => eventOfOperation(operation, judged, isOwnOperation(operation, userActions)));

@@ -1,7 +1,8 @@
 <script lang="ts">
   /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its deciding tick. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
-  import { checksOf, nextCheck, propertiesResult, scoreOf, whyCheck } from "../../run/results";
+  import { nextCheck, propertiesResult, whyCheck } from "../../run/results";
+  import { checksOf, scoreOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
@@ -32,7 +33,6 @@
   const asOf = $derived.by(() => {
     if (run.isReplay) return "Whole log";
     if (grade && grade === run.keptGrade) return `Final grade at tick ${grade.tick - 1}; later ticks do not count`;
-    if (run.inPast && run.isAtFailedCheck) return `As of tick ${grade!.tick - 1}, which is after the tick shown`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
     return score?.open ? "So far" : "Final";
   });

@@ -5,7 +5,8 @@
   import { MediaQuery } from "svelte/reactivity";
   import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
   import { hasFailed } from "../../run/operations";
-  import { checksOf } from "../../run/results";
+  import { checksOf } from "../../run/score";
+  import { exemptIn } from "../../run/survival";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
@@ -15,7 +16,7 @@
   import { BACKWARD, FORWARD } from "./axis";
   import Branches from "./Branches.svelte";
   import Lanes from "./Lanes.svelte";
-  import { axisOf, type LaneMark, type LaneView } from "./lanes";
+  import { axisOf, type LaneMark, type LaneView, violationMarks } from "./lanes";
   import PhoneScore from "./PhoneScore.svelte";
   import PlaybackControls from "./PlaybackControls.svelte";
 
@@ -49,12 +50,11 @@
   const network = $derived(
     lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)),
   );
+  const newestGrade = $derived(run.model.grade);
+  const exempt = $derived(exemptIn(newestGrade));
   const violations: LaneView = $derived({
     name: "Violations",
-    marks: [
-      ...run.marks.filter((mark) => mark.lane === "property" || mark.lane === "error"),
-      ...lostPoints(run.lastGrade),
-    ],
+    marks: [...violationMarks(run.marks, exempt), ...lostPoints(run.lastGrade)],
     bands: [],
   });
   const lanes = $derived(
@@ -149,7 +149,7 @@
           Click a step to go to its tick. Press Esc to go back.
         {:else if run.isHeld}
           The run is paused while you choose.
-        {:else if run.isAtFailedCheck}
+        {:else if run.isPausedAtFailure}
           The run paused at the failure. Press Play to continue.
         {:else if run.inPast}
           {#if !run.disabledReason && !run.playing}<span data-banner="past">

@@ -7,7 +7,7 @@ import { lastTickOf } from "../../routing/routes";
 import type { Cursor } from "../../run/cursor.svelte";
 import { type TimeAxis, timeAxis } from "./axis";
 import type { LossBand } from "../../run/history";
-import type { Lane } from "../../wire";
+import type { Lane, Mark } from "../../wire";
 
 /** The widest window that gets the phone layout, in pixels. The style sheets use the same value. */
 export const PHONE_WIDTH = 760;
@@ -25,6 +25,16 @@ export interface LaneView {
   readonly marks: readonly LaneMark[];
   readonly bands: readonly LossBand[];
 }
+
+/** Return the marks of violations and errors. Those of the properties in `exempt` are drawn as expected. */
+export const violationMarks = (marks: readonly Mark[], exempt: readonly string[]): LaneMark[] =>
+  marks
+    .filter(({ lane }) => lane === "property" || lane === "error")
+    .map((mark) =>
+      mark.kind === "violated" && exempt.includes(mark.detail)
+        ? { ...mark, lane: "expected", text: `Expected under these faults: ${mark.text}` }
+        : mark,
+    );
 
 /** The shape for each kind of mark. Crosses stand for failures. */
 const SHAPES: Record<LaneMark["lane"], MarkShape> = {

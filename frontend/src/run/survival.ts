@@ -1,0 +1,63 @@
+/**
+ * Turns the server's answer to "Did the system survive?" into a headline.
+ *
+ * The server decides the result and writes the words, so that the page and the shell always agree.
+ */
+import type { RunGrade, ToleranceReport } from "../wire";
+import type { Headline } from "./headline";
+import type { PropertyRow } from "./history";
+import { whyOperation, whyViolated } from "./questions";
+
+const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
+  survived: "good",
+  beyond_limits: "doubtful",
+  broken: "bad",
+  unchecked: "plain",
+};
+
+/** Return the names of the violated properties for which the peers are not to blame. */
+export const exemptIn = (grade: RunGrade | null): readonly string[] =>
+  (grade?.tolerance ?? grade?.verdict?.tolerance)?.exempt ?? [];
+
+function findQuestion({ guarantee, transaction }: ToleranceReport, rows: readonly PropertyRow[]): string | undefined {
+  // An exception needs no explanation, because its text names the line of code.
+  const isExplained = rows.some(
+    ({ name, standing }) => name === guarantee && standing === "violated" && name !== "code",
+  );
+  if (isExplained) return whyViolated(guarantee);
+  return transaction === null ? undefined : whyOperation(transaction);
+}
+
+/** Return the headline for `report`. During the recovery, it also shows the progress that `lines` report. */
+export function describeSurvival(
+  report: ToleranceReport,
+  rows: readonly PropertyRow[],
+  lines: readonly Headline[],
+): Headline {
+  const { result, headline, evidence, guarantee, tick, key, is_recovering } = report;
+  const progress = is_recovering && (lines.find(({ cures }) => cures) ?? lines.find(({ isProgress }) => isProgress));
+  const why = findQuestion(report, rows);
+  return {
+    text: `${headline}:`,
+    detail: progress ? `${evidence} ${progress.text}` : evidence,
+    tone: TONES[result],
+    tolerance: result,
+    tick: tick ?? undefined,
+    key,
+    peer: lines.find(({ covers }) => covers?.includes(guarantee))?.peer ?? null,
+    covers: [guarantee],
+    ...(why && { why }),
+  };
+}
+
+/** Return the verdict of a scenario that has its own faults, with `report` as its second line. */
+export function withSurvival(verdict: Headline, { result, headline, evidence }: ToleranceReport): Headline {
+  // "Passed" must not be green above a line that reports harm.
+  const isWorse = result === "broken" || (result === "beyond_limits" && verdict.tone !== "bad");
+  return {
+    ...verdict,
+    detail: `${headline}: ${evidence}`,
+    tone: isWorse ? TONES[result] : verdict.tone,
+    tolerance: result,
+  };
+}
