@@ -7,7 +7,7 @@ The Socket.IO events that a client may send are in `ringscope.server.commands`. 
 
 - `frame` (`Frame`): the state of a run, at most 25 times per second. Ticks may be skipped.
 - `run` (`RunInfo`): when a run's status, speed, actions or label change.
-- `grade` (`RunGrade`): when a run ends, and at most once per second before that.
+- `grade` (`RunGrade`): when a run ends, and at most ten times per second before that.
 - `gone` (`Problem`): when a run can no longer be watched, with the reason.
 - `files` (`ServedFileList`): when a served file is saved, if the client has sent `follow`.
 """

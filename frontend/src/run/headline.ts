@@ -135,7 +135,7 @@ export function headlines(input: HeadlineInput): Headline[] {
     ...clients.filter(isRecent),
     ...describeSplit(input.shown, rows.get("agreement"), LIST_PROPERTIES.some(violatedRow)).map(asRoutine),
     ...falseRemovals.filter(isRecent),
-    ...(roles?.tone === "doubtful" ? [roles] : []),
+    ...(roles?.tone === "doubtful" ? [{ ...roles, isProgress: true }] : []),
     ...expected.filter(isRecent),
     ...describeCrashed(input.shown.peers, nameStalledSubject(input, wait.length > 0)).map(asRoutine),
     ...input.shown.faults
