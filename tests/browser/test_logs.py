@@ -371,7 +371,7 @@ def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
     page.keyboard.press("Enter")
     expect(official).to_have_attribute("aria-sort", "ascending")
     expect(names).to_have_text(["bob", "ada", "cyd"])
-    page.get_by_role("button", name="Read the key just after two replicas failed").click()
+    page.get_by_role("button", name="Read, 2 down: must fail").click()
     expect(names).to_have_text(["bob"])
     expect(page).to_have_url(re.compile("find=read.3.1"))
     page.get_by_role("link", name="bob").click()

@@ -82,7 +82,7 @@ def test_a_graded_story_ends_on_its_grade_also_in_its_html_file(
         page.goto(url)
         page.get_by_role("button", name="The end", exact=True).click()
         expect(page.get_by_role("heading", level=1)).to_have_text("The run gets 31 of 40 points.")
-        expect_text(page, "9 points in “Read the key after one replica failed”")
+        expect_text(page, "9 points in “Read, 1 replica down”")
 
 
 #: Texts in the picture that cross its edge or are shortened.

@@ -3,17 +3,25 @@
 from unittest.mock import Mock
 
 import pytest
-from msgspec.structs import replace
 
 import ringscope as rs
 from ringscope.course.campaign import grade_seed
 from ringscope.course.official import GRADED_PEERS, grade_run
-from ringscope.course.report import Section
 from ringscope.exports.debug_log import DebugLog
 from ringscope.runs import engine as run_engine
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run import run
+
+
+def official_part(section):
+    """A section without the fields that only a live grade fills in."""
+    decided = [check for check in section.checks if check.passed is not None]
+    return (
+        section.total,
+        [(c.id, c.title, c.points, c.max, c.passed, c.tick) for c in section.checks],
+        [(check.reason, check.evidence) for check in decided],
+    )
 
 
 def test_grading_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: pytest.MonkeyPatch):
@@ -25,8 +33,8 @@ def test_grading_rules_are_evaluated_only_when_the_log_has_grown(monkeypatch: py
     def check(tick):
         grade = engine.grade(tick, injected=False)
         so_far = [line for line in log.lines if line.tick < tick]
-        checks = [replace(result, expected_failures=()) for result in grade.mp2.checks]
-        assert (grade.mp1, Section.of(checks)) == grade_run(scenario, so_far, tick)
+        expected = grade_run(scenario, so_far, tick)
+        assert [*map(official_part, (grade.mp1, grade.mp2))] == [*map(official_part, expected)]
 
     for tick in range(1, 180):
         engine.advance(tick)
@@ -70,26 +78,8 @@ def test_a_large_group_gets_the_grade_of_its_whole_log(name):
     early, last = (engine.grade(tick, injected=False) for tick in (160, 300))
     assert {check.passed for check in (*early.mp1.checks, *early.mp2.checks)} == {None}
     report = grade_seed([scenario], 1)
-    assert last.mp1 == report.mp1
-    assert [replace(check, expected_failures=()) for check in last.mp2.checks] == [
-        *report.mp2.checks
-    ]
-
-
-@pytest.mark.parametrize(
-    ("lines", "fits", "did_right"),
-    [
-        ((), True, False),
-        (("AT 130 FAIL RANDOM",), False, True),
-        (("AT 195 FAIL RANDOM",), False, False),
-    ],
-)
-def test_a_second_crash_is_not_blamed_on_the_protocol(lines, fits, did_right):
-    engine = RunEngine(RunInputs("x", rs.load("singlefailure", ticks=200).text, 1, lines), "run")
-    engine.finish()
-    _, completeness, _ = engine.grade(200, bool(lines)).mp1.checks
-    assert completeness.passed == fits == ("no longer applies" not in completeness.reason)
-    assert ("worked correctly" in completeness.reason) == did_right
+    assert official_part(last.mp1) == official_part(report.mp1)
+    assert official_part(last.mp2) == official_part(report.mp2)
 
 
 def test_the_grade_lists_properties_not_yet_exercised():

@@ -31,7 +31,7 @@ def test_stories_of_course_scenarios_end_on_full_marks(name: str) -> None:
 def test_the_grade_scene_names_the_check_that_loses_points() -> None:
     grade, verdict, _ = ending(f"{READ}READ_QUORUM: 3\n")
     assert grade == "The run gets 31 of 40 points."
-    assert verdict == "The run loses 9 points in “Read the key after one replica failed”."
+    assert verdict == "The run loses 9 points in “Read, 1 replica down”."
 
 
 def test_the_grade_scene_of_an_unfinished_run_reports_undecided_checks() -> None:

@@ -1,36 +1,120 @@
-"""Add to the course's checks what a page needs to show them tick by tick."""
+"""Add to the course's checks what a page needs to show them tick by tick.
+
+Each check gets the times of its test (`timetable`), its result as soon as the test has ended
+(`provisional`), and the premise that a user's action has changed (`changed_premises`). Its points
+and `passed` stay as the course's rules give them.
+"""
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
+from ringscope.course.added_actions import AddedActions
+from ringscope.course.changed_premises import membership_premise, store_premise
 from ringscope.course.expected_failures import with_expected_failures
-from ringscope.course.official import course_test
-from ringscope.course.report import Section
+from ringscope.course.official import GRADED_PEERS
+from ringscope.course.provisional import ResultHistory
+from ringscope.course.report import Check, Section
 from ringscope.course.rubric import OfficialResult
-from ringscope.events import OperationStarted
+from ringscope.course.tested_operations import OperationBatches
+from ringscope.course.timetable import CheckPlan, plan_checks
 from ringscope.exports.debug_log import DebugLog
+from ringscope.history.properties import PropertyChange
 from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import TEST_TICKS
 from ringscope.simulation.play import EventObserver
 
 
 class LiveChecks:
-    """Annotates the checks of one run. Pass `observers` to the run."""
+    """Annotates the checks of the run that writes `log`. Pass `observers` to that run."""
 
     def __init__(self, scenario: Scenario, log: DebugLog) -> None:
-        self._scenario = scenario
-        self._operations: list[OperationStarted] = []
-        self.handlers = {OperationStarted: self._operations.append}
-        self.observers: list[EventObserver] = [self] if course_test(scenario) else []
+        self._scenario, self._plans = scenario, plan_checks(scenario)
+        self._batches = OperationBatches(scenario, self._plans)
+        self._added = AddedActions(scenario)
+        self._history = ResultHistory(scenario, self._plans, log, self._batches.by_check)
+        # The log of a large group has no joins and removals.
+        self._has_log = scenario.single_failure is None or scenario.peers <= GRADED_PEERS
+        self._store_premises: dict[tuple[str, int], str] = {}
+        self.observers: list[EventObserver] = [self._batches, self._added] if self._plans else []
 
     def annotate(
         self,
         sections: tuple[Section, Section],
         results: Sequence[OfficialResult],
-        changes: Sequence[object],
+        changes: Sequence[PropertyChange],
         tick: int,
     ) -> tuple[Section, Section]:
-        """Return the (MP1, MP2) `sections` after `tick` ticks, with their checks annotated."""
+        """Return the (MP1, MP2) `sections` after `tick` ticks, with their checks annotated.
+
+        Args:
+            results: The results of the course's rules, from which `sections` were made.
+            changes: The changes of the run's properties. Those after `tick` are ignored.
+        """
+        if not self._plans:
+            return sections
+        if self._has_log:
+            self._history.update(tick, results, changes)
         mp1, mp2 = sections
-        started = [operation for operation in self._operations if operation.tick < tick]
+        checks = []
+        for plan, check, result in zip(self._plans, mp1.checks or mp2.checks, results, strict=True):
+            timed = replace(check, starts_at=plan.starts_at, closes_at=plan.closes_at)
+            if result.decided_at == 0 and check.passed is False:  # The code is not valid.
+                checks.append(replace(timed, result_at=0))
+            else:
+                checks.append(
+                    self._with_premise(plan, self._with_result(plan, timed, tick), changes, tick)
+                )
+        if mp1.checks:
+            return Section.of(checks), mp2
+        started = [op for op in self._batches.by_kind[self._plans[0].subject] if op.tick < tick]
         crash_tick = TEST_TICKS[2] + self._scenario.schedule_delay
-        return mp1, with_expected_failures(mp2, started, crash_tick)
+        return mp1, with_expected_failures(Section.of(checks), started, crash_tick)
+
+    def _with_result(self, plan: CheckPlan, check: Check, tick: int) -> Check:
+        if not self._has_log:
+            return check if check.passed is None else replace(check, result_at=plan.closes_at)
+        result = self._history.result(plan, tick)
+        if result is None:
+            if plan.is_membership or tick <= plan.starts_at:
+                return check
+            return replace(check, evidence=self._history.projected_check(plan, tick).evidence)
+        result_at = self._history.result_tick(plan, tick)
+        if check.passed is not None:
+            return replace(check, result_at=result_at)
+        so_far = self._history.projected_check(plan, tick)
+        if so_far.passed != result:  # An added operation is in progress.
+            so_far = self._history.projected_check(plan, result_at + 1)
+        return replace(
+            check,
+            reason=so_far.reason,
+            evidence=so_far.evidence,
+            result_at=result_at,
+            provisional=result,
+            provisional_points=so_far.points,
+        )
+
+    def _with_premise(
+        self, plan: CheckPlan, check: Check, changes: Sequence[PropertyChange], tick: int
+    ) -> Check:
+        failed_at = None if check.passed or check.provisional else check.result_at
+        if failed_at is None or not (actions := self._added.until(failed_at)):
+            return check
+        if plan.is_membership:
+            so_far = [change for change in changes if change.tick <= tick]
+            premise = membership_premise(self._scenario, plan, actions, so_far)
+            return replace(check, changed_premise=premise)
+        if (plan.id, failed_at) not in self._store_premises:
+            passed_starts = [
+                earlier.starts_at
+                for earlier in self._plans
+                if earlier.needs_success
+                and earlier.starts_at < plan.starts_at
+                and self._history.result(earlier, failed_at + 1)
+            ]
+            intact_at = max(passed_starts, default=None)
+            premise = store_premise(
+                self._scenario, plan, failed_at, actions, self._batches, intact_at
+            )
+            self._store_premises[plan.id, failed_at] = premise
+        return replace(check, changed_premise=self._store_premises[plan.id, failed_at])

@@ -124,11 +124,13 @@ class Check(msgspec.Struct, frozen=True, gc=False):
             fail. They are filled in only when a run is shown with its operations.
         starts_at: The tick in which the check's test starts. Only the grade of a run that is
             shown tick by tick has this and the next three fields.
-        result_at: The tick in which the test got its result, or None while it has none.
+        result_at: The tick in which the test got its result, or None while it has none. Until
+            then, `passed` can only be based on an added action, and may still change.
         closes_at: The last tick whose log lines count for the check.
         provisional: The result so far, if the test has ended but `passed` is still None.
         changed_premise: What the check assumes, if an added action has made that untrue. An
             example is "expects exactly one crash". The points still follow the course's rule.
+        provisional_points: The points that the check gets if its provisional result stays.
     """
 
     id: str
@@ -146,6 +148,7 @@ class Check(msgspec.Struct, frozen=True, gc=False):
     closes_at: int | None = None
     provisional: bool | None = None
     changed_premise: str = ""
+    provisional_points: int = 0
 
 
 class Section(msgspec.Struct, frozen=True, gc=False):

@@ -24,19 +24,19 @@ def _simple_rule(points: int, title: str, wants: str) -> OfficialRule:
     return OfficialRule(points, title, f"The grader expects {wants}", wants)
 
 
-def _join(points: int, scenario: str) -> OfficialRule:
+def _join(points: int) -> OfficialRule:
     return _simple_rule(
         points,
-        f"{scenario}: all peers join",
+        "All peers join",
         "exactly 100 different (peer, joined member) pairs in the log, or ten peers that each log "
         "the joins of exactly nine others.",
     )
 
 
-def _completeness(points: int, scenario: str) -> OfficialRule:
+def _completeness(points: int) -> OfficialRule:
     return _simple_rule(
         points,
-        f"{scenario}: the other peers notice it",
+        "Crashed peers are removed",
         "at least nine different lines with the word 'removed' and the address of the failed peer.",
     )
 
@@ -62,31 +62,31 @@ def _steps(test: str) -> dict[str, OfficialRule]:
         ),
         f"{test}.2": OfficialRule(
             9,
-            f"{verb} the key after one replica failed",
+            f"{verb}, 1 replica down",
             f"One replica is down. Between the second and the third {test}, the grader expects "
             "exactly 3 success lines: two from replicas and one from the coordinator.",
         ),
         f"{test}.3.1": OfficialRule(
             9,
-            f"{verb} the key just after two replicas failed: must fail",
+            f"{verb}, 2 down: must fail",
             f"Two replicas are down, so the {test} must fail. The grader expects exactly 1 fail "
             f"line about its key before the fourth {test}, which starts 50 ticks later.",
         ),
         f"{test}.3.2": OfficialRule(
             10,
-            f"{verb} the key again after stabilisation",
+            f"{verb} after the repair",
             f"The fourth {test} comes after stabilisation. The grader expects 3 or 4 success "
             f"lines for it before the fifth {test}, which starts 10 ticks later.",
         ),
         f"{test}.4": OfficialRule(
             6,
-            f"{verb} the key after a non-replica failed",
+            f"{verb}, other peer down",
             f"A peer that is not a replica of the key fails. After the fifth {test} starts, the "
             "grader expects 3 or 4 success lines.",
         ),
         f"{test}.5": OfficialRule(
             3,
-            f"{verb} a key that does not exist",
+            f"{verb} a missing key",
             f"The sixth {test} uses a key that does not exist. After this {test} starts, the "
             "grader expects 3 or 4 fail lines about invalidKey.",
         ),
@@ -95,29 +95,29 @@ def _steps(test: str) -> dict[str, OfficialRule]:
 
 #: All rules by check id, in the order of the course's graders.
 RULES: Mapping[str, OfficialRule] = {
-    "single.join": _join(10, "One failure"),
-    "single.completeness": _completeness(10, "One failure"),
+    "single.join": _join(10),
+    "single.completeness": _completeness(10),
     "single.accuracy": _simple_rule(
         10,
-        "One failure: no other peer is removed",
+        "No live peer is removed",
         "at least one line with the word 'removed', and every such line must contain the failed "
         "peer's address.",
     ),
-    "multi.join": _join(10, "Half the group fails"),
+    "multi.join": _join(10),
     "multi.completeness": OfficialRule(
         10,
-        "Half the group fails: the others notice each failure",
+        "Crashed peers are removed",
         "For each of the five failed peers, the grader gives 2 points if at least 5 different "
         "lines contain the word 'removed' and that peer's address.",
     ),
     "multi.accuracy": OfficialRule(
         10,
-        "Half the group fails: no other peer is removed",
+        "No live peer is removed",
         "For each of the five failed peers, the grader gives 2 points if exactly 20 different "
         "lines contain the word 'removed' but not that peer's address.",
     ),
-    "drop.join": _join(15, "One failure under message loss"),
-    "drop.completeness": _completeness(15, "One failure under message loss"),
+    "drop.join": _join(15),
+    "drop.completeness": _completeness(15),
     "create.1": _all_written("create"),
     "delete.1": _all_written("delete", " The delete operation on invalidKey is not counted."),
     "delete.2": _simple_rule(
@@ -129,12 +129,7 @@ RULES: Mapping[str, OfficialRule] = {
     **_steps("read"),
     **_steps("update"),
 }
-_RULES_OF_ALL_EDITIONS = {
-    **RULES,
-    "drop.accuracy": RULES["single.accuracy"]._replace(
-        title="One failure under message loss: no other peer is removed"
-    ),
-}
+_RULES_OF_ALL_EDITIONS = {**RULES, "drop.accuracy": RULES["single.accuracy"]}
 
 
 class OfficialResult(NamedTuple):

@@ -13,7 +13,7 @@ Unlike the course's program, we print the bytes of an address as unsigned number
 prints peer 128 as `-128.0.0.0:0` on most machines.
 """
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterator
 from itertools import accumulate, chain, count
@@ -120,6 +120,19 @@ class DebugLog:
     def count_before(self, tick: int) -> int:
         """Return how many of `lines` are before `tick`. All earlier ticks must have ended."""
         return bisect_left(self._ticks, tick)
+
+    def find_lines(self, word: str, start: int, stop: int) -> list[LogLine]:
+        """Return those of `lines[start:stop]` that contain the lower-case `word`, in any case.
+
+        The ticks of these lines must have ended.
+        """
+        gaps = sorted(self._left_out)
+        offsets = [*accumulate((self._left_out[gap] for gap in gaps), initial=3)]
+        return [
+            LogLine(index + offsets[bisect_right(gaps, index)], self._ticks[index], text)
+            for index, text in enumerate(self._lines[start:stop], start)
+            if word in text.lower()
+        ]
 
     def text(self) -> str:
         """Return the content of dbg.log, provided that the log is kept in memory."""

@@ -6,6 +6,7 @@ from typing import Literal
 import msgspec
 
 from ringscope.actions.action import Action
+from ringscope.course.premises import Premise, list_premises
 from ringscope.faults.fault import Fault, LastingFault
 from ringscope.protocol.ring import FULL_CIRCLE
 from ringscope.scenario import Scenario, ScenarioError
@@ -152,6 +153,8 @@ class RunInfo(msgspec.Struct, frozen=True):
         tested_key: The key that the scenario uses most.
         of_lesson: Whether a lesson started and labelled the run.
         notes: Notes about parts of the scenario that have no effect.
+        premises: The assumptions of the course's checks that a fault can make untrue. It is empty
+            in lists of runs.
     """
 
     id: str
@@ -188,6 +191,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     tested_key: str | None = None
     of_lesson: bool = False
     notes: Sequence[str] = ()
+    premises: Sequence[Premise] = ()
 
 
 def run_info(
@@ -217,9 +221,10 @@ def run_info(
         timeline = inputs.scenario.timeline if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
+        premises = list_premises(inputs.scenario) if with_text else []
     except ScenarioError:  # The error is reported when the run is opened.
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
-        injected, timeline, tested_key, notes = (), (), None, ()
+        injected, timeline, tested_key, notes, premises = (), (), None, (), []
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -252,6 +257,7 @@ def run_info(
         faults=[action_info(action) for action in timeline if isinstance(action, Fault)],
         tested_key=tested_key,
         notes=notes,
+        premises=premises,
     )
 
 

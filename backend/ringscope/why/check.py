@@ -13,13 +13,15 @@ from typing import NamedTuple, TypeAlias
 from msgspec.structs import replace
 
 from ringscope.actions.operations import ClientOperation
-from ringscope.course.official import grade_run
+from ringscope.course.live_checks import LiveChecks
+from ringscope.course.official import evaluate_rules, grade_run, sections_after
 from ringscope.course.report import Cause, Check
 from ringscope.events import AnyEvent
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.incidents import ABSENCES, IncidentTracker
 from ringscope.history.operations import OperationTracker, OperationView
 from ringscope.history.properties import judge_run
+from ringscope.history.run_history import HistoryBuilder
 from ringscope.scenario.course_driver import INVALID_KEY
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher
@@ -92,6 +94,17 @@ class _GradedRun:
         """Grade the run without `actions`, and return its checks by id."""
         return self._graded(self.events_without(actions))
 
+    def with_provisional_result(self, check: Check) -> Check:
+        """Return the undecided `check` as its row in the dashboard shows it."""
+        scenario, until = self.rerun.scenario, self.rerun.until
+        log = DebugLog(store=scenario.crud_test is not None)
+        live, history = LiveChecks(scenario, log), HistoryBuilder(scenario.placement)
+        EventDispatcher([log, history, *live.observers]).dispatch(self.events)
+        results = evaluate_rules(scenario, log.lines)
+        sections = sections_after(scenario, results, until)
+        mp1, mp2 = live.annotate(sections, results, history.property_changes, until)
+        return next(shown for shown in (*mp1.checks, *mp2.checks) if shown.id == check.id)
+
     def _graded(self, events: Sequence[AnyEvent]) -> dict[str, Check]:
         scenario, until = self.rerun.scenario, self.rerun.until
         log = DebugLog(store=scenario.crud_test is not None)
@@ -145,6 +158,14 @@ def explain_check(
     if check is None:
         known = f"its checks are {', '.join(run.checks)}" if run.checks else "it has no checks"
         raise QueryError(f"this run has no check {check_id[:40]!r}; {known}")
+    if check.passed is None:
+        check = run.with_provisional_result(check)
+        if check.provisional:
+            check = replace(check, passed=True, tick=check.result_at)
+        elif check.provisional is False:
+            # The runs without an action can be compared only when the grader has decided them.
+            decided = max(until, check.tick or 0) + 1
+            return explain_check(inputs, check_id, decided, is_final, yield_now, advise)
     tick = max(0, min(until - 1 if check.tick is None else check.tick, until - 1))
     if check.passed is not False:
         question = "Why did “{}” pass?" if check.passed else "Why is “{}” not decided?"

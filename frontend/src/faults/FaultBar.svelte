@@ -6,6 +6,7 @@
   import Icon from "../ui/Icon.svelte";
   import type { FaultView } from "../wire";
   import { chooseVictim, findPeersGoingDown } from "./formValues";
+  import { withPremiseWarning } from "./premiseWarning";
 
   let { run }: { run: Run } = $props();
 
@@ -58,7 +59,11 @@
   <button
     disabled={findObstacle(1) !== null}
     title={findObstacle(1) ??
-      "Crash the selected peer. If no peer is selected, crash a replica of the key shown on the ring"}
+      withPremiseWarning(
+        "Crash the selected peer. If no peer is selected, crash a replica of the key shown on the ring",
+        "FAIL",
+        run,
+      )}
     onclick={crash}
   >
     Crash a peer
@@ -68,7 +73,7 @@
     <button
       class:active
       disabled={reason !== null}
-      title={reason ?? `Adds ${active?.ends ?? line}`}
+      title={reason ?? withPremiseWarning(`Adds ${active?.ends ?? line}`, active?.ends ?? line, run)}
       onclick={() => toggle(index)}
     >
       {!active ? start : endsOthers(active) ? "End all faults" : end}

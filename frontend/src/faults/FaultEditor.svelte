@@ -6,6 +6,7 @@
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import type { FaultForm, FaultField } from "../wire";
+  import { premiseWarning } from "./premiseWarning";
 
   let { run, fault }: { run: Run; fault: FaultForm } = $props();
   const id = $props.id();
@@ -24,6 +25,7 @@
   const values = $derived({ ...prefill(fault, context, run.selection), ...typed });
   const errors = $derived(validateForm(fault, values, context));
   const line = $derived(lineOf(fault, values));
+  const warning = $derived(premiseWarning(fault.words, run));
   const isValid = $derived(Object.keys(errors).length === 0);
   const rejection = $derived(rejectedLine === line ? run.rejection : null);
 
@@ -45,6 +47,7 @@
 </script>
 
 <form onsubmit={act} aria-label={fault.title} data-form={fault.name}>
+  {#if warning}<p class="small" data-premise>{warning}</p>{/if}
   <p class="small quiet">{paragraph}</p>
   <div class="fields" onfocusin={() => run.hold()} oninput={() => run.hold()}>
     {#each fault.fields as field (field.name)}

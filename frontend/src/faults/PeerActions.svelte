@@ -6,6 +6,7 @@
   import type { PeerView } from "../wire";
   import { isOffered } from "./formValues";
   import { palette } from "./palette.svelte";
+  import { withPremiseWarning } from "./premiseWarning";
 
   let { run, view }: { run: Run; view: PeerView } = $props();
 
@@ -19,7 +20,8 @@
     ),
   );
   const titleOf = (line: string) =>
-    run.disabledReason ?? `Adds AT ${run.cursor} ${line}${run.inPast || run.isOver ? ", in a branch" : ""}`;
+    run.disabledReason ??
+    withPremiseWarning(`Adds AT ${run.cursor} ${line}${run.inPast || run.isOver ? ", in a branch" : ""}`, line, run);
 
   onMount(() => void palette.load());
   onDestroy(() => run.focus.panel !== "faults" && run.release());

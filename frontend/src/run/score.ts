@@ -18,7 +18,9 @@ export interface Score {
 export const checksOf = (grade: RunGrade | null): Check[] => (grade ? [...grade.mp1.checks, ...grade.mp2.checks] : []);
 
 /** Return the state of a check. A provisional result counts like a final one. */
-export function stateOf({ passed, provisional, changed_premise }: Check): CheckState {
+export function stateOf({ passed, provisional, changed_premise, starts_at, result_at }: Check): CheckState {
+  // Before a test has ended, the course's rule can mistake an action of the user for that test.
+  if (typeof starts_at === "number" && result_at === null) return "pending";
   const result = passed ?? provisional ?? null;
   if (result === null) return "pending";
   if (result) return "passed";
@@ -26,8 +28,11 @@ export function stateOf({ passed, provisional, changed_premise }: Check): CheckS
 }
 
 /** Return the points that a check's row shows. The server awards no points while a result is provisional. */
-export const pointsOf = ({ passed, provisional, points, max }: Check): number =>
-  passed === null && provisional ? max : points;
+export function pointsOf(check: Check): number {
+  if (stateOf(check) === "pending") return 0;
+  if (check.passed !== null) return check.points;
+  return check.provisional ? check.max : (check.provisional_points ?? 0);
+}
 
 /** Return the sum of the rows of both assignments, or null if the grade has no checks. */
 export function scoreOf(grade: RunGrade | null): Score | null {

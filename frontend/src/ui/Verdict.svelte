@@ -1,5 +1,5 @@
 <script lang="ts" module>
-  export type VerdictState = "passed" | "failed" | "pending";
+  export type VerdictState = "passed" | "failed" | "pending" | "inapplicable";
 </script>
 
 <script lang="ts">
@@ -8,7 +8,7 @@
 
   /** `word` is the result as screen readers announce it. */
   let { state, word = state }: { state: VerdictState; word?: string } = $props();
-  const icon = $derived(({ passed: "check", failed: "cross", pending: "dots" } as const)[state]);
+  const icon = $derived(({ passed: "check", failed: "cross", pending: "dots", inapplicable: "dash" } as const)[state]);
 </script>
 
 <span class="sign {state}"><Icon name={icon} size={0.875} /><span class="visually-hidden">{word}:</span></span>
@@ -28,6 +28,10 @@
   .failed {
     background: var(--failed-soft);
     color: var(--failed);
+  }
+  .inapplicable {
+    border: 1px solid var(--quiet);
+    color: var(--quiet);
   }
   .pending {
     background: var(--sunk);

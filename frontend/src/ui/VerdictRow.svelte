@@ -91,6 +91,9 @@
   .compact.failed .name {
     color: var(--failed);
   }
+  .inapplicable .name {
+    color: var(--quiet);
+  }
   .failed .name {
     font-weight: 600;
   }

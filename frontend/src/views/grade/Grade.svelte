@@ -1,16 +1,15 @@
 <script lang="ts">
-  /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its deciding tick. */
+  /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its test. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
-  import { nextCheck, propertiesResult, whyCheck } from "../../run/results";
-  import { checksOf, scoreOf } from "../../run/score";
+  import { propertiesResult, whyCheck } from "../../run/results";
+  import { checksOf, pointsOf, scoreOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
-  import { verdict } from "../../run/phrasing";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { Check } from "../../wire";
-  import { describeNext, shortNameOf } from "./checkLabels";
+  import { destinationOf, detailsOf, noteOf, STATE_WORDS } from "./checkRows";
   import Properties from "./Properties.svelte";
 
   let {
@@ -19,11 +18,7 @@
     hasGuarantees = true,
   }: { run: Run; compact?: boolean; hasGuarantees?: boolean } = $props();
 
-  /**
-   * The expanded checks by id, as they were when the user clicked them. We keep these copies because the click moves
-   * the cursor back to a tick at which the check may still be undecided.
-   */
-  let opened: Readonly<Record<string, Check>> = $state.raw({});
+  let expandedIds: readonly string[] = $state.raw([]);
 
   const grade = $derived(run.grade);
   const sections = $derived(
@@ -34,25 +29,27 @@
     if (run.isReplay) return "Whole log";
     if (grade && grade === run.keptGrade) return `Final grade at tick ${grade.tick - 1}; later ticks do not count`;
     if (run.inPast) return grade?.tick === run.cursor ? `As of tick ${run.tick}` : "Live run";
-    return score?.open ? "So far" : "Final";
+    return grade?.final ? "Final" : "So far";
   });
-  const isUndecided = $derived(checksOf(grade).every(({ passed }) => passed === null));
-  const guarantees = $derived(propertiesResult(run.verdicts));
-  const next = $derived(nextCheck(grade));
+  const isUndecided = $derived(checksOf(grade).every((check) => stateOf(check) === "pending"));
+  const guarantees = $derived(propertiesResult(run.verdicts, run.exempt));
+  const next = $derived(checksOf(grade).find((check) => stateOf(check) === "pending"));
+  /** The points that failed checks have lost. Only these are red. */
+  const failedPoints = $derived(score ? score.lost - score.inapplicable : 0);
 
-  /** Return a short text for when a check is decided, such as "at 120", "by 150" or "by end". */
-  function whenText({ tick, passed }: Check): string {
-    if (passed !== null) return tick === null ? "" : `at ${tick}`;
-    return tick === null || tick >= run.info!.ticks - 1 ? "by end" : `by ${tick}`;
-  }
+  /** Return `check`, or its newest version if it is pending at the cursor. This only tells where a click goes. */
+  const withResult = (check: Check): Check =>
+    stateOf(check) === "pending" ? (checksOf(run.lastGrade).find(({ id }) => id === check.id) ?? check) : check;
 
-  /** Handle a click on a check: move the cursor to its tick, and expand or collapse its evidence if it is decided. */
-  function select(check: Check) {
-    if (check.passed === null) return run.goAheadTo(check.tick ?? run.ticks - 1);
-    const { [check.id]: shown, ...others } = opened;
+  /** Handle a click on a check: collapse its evidence, or go to its test and show the evidence once there is any. */
+  function select(check: Check, isExpanded: boolean) {
     // The compact panel next to the ring has space for the evidence of only one check.
-    opened = shown ? others : { ...(compact ? {} : opened), [check.id]: check };
-    if (!shown && check.tick !== null) run.goToMark(check.tick);
+    expandedIds = compact ? [] : expandedIds.filter((id) => id !== check.id);
+    if (isExpanded) return;
+    const known = withResult(check);
+    if (stateOf(known) !== "pending") expandedIds = [...expandedIds, check.id];
+    const tick = destinationOf(known);
+    if (tick !== null) run.goAheadTo(tick);
   }
 </script>
 
@@ -70,16 +67,18 @@
         {#if isUndecided}
           <b class="quiet">{score.max}</b> points possible
         {:else if score.open}
-          <b>{score.won}</b> points so far{#if score.lost}, <span class="bad">{score.lost} lost</span>{/if}
+          <b>{score.won}</b> points so far{#if score.lost}, <span class:bad={failedPoints}>{score.lost} lost</span>{/if}
         {:else}
-          <b class={score.lost ? "bad" : "good"}>{score.won}</b> of {score.max} points
+          <b class:bad={failedPoints} class:good={!score.lost}>{score.won}</b> of {score.max} points
         {/if}
       </p>
-      <span class="columns small quiet" aria-hidden="true"><span>tick</span><span class="points">points</span></span>
+      <span class="columns small quiet" aria-hidden="true">
+        <span>{run.isReplay ? "tick" : "starts"}</span><span class="points">points</span>
+      </span>
     </div>
     <div class="share" aria-hidden="true">
-      {#each ["won", "lost", "open"] as const as name (name)}
-        {#if score[name]}<i class={name} style:flex-grow={score[name]}></i>{/if}
+      {#each Object.entries( { won: score.won, lost: failedPoints, inapplicable: score.inapplicable, open: score.open } ) as [name, points] (name)}
+        {#if points}<i class={name} style:flex-grow={points}></i>{/if}
       {/each}
     </div>
     {#if !compact}<p class="quiet small">Official rubric. {asOf}. <Prose plain text={grade.note} /></p>{/if}
@@ -88,39 +87,43 @@
           {ASSIGNMENTS[kind]} <span class="quiet">{total} / {max}</span>
         </h3>{/if}
       <ul>
-        {#each checks as atCursor (atCursor.id)}
-          {@const shown = opened[atCursor.id]}
-          {@const check = shown && atCursor.passed === null ? shown : atCursor}
+        {#each checks as check (check.id)}
+          {@const state = stateOf(check)}
+          {@const isExpanded =
+            expandedIds.includes(check.id) && (state !== "pending" || (check.starts_at ?? 0) < grade.tick)}
           {@const isNext = check === next}
+          {@const details = detailsOf(check, grade.tick)}
           <VerdictRow
             {isNext}
-            state={verdict(check)}
-            name={compact && !shown && sections.length === 1 ? shortNameOf(check) : check.title}
-            text={compact && !shown ? (isNext ? describeNext(check) : "") : check.reason}
-            title={shown
-              ? null
-              : `${check.title}. ${check.reason}${check.passed === null ? " Click to go to this check." : ""}`}
+            {state}
+            word={STATE_WORDS[state]}
+            name={check.title}
+            text={compact && !isExpanded ? noteOf(check, grade.tick, isNext) : details}
+            lines={state === "failed" || state === "inapplicable" ? 3 : 1}
+            title={isExpanded ? null : `${details} Click to go to this test.`}
             {compact}
-            aria-expanded={check.passed === null ? undefined : shown !== undefined}
+            aria-expanded={state === "pending" && !isExpanded ? undefined : isExpanded}
             data-check={check.id}
-            row={{ "data-verdict": verdict(check) }}
-            onclick={() => select(check)}
+            row={{ "data-verdict": state }}
+            onclick={() => select(check, isExpanded)}
           >
             {#snippet side()}
               <span class="small side">
-                <span class:quiet={!isNext}>{whenText(check)}</span>
+                <span class:quiet={!isNext}>
+                  <span class="visually-hidden">{"tick "}</span>{check.starts_at ?? check.tick}
+                </span>
                 <span class="points">
-                  {#if check.passed === null}{check.max}<span class="visually-hidden"> points</span>
-                  {:else}<strong>{check.points}</strong><span class="quiet">/{check.max}</span>{/if}
+                  {#if state === "pending"}{check.max}<span class="visually-hidden"> points</span>
+                  {:else}<strong>{pointsOf(check)}</strong><span class="quiet">/{check.max}</span>{/if}
                 </span>
               </span>
             {/snippet}
-            {#if shown || (check.passed === false && !(compact && run.status[0]?.why === whyCheck(check)))}
+            {#if isExpanded || (state === "failed" && !(compact && run.status[0]?.why === whyCheck(check)))}
               <div class="ask">
                 <WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} />
               </div>
             {/if}
-            {#if shown}{@render story(check)}{/if}
+            {#if isExpanded}{@render story(check)}{/if}
           </VerdictRow>
         {/each}
       </ul>
@@ -136,11 +139,18 @@
   {/if}
 </div>
 
-{#snippet story({ tick, explanation, evidence }: Check)}
+{#snippet goButton(words: string, tick: number | null)}
+  {#if tick !== null}<button class="link small" onclick={() => run.goToMark(tick)}>{words} tick {tick}</button>{/if}
+{/snippet}
+
+{#snippet story(check: Check)}
+  {@const { explanation, evidence } = check}
+  {@const known = withResult(check)}
   <div class="stack story small">
-    {#if tick !== null}<button class="link small" onclick={() => run.goToMark(tick)}>
-        Go to tick {tick}
-      </button>{/if}
+    <div class="row">
+      {@render goButton("Start:", check.starts_at ?? null)}
+      {@render goButton("Result:", stateOf(known) === "pending" ? null : (known.result_at ?? known.tick))}
+    </div>
     {#if explanation}<LostPointsPanel {explanation} />{/if}
     {#each evidence as { line, tick, text } (line)}
       <button class="link line small" title="Go to tick {tick}" onclick={() => run.goToMark(tick)}>
@@ -148,7 +158,7 @@
         <code class="wrap">{text}</code>
       </button>
     {:else}
-      <p class="quiet">No line of the log is related to this check.</p>
+      <p class="quiet">No line of the log is related to this check{grade?.final ? "" : " yet"}.</p>
     {/each}
   </div>
 {/snippet}
@@ -190,6 +200,10 @@
   .ask:has(> :global(*)) {
     padding: 0 0 0.25rem 1.75rem;
   }
+  .compact .ask :global(button) {
+    min-height: 1.5rem;
+    padding-block: 0;
+  }
   .share {
     display: flex;
     gap: 2px;
@@ -204,6 +218,9 @@
   }
   .lost {
     background: var(--failed);
+  }
+  .inapplicable {
+    background: var(--line-strong);
   }
   .open {
     border: 1px solid var(--line-strong);

@@ -8,7 +8,16 @@
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
-  const STYLES = { holds: ["passed", "good"], open: ["pending", "quiet"], violated: ["failed", "bad"] } as const;
+  const STYLES = {
+    holds: ["passed", "good"],
+    open: ["pending", "quiet"],
+    violated: ["failed", "bad"],
+    exempt: ["inapplicable", "quiet"],
+  } as const;
+
+  /** Return whether the faults, and not the peers, are to blame for a guarantee's violation. */
+  const isExempt = ({ name, standing, before }: PropertyRow): boolean =>
+    (standing === "violated" || before) && run.exempt.has(name);
 
   /**
    * A plain description of each guarantee for the compact list. A guarantee that is not listed here shows its title.
@@ -32,6 +41,7 @@
 
   /** Return the state of a guarantee, with the tick at which it is due or was violated. */
   function sideText(row: PropertyRow): string {
+    if (isExempt(row)) return `expected effect at ${row.changedAt - 1}`;
     if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
     if (row.deadline !== null) return `due by ${row.deadline}`;
     return statusOf(row);
@@ -42,7 +52,7 @@
     (compact && standing !== "violated" && !before && PROMISES[name]) || title;
 
   function textOf(row: PropertyRow): string {
-    if (compact && (row.standing !== "violated" || isInHeadline(row))) return "";
+    if (compact && (row.standing !== "violated" || isExempt(row) || isInHeadline(row))) return "";
     const earlier = row.before ? ` It was violated before, first at tick ${row.changedAt - 1}.` : "";
     return `${(compact && row.brief) || row.text}${earlier}`;
   }
@@ -67,8 +77,12 @@
 <div data-panel="properties">
   <ul>
     {#each run.verdicts as row (row.name)}
-      {@const [ruling, tone] = STYLES[row.before ? "violated" : row.standing]}
-      {@const status = row.before ? "was violated" : statusOf(row)}
+      {@const [ruling, tone] = STYLES[isExempt(row) ? "exempt" : row.before ? "violated" : row.standing]}
+      {@const status = isExempt(row)
+        ? "violated, as expected after these faults"
+        : row.before
+          ? "was violated"
+          : statusOf(row)}
       <VerdictRow
         state={ruling}
         word={status}

@@ -1,0 +1,172 @@
+"""Give a check its result when its test ends, although the course's grader counts for longer.
+
+The read at tick 175 succeeds at tick 177, but its log lines count until tick 224. In between, the
+check has a provisional result: the one that it gets if no further line about it is logged.
+"""
+
+from bisect import bisect_left
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+from ringscope.course.official import evaluate_rules
+from ringscope.course.report import Check
+from ringscope.course.rubric import OfficialResult
+from ringscope.course.tested_operations import Batch
+from ringscope.course.timetable import CheckPlan
+from ringscope.exports.debug_log import DebugLog, LogLine, address
+from ringscope.history.properties import PropertyChange
+from ringscope.scenario import Scenario
+
+
+class _Evaluation(NamedTuple):
+    """A check's result for the log so far, and for that log with the operations still to come."""
+
+    official: OfficialResult
+    projected: OfficialResult
+
+
+class ResultHistory:
+    """Computes the result of each check at any past tick of a run, from the run's log.
+
+    A `tick` argument is the number of ticks that have run. Nothing later affects the answer.
+    """
+
+    def __init__(
+        self,
+        scenario: Scenario,
+        plans: Sequence[CheckPlan],
+        log: DebugLog,
+        batches: Mapping[str, Batch],
+    ) -> None:
+        self._scenario, self._plans, self._log, self._batches = scenario, plans, log, batches
+        # Only the lines that the checks count, so that other lines cause no new evaluation.
+        self._lines: list[LogLine] = []
+        self._line_ticks: list[int] = []
+        self._crash_ticks: list[int] = []
+        self._newcomer_tick: int | None = None
+        self._lines_read = 0
+        self._changes: Sequence[PropertyChange] = ()
+        # These two tests count the lines from one operation to the next.
+        self._window_starts = [p.starts_at for p in plans if p.subject in ("read", "update")]
+        self._evaluations: dict[tuple[int, int], dict[str, _Evaluation]] = {}
+        self._results: dict[tuple[str, int], bool | None] = {}
+
+    def update(
+        self, tick: int, results: Sequence[OfficialResult], changes: Sequence[PropertyChange]
+    ) -> None:
+        """Read the log up to `tick`, for which the course's rules gave `results`."""
+        self._changes, plan = changes, self._plans[0]
+        if (count := self._log.count_before(tick)) > self._lines_read:
+            word = "" if plan.is_membership else f"{plan.subject} "
+            lines = self._log.find_lines(word, self._lines_read, count)
+            self._lines_read = count
+            self._lines += lines
+            self._line_ticks += [line.tick for line in lines]
+            if plan.is_membership:
+                self._read_group_changes(lines)
+        self._evaluate(tick, results)
+
+    def projected_check(self, plan: CheckPlan, tick: int) -> Check:
+        """Return the check as it will be if no further line about it is logged."""
+        return self._evaluate(tick)[plan.id].projected.check
+
+    def result(self, plan: CheckPlan, tick: int) -> bool | None:
+        """Return whether the check has passed, at least provisionally, or None if that is open."""
+        if (plan.id, tick) not in self._results:
+            self._results[plan.id, tick] = self._compute_result(plan, tick)
+        return self._results[plan.id, tick]
+
+    def result_tick(self, plan: CheckPlan, tick: int) -> int:
+        """Return the tick in which the check got the result that it has after `tick` ticks."""
+        result = self.result(plan, tick)
+        # A binary search evaluates few logs. Its range is fixed, so that all calls try the same
+        # ticks, whose results are cached.
+        return bisect_left(
+            range(1, self._scenario.ticks + 1),
+            True,
+            key=lambda earlier: earlier >= tick or self.result(plan, earlier) == result,
+        )
+
+    def _read_group_changes(self, lines: Sequence[LogLine]) -> None:
+        self._crash_ticks += [line.tick for line in lines if "Node failed at" in line.text]
+        if self._newcomer_tick is None:
+            joined = f"Node {address(self._scenario.peers + 1)} joined"
+            self._newcomer_tick = next((line.tick for line in lines if joined in line.text), None)
+
+    def _compute_result(self, plan: CheckPlan, tick: int) -> bool | None:
+        if tick >= self._scenario.ticks:
+            return self._evaluate(tick)[plan.id].official.check.passed
+        if tick <= plan.starts_at:
+            return None
+        batch = self._batches[plan.id]
+        is_closed = tick > plan.closes_at
+        has_ended = batch.ended_at is not None and batch.ended_at < tick
+        is_bulk = plan.subject in ("create", "delete")
+        deadline = plan.starts_at + self._scenario.operation_timeout
+        if is_bulk and tick <= deadline and not (has_ended or is_closed):
+            return None  # This saves evaluations of a log that may have a million lines.
+        official, projected = self._evaluate(tick)[plan.id]
+        decided_at = official.decided_at
+        if decided_at is not None and tick > decided_at:
+            # After an added operation, the test's next operation can still reverse the result.
+            is_stable = (decided_at, official.check.passed) == (
+                projected.decided_at,
+                projected.check.passed,
+            )
+            return official.check.passed if is_stable else None
+        if plan.is_membership:
+            return self._membership_result(plan, official.check, tick)
+        if is_bulk and decided_at is not None and decided_at > deadline + 1:
+            # An added operation has reopened the check. The earlier result stays until it is over.
+            return self._result_before_reopening(plan, decided_at - (deadline + 1 - plan.starts_at))
+        if projected.check.passed:
+            return True if has_ended or is_closed else None
+        is_conclusive = batch.conclusive_at is not None and batch.conclusive_at < tick
+        return False if is_conclusive or is_closed else None
+
+    def _result_before_reopening(self, plan: CheckPlan, tick: int) -> bool | None:
+        # Skip a whole series of added operations, without evaluating the log for each.
+        for line in reversed(self._lines[: bisect_left(self._line_ticks, tick)]):
+            if line.tick <= max(plan.starts_at, tick - self._scenario.operation_timeout - 2):
+                break
+            if " OPERATION " in line.text:
+                tick = line.tick
+        return self.result(plan, tick)
+
+    def _membership_result(self, plan: CheckPlan, check: Check, tick: int) -> bool | None:
+        if plan.subject == "join":
+            has_newcomer = self._newcomer_tick is not None and self._newcomer_tick < tick
+            return check.passed if check.passed or has_newcomer else None
+        changes = [change for change in self._changes if change.tick <= tick]
+        are_lists_repaired = any(
+            (change.name, change.standing) == ("completeness", "holds")
+            for change in changes
+            if change.tick > plan.starts_at + 1
+        )
+        _, completeness, *_ = self._evaluate(tick).values()
+        if check.passed:
+            return True if are_lists_repaired or completeness.official.check.passed else None
+        # A slow detector still gets its points, so only what cannot be undone is a failure.
+        has_extra_crash = bisect_left(self._crash_ticks, tick) > 1
+        if are_lists_repaired or (has_extra_crash and not plan.id.startswith("multi.")):
+            return False
+        has_false_removal = plan.subject == "accuracy" and any(
+            (change.name, change.standing) == ("accuracy", "violated") for change in changes
+        )
+        return False if has_false_removal else None
+
+    def _evaluate(self, tick: int, known: Sequence[OfficialResult] = ()) -> dict[str, _Evaluation]:
+        count, started = bisect_left(self._line_ticks, tick), bisect_left(self._window_starts, tick)
+        if (count, started) not in self._evaluations:
+            lines, verb = self._lines[:count], self._plans[0].subject.upper()
+            official = known or evaluate_rules(self._scenario, lines)
+            coming = [
+                LogLine(0, start, f" - [{start}] {verb} OPERATION KEY: ? VALUE: ?")
+                for start in self._window_starts[started:]
+            ]
+            projected = evaluate_rules(self._scenario, lines + coming) if coming else official
+            self._evaluations[count, started] = {
+                pair[0].check.id: _Evaluation(*pair)
+                for pair in zip(official, projected, strict=True)
+            }
+        return self._evaluations[count, started]
