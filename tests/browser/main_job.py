@@ -31,7 +31,7 @@ def drops_a_conf_and_sees_it_pass(page: Page, hurry: bool = True) -> None:
     if hurry:
         page.get_by_label("Speed").select_option("0")
     expect(status).to_contain_text("Passed: 40 of 40 points.")
-    assert "bad" not in page.evaluate("[...tones]"), "the course's own faults are never red"
+    assert not {"bad", "doubtful"} & {*page.evaluate("[...tones]")}, "the course's test is calm"
 
     in_sight = (
         page.locator("[data-picture=ring]"),
@@ -55,14 +55,14 @@ def crashes_two_replicas_and_asks_why(page: Page) -> None:
         expect(peer).to_have_attribute("data-status", "crashed")
     page.get_by_label("Speed").select_option("fast")
 
-    failed = page.locator("[data-verdict=failed]", has_text="Read a key").first
-    expect(failed).to_be_in_viewport(ratio=0.99)
-    expect(page.locator("[data-aftermath]")).to_contain_text(
-        re.compile(r"You crashed peers 8 and 10 at ticks 140 and 14\d: .*no answer.* fail")
-    )
-    expect(page.get_by_role("region", name="Status")).to_have_attribute("data-tone", "bad")
-    page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()
-    why = page.get_by_role("dialog", name="Why did “Read a key” fail?")
+    lost = page.locator("[data-verdict=inapplicable]", has_text="Read a key").first
+    expect(lost).to_be_in_viewport(ratio=0.99)
+    status = page.get_by_role("region", name="Status")
+    expect(status).to_have_attribute("data-tolerance", "beyond_limits")
+    expect(status).to_have_attribute("data-tone", "doubtful")
+    expect(status).to_contain_text(re.compile(r"your crash of peers 8 and 10: .*no answer"))
+    status.get_by_role("button", name="Why?").click()
+    why = page.get_by_role("dialog", name=re.compile("^Why .*banut"))
     expect(why.locator("li.root")).to_contain_text(["(AT 140 FAIL 8)", "FAIL 10)"])
     expect(why.locator("[data-what-happened] [data-caption]")).to_contain_text(
         "1 answered, 2 needed"

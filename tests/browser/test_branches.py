@@ -11,6 +11,7 @@ from tests.browser.workbench import (
     action,
     expect_text,
     expect_tick,
+    injected,
     open_branches,
     option,
     selected,
@@ -49,11 +50,12 @@ def test_an_action_in_the_past_creates_a_branch_with_the_same_view(
     page.locator("body").press("f")
     expect(page).to_have_url(re.compile(r"/runs/(?!" + run[6:] + r")\w+\?tab=members"))
     expect(page.get_by_role("tab", name="Membership")).to_have_attribute("aria-selected", "true")
-    expect(page.locator("[data-aftermath]")).to_contain_text("You crashed peer 3 at tick 101")
+    expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer 3")
+    assert injected(page) == ["AT 101 FAIL 3"]
     page.go_back()
     expect(page).to_have_url(re.compile(re.escape(f"{run}?tick=100")))
     expect_tick(page, 100)
-    expect(page.locator("[data-aftermath]")).to_have_count(0)
+    expect(page.locator("[data-tolerance]")).to_have_count(0)
 
 
 def test_a_branch_can_be_created_without_an_action(page: Page, run_at: RunAt) -> None:

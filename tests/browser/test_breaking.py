@@ -58,17 +58,17 @@ def test_a_crash_is_watched_until_the_group_has_recovered_and_is_undone(
     victim.click()
     action(page, "Crash").click()
     expect(selected(page)).to_have_count(0)
-    aftermath = page.locator("[data-aftermath=over]")
-    expect(aftermath).to_contain_text("You crashed peer 3 at tick 130: all peers had removed it")
+    expect(status(page)).to_contain_text("Survived your crash of peer 3: removed by all")
     expect_state(page, "paused")
     expect(victim).to_have_attribute("data-status", "removed")
+    status(page).get_by_role("button", name="Details").click()
     expect(status(page)).to_contain_text("Peer 3 is down; all others have removed it.")
     expect(page.locator("[data-narrator]")).to_contain_text("peer 3")
 
     visit(page, f"{urlsplit(page.url).path}?tick=139")
     expect(victim).to_have_attribute("data-status", "crashed")
     expect(status(page)).to_contain_text("Peer 3 is down; no peer has noticed.")
-    expect(page.locator("[data-aftermath=lasts]")).to_contain_text("You crashed peer 3")
+    expect(page.locator("[data-tolerance=unchecked]")).to_contain_text("your crash of peer 3")
     step(page, 1)
     expect(victim).to_have_attribute("aria-label", re.compile("suspected by 9/9"))
 
@@ -192,7 +192,7 @@ def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> Non
             document.body.dispatchEvent(
                 new KeyboardEvent("keydown", { key: "f", repeat, bubbles: true }));
     }""")
-    expect(page.locator("[data-aftermath]")).to_be_visible()
+    expect(page.locator("[data-tolerance]")).to_be_visible()
     assert injected(page) == ["AT 120 FAIL 3"]
 
 
@@ -203,7 +203,8 @@ def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at:
     page.locator('[data-peer="5"]').click()
     expect(action(page, "Crash")).to_have_attribute("title", "Adds AT 61 FAIL 5, in a branch")
     action(page, "Crash").click()
-    expect(page.locator("[data-aftermath]")).to_contain_text("You crashed peer 5 at tick 61")
+    expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer 5")
+    assert injected(page) == ["AT 61 FAIL 5"]
     expect(page).not_to_have_url(re.compile(run))
     expect(page.get_by_text("New branch")).to_have_count(0)
 

@@ -61,7 +61,7 @@ def test_page_asks_for_the_token_and_removes_the_token_from_the_url(
         crash.press("Enter")
         page.get_by_role("textbox", name="Token").fill("secret")
         page.keyboard.press("Enter")
-        expect(page.locator("[data-aftermath]")).to_contain_text("You crashed peer 2")
+        expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer 2")
         expect(page.locator("main:focus-within")).to_be_visible()
         page.context.close()
 

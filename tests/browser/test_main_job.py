@@ -4,7 +4,7 @@ import re
 
 import pytest
 from playwright.sync_api import expect
-from tests.browser.workbench import expect_text
+from tests.browser.workbench import expect_text, visit
 
 from . import main_job
 from .test_access import AXE
@@ -63,16 +63,9 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
 
     page.locator('[data-peer="9"]').click()
     page.get_by_role("button", name="Crash", exact=True).click()
-    expect(page.locator("[data-aftermath=over]")).to_contain_text(
-        re.compile(
-            r"You crashed peer 9 at tick 700: all peers had removed it \d+ ticks later, "
-            r"every key had all its copies again \d+ ticks later, "
-            r"and nothing that you did caused a lost answer or violated a guarantee\. "
-            r"The grade was already final at that time\."
-        )
-    )
+    expect(status(page)).to_contain_text("Survived your crash of peer 9: removed by all")
     expect_text(page, "paused", exact=True)
-    expect(status(page)).to_contain_text("9 and 10 are down; all others have removed them.")
+    expect(page.locator("[data-points]")).to_have_text("40 of 40 points")
     assert findings(page) == []
 
     page.get_by_role("link", name="Ringscope").click()
@@ -82,7 +75,42 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
     ).to_be_visible()
 
 
-def test_crashing_two_replicas_fails_a_check_and_why_names_the_crashes(open_page, post):
+@pytest.mark.slow
+def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, post):
+    run = post("/runs", {"scenario": "singlefailure", "tick": 262, "paused": True, "speed": 30})
+    visit(page, f"/runs/{run['id']}")
+    page.get_by_role("button", name="Crash a peer").click()
+    expect_text(page, "Your action has taken effect.")
+    expect(status(page)).to_have_attribute("data-tolerance", "survived")
+
+    page.get_by_role("button", name="Skip to the end").click()
+    expect(page.locator("[data-finished]")).to_be_visible()
+    expect(page.locator("[data-points]")).to_have_text("10 of 30 points 2 checks do not apply")
+    expect(status(page)).to_have_attribute("data-tone", "good")
+    expect(page.locator("[data-tone=bad], [data-verdict=failed], .marks.flag")).to_have_count(0)
+
+    for tick, result in (261, None), (262, "unchecked"), (400, "survived"):
+        visit(page, f"/runs/{run['id']}?tick={tick}")
+        expect(page.get_by_role("group", name=f"Ring at tick {tick}")).to_be_visible()
+        # The answer must arrive with the ring, so this does not wait.
+        assert status(page).get_attribute("data-tolerance") == result
+
+
+@pytest.mark.slow
+def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at):
+    run = run_at(170, f"{main_job.READ_CONF}\nAT 145 FAIL REPLICAS 2 banut\n")
+    page.set_viewport_size({"width": 914, "height": 640})
+    visit(page, f"{run}?tick=140")
+    expect(page.get_by_role("group", name="Ring at tick 140")).to_be_visible()
+    before = status(page).bounding_box()
+    page.keyboard.press("End")
+    expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
+    assert status(page).bounding_box() == before
+    for text in status(page).locator(".text, .detail").all():
+        assert text.evaluate("text => text.scrollHeight - text.clientHeight") <= 2
+
+
+def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_page, post):
     page = open_page(f"/runs/{post('/runs', main_job.BEFORE_THE_READ)['id']}", **STILL)
     expect(page.locator("[data-total]")).to_have_text("40 points possible")
     main_job.crashes_two_replicas_and_asks_why(page)
@@ -120,8 +148,7 @@ def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at)
     page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
     expect(page.locator("[data-property=consistency]")).to_be_in_viewport(ratio=0.99)
     page.get_by_role("button", name="Crash a peer").click()
-    aftermath = page.locator("[data-aftermath=over]")
-    expect(aftermath).to_contain_text("You crashed peer 3 at tick 51: all peers had removed it")
+    expect(status(page)).to_contain_text("Survived your crash of peer 3: removed by all")
     status(page).get_by_role("button", name="Undo").click()
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
 

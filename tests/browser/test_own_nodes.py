@@ -75,7 +75,7 @@ def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: Ru
     page = open_page(run_at(120, RAFT, "raft") + "?tick=65")
     page.get_by_role("button", name=re.compile("alive, leader")).click()
     action(page, "Crash").click()
-    expect(page.locator("[data-aftermath]")).to_contain_text("at tick 66")
+    expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer")
     open_branches(page)
     visit(page, f"{urlsplit(page.url).path}?tick=66")
     page.get_by_role("button", name="Compare with raft").click()

@@ -198,7 +198,7 @@ def test_crash_target_is_chosen_at_the_cursor_and_not_from_a_stale_snapshot(open
         button.dispatchEvent(new KeyboardEvent("keydown", { key: "Home", bubbles: true }));
         button.click();
     }""")
-    expect(page.locator("[data-aftermath]")).to_contain_text("You crashed")
+    expect(page.locator("[data-tolerance]")).to_contain_text("your crash")
     assert refusals == []
 
 

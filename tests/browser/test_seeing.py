@@ -162,20 +162,20 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     expect_text(page, "The run paused at the failure.")
     expect_tick(page, 160)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
-    expect(page.locator("[data-part=grade]")).to_contain_text(
-        re.compile("includes later ticks.*Read a key")
-    )
-    told = (
-        r"You crashed 2 of the replicas of banut at tick 145: "
-        r".* 1 check will fail, which costs 3 poi"
-    )
-    expect(page.locator("[data-aftermath]")).to_contain_text(re.compile(told))
+    expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
+    expect(page.locator("[data-points]")).to_contain_text("1 check does not apply")
     expect_little_in_sight(page)
 
+    page.keyboard.press("ArrowRight")
+    expect(page.get_by_role("group", name="Ring at tick 161")).to_be_visible()
+    expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
+    expect(page.locator("[data-points]")).to_contain_text("1 check does not apply")
+
+    page.keyboard.press("ArrowLeft")
     page.keyboard.press("ArrowLeft")
     expect(page.locator("[data-total]")).to_have_text("40 points possible")
     expect(page.locator("[data-part=events]")).to_contain_text("Read of banut waits")
-    expect(status(page)).not_to_contain_text("fail")
+    expect(status(page)).to_have_attribute("data-tolerance", "unchecked")
 
 
 def test_skip_to_the_end_shows_the_verdict(page, post):
@@ -190,11 +190,8 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     post(f"{run}/actions", {"line": "FAIL 5"})
     post(f"{run}/step", {"ticks": 80})
     visit(page, run)
-    told = (
-        r"at tick 100: all peers had removed it \d+ ticks later, "
-        r"and nothing that you did caused a lost answer or violated a guarantee"
-    )
-    expect(page.locator("[data-aftermath=over]")).to_contain_text(re.compile(told))
+    expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
+    expect(status(page)).to_contain_text("peers 1 and 6")
 
 
 def test_space_after_a_click_pauses_without_pressing_the_button_again(page, run_at, post):

@@ -148,7 +148,7 @@ def asks_why_and_crashes_a_peer(page: Page) -> str:
         page.keyboard.press(key)
     press(page, "Crash a peer")
     expect(page).not_to_have_url(re.compile("demo-"))
-    expect(page.locator("[data-aftermath=over]")).to_be_visible()
+    expect(page.locator("[data-tolerance=survived]")).to_be_visible()
     expect_text(page, "paused", exact=True)
     expect(page.locator(DOWN)).to_have_count(5)
     return page.url

@@ -83,7 +83,7 @@ def test_events_panel_shows_more_lines_in_a_taller_window(page, run_at):
     expect(part(page, "events").get_by_text("All peers have joined")).to_be_in_viewport()
 
 
-#: Step back through the whole run, and return the ticks at which the page shows a failure.
+#: Step back through the whole run, and return the ticks that show a failure or an amber headline.
 RED_TICKS = """async (ticks) => {
     const red = [];
     for (const tick of ticks) {
@@ -91,7 +91,8 @@ RED_TICKS = """async (ticks) => {
         dispatchEvent(new PopStateEvent("popstate"));
         do await new Promise(requestAnimationFrame);
         while (!document.querySelector(`[aria-label="Ring at tick ${tick}"]`));
-        if (document.querySelector("[data-tone=bad], [data-caption=bad], [data-verdict=failed]"))
+        if (document.querySelector("[data-tone=bad], [data-caption=bad], [data-verdict=failed]")
+            || document.querySelector(".status[data-tone=doubtful]"))
             red.push(tick);
     }
     return red;
@@ -109,7 +110,7 @@ def test_unmodified_course_scenario_never_shows_a_failure(page, run_at, name):
 def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     path = run_at(140, conf("singlefailure"))
     visit(page, f"{path}?tick=106")
-    expect(status(page)).to_contain_text("Peer 10 is down; no peer has noticed.")
+    expect(status(page)).to_contain_text("Peer 10 is down, as part of the test.")
     expect(page.locator("[data-followed]")).to_have_count(0)
     caption = page.locator("[data-caption]")
     expect(caption).to_contain_text(re.compile(r"0 of 9\s*have noticed"))
@@ -200,7 +201,7 @@ def test_fault_forms_can_be_submitted_with_their_default_values(page, run_at):
         expect(page.get_by_role("button", name="Inject")).to_be_enabled()
     page.get_by_role("button", name="Join", exact=True).click()
     page.get_by_role("button", name="Inject").click()
-    expect(status(page)).to_contain_text("You added peer 11 at tick 121")
+    expect(status(page)).to_contain_text("your addition of peer 11")
     assert warnings == []
 
 

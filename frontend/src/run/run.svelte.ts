@@ -802,9 +802,8 @@ export class Run extends Cursor {
 
   /** A suggestion for making this run fail. It is null if the run has not passed, or if there is nothing to suggest. */
   readonly challenge = $derived.by(() => {
-    const isDecided = this.grade !== null && !scoreOf(this.grade)?.open;
-    const isSuccessful =
-      this.hasPassed || (this.isOver && isDecided && !this.status.some(({ tone }) => tone === "bad"));
+    const hasGoodVerdict = this.isOver && this.grade?.verdict && this.grade.verdict.outcome !== "failed";
+    const isSuccessful = this.hasPassed || (hasGoodVerdict && !this.status.some(({ tone }) => tone === "bad"));
     const hasSurvived = !this.tolerance || (this.tolerance.result === "survived" && !scoreOf(this.grade)?.lost);
     return isSuccessful && hasSurvived && this.isSimulated && !this.keptGrade
       ? challengeOf(this.info!, this.operations, this.grade!)

@@ -36,10 +36,12 @@ export function describeSurvival(
 ): Headline {
   const { result, headline, evidence, guarantee, tick, key, is_recovering } = report;
   const progress = is_recovering && (lines.find(({ cures }) => cures) ?? lines.find(({ isProgress }) => isProgress));
+  // If the answer is about a blocked store, its evidence already names the awaited peers.
+  const isNew = progress && !(progress.cures && progress.covers?.includes(guarantee));
   const why = findQuestion(report, rows);
   return {
     text: `${headline}:`,
-    detail: progress ? `${evidence} ${progress.text}` : evidence,
+    detail: isNew ? `${evidence} ${progress.text}` : evidence,
     tone: TONES[result],
     tolerance: result,
     tick: tick ?? undefined,

@@ -41,4 +41,19 @@
   .cures {
     --gap: 0.25rem 0.5rem;
   }
+  /* Stacked buttons leave more width for the headline. */
+  @media (min-width: 761px) and (max-width: 1200px) {
+    .cures:not(:has([role="alert"])) {
+      display: grid;
+      gap: 0.125rem;
+    }
+    button {
+      min-height: 1.5rem;
+      padding-block: 0;
+    }
+    button:only-child {
+      max-width: 10rem;
+      white-space: normal;
+    }
+  }
 </style>

@@ -60,6 +60,7 @@
   const WORDS = { good: "good", doubtful: "attention", plain: "note", bad: "problem" };
 
   const textOf = ({ text, brief }: Headline): string => (areErrorsShownElsewhere && brief) || text;
+  const fullTextOf = (headline: Headline): string => [textOf(headline), headline.detail].join(" ").trimEnd();
 
   async function takeChallenge() {
     run.takeChallenge(run.challenge!);
@@ -89,7 +90,7 @@
 {#snippet question(headline: Headline)}
   {#if hasExplanation(headline) || headline.tick !== undefined || headline.key}
     {@const word = hasExplanation(headline) ? "Why?" : "Show"}
-    <button class="why small" aria-label="{word} {headline.text}" onclick={() => show(headline)}>{word}</button>
+    <button class="why small" aria-label="{word} {fullTextOf(headline)}" onclick={() => show(headline)}>{word}</button>
   {/if}
 {/snippet}
 
@@ -154,7 +155,7 @@
       {#each further as headline, i (i)}
         <li class="line">
           {@render sign(headline)}
-          <span class="text"><Sentence text={[textOf(headline), headline.detail].join(" ")} /></span>
+          <span class="text"><Sentence text={fullTextOf(headline)} /></span>
           {@render question(headline)}
         </li>
       {/each}
@@ -226,6 +227,10 @@
     grid-area: buttons;
     min-width: max-content;
     min-height: 1.5rem;
+  }
+  /* The headline and its evidence form one sentence, which the buttons must not interrupt. */
+  [data-tolerance] .buttons {
+    justify-content: end;
   }
   .buttons button {
     min-height: 1.5rem;
@@ -318,6 +323,7 @@
     }
     [data-tolerance] .buttons {
       flex-direction: row;
+      justify-content: start;
       gap: 0.5rem;
     }
   }
