@@ -205,13 +205,10 @@ class Replicas(store.Replicas, _StaysTrue):
     def __init__(self, context: PropertyContext) -> None:
         super().__init__(context)
         self._changes = KeyChanges()
-        self._values: dict[str, dict[int, str | None]] = {}  # last stored, by key and peer
 
     def on_event(self, event: AnyEvent) -> None:
         super().on_event(event)
         self._changes.on_event(event)
-        if isinstance(event, CopyStored):
-            self._values.setdefault(event.key, {})[event.peer] = event.value
 
     def quiet_since(self, problem: Verdict) -> int:
         return max(super().quiet_since(problem), self._changes.last_change(problem.key or ""))
@@ -221,10 +218,3 @@ class Replicas(store.Replicas, _StaysTrue):
             return ()
         copies = self.context.copies
         return {*copies.held.get(problem.key, ()), *copies.replica_set(problem.key)}
-
-    def _newest_holders(self, key: str) -> set[int]:
-        # A store entry that contains no known written value gets a different version at each peer,
-        # so we compare the contents instead.
-        values = self._values[key]
-        newest = {values[peer] for peer in super()._newest_holders(key)}
-        return {peer for peer in self.context.copies.held[key] if values[peer] in newest}

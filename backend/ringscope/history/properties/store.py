@@ -47,6 +47,8 @@ class Replicas(LivenessProperty):
         # By key, the tick since which it is misplaced. A write to the key restarts this time.
         self._misplaced: dict[str, int] = {}
         self._placed: set[str] = set()  # The keys that have been at their replica set at some time.
+        self._has_versions = context.scenario.capabilities.has_versions
+        self._values: dict[str, dict[int, str | None]] = {}  # last stored, by key and peer
 
     def on_event(self, event: AnyEvent) -> None:
         misplaced = self._misplaced
@@ -56,6 +58,8 @@ class Replicas(LivenessProperty):
             and OPERATIONS[event.kind].writes
         ):
             misplaced[event.key] = event.tick
+        elif not self._has_versions and isinstance(event, CopyStored):
+            self._values.setdefault(event.key, {})[event.peer] = event.value
 
     def cases(self, now: int) -> int:
         return len(self._placed) + sum(key not in self._placed for key in self._misplaced)
@@ -103,7 +107,14 @@ class Replicas(LivenessProperty):
     def _newest_holders(self, key: str) -> set[int]:
         copies = self.context.copies
         newest = copies.newest(key)
-        return {peer for peer, copy in copies.held[key].items() if copy == newest}
+        holders = {peer for peer, copy in copies.held[key].items() if copy == newest}
+        if self._has_versions:
+            return holders
+        # Inferred versions can differ between equal copies, for example if a client has written the
+        # same value twice. So we compare the contents instead.
+        values = self._values[key]
+        contents = {values[peer] for peer in holders}
+        return {peer for peer in copies.held[key] if values[peer] in contents}
 
     def _misplacement(self, key: str) -> str:
         """Return a sentence on which peers should have `key`, and which peers have it instead."""
