@@ -302,6 +302,7 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
         | {
             "unchecked": report.unchecked,
             "unchanged": report.unchanged,
+            "tolerance": report.tolerance,
             "runs": runs,
             "verdict": verdict_of([report]),
         }

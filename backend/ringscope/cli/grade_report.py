@@ -122,6 +122,8 @@ def print_scenarios(
             ending += "" if result == "passed" else f"; worst seed {worst.seed}"
         word = click.style(f"{result:6}", fg="green" if result == "passed" else "red")
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
+        if tolerance := worst.tolerance.get(scenario.name):
+            click.echo(f"  {escape_unprintable(tolerance.text)}")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
 
@@ -134,7 +136,14 @@ def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_firs
     """
     prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
-    return Report(report.seed, section, Section.of(()), properties, report.unchecked)
+    return Report(
+        report.seed,
+        section,
+        Section.of(()),
+        properties,
+        report.unchecked,
+        tolerance=report.tolerance,
+    )
 
 
 def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -> Iterator[str]:

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
 from dataclasses import fields
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -15,12 +15,17 @@ from ringscope.course.report import Check, Report, Section
 from ringscope.course.run_verdict import counts_properties, run_report
 from ringscope.course.verdict import unexercised_invariants
 from ringscope.exports.debug_log import DebugLog
+from ringscope.faults.fault import Fault
 from ringscope.history.node_errors import NodeErrors
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.settings import ScenarioSettings
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
+from ringscope.tolerance.report import ToleranceReport
+
+if TYPE_CHECKING:
+    from ringscope.history.properties import PropertySummary
 
 
 def grade_seed(
@@ -51,9 +56,12 @@ def grade_seed(
     # If `make` cannot build a solution, every run has the same failed check. We keep only one.
     checks = [*dict.fromkeys(check for report in reports for check in report.properties)]
     unchecked = [name for report in reports for name in report.unchecked]
-    report = combine(seed, grades)
     return replace(
-        report, properties=checks, unchecked=unchecked, unchanged=unexercised_invariants(reports)
+        combine(seed, grades),
+        properties=checks,
+        unchecked=unchecked,
+        unchanged=unexercised_invariants(reports),
+        tolerance={name: found for report in reports for name, found in report.tolerance.items()},
     )
 
 
@@ -153,16 +161,30 @@ def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], obje
     with deferred_gc():
         log = DebugLog(store=scenario.crud_test is not None)
         if counts_properties(run):
-            from ringscope.history.properties import judge_run
-
-            properties = judge_run(scenario, seed, observers=[log] if has_test(scenario) else [])
+            properties, tolerance = _check_run(scenario, seed, log)
         else:
-            properties, observers = [], EventDispatcher([log, errors])
+            properties, tolerance, observers = [], {}, EventDispatcher([log, errors])
             with closing(run.cluster()) as cluster:
                 while not (cluster.finished or log.has_ended):
                     observers.dispatch(cluster.advance(cluster.ticks))
                     yield_now()
-        return run_report(run, grade_run(scenario, log.lines), properties, errors)
+        report = run_report(run, grade_run(scenario, log.lines), properties, errors)
+        return replace(report, tolerance=tolerance)
+
+
+def _check_run(
+    scenario: Scenario, seed: int, log: DebugLog
+) -> "tuple[list[PropertySummary], dict[str, ToleranceReport]]":
+    """Run `scenario`, and return its properties and its entry for `Report.tolerance`, if any."""
+    from ringscope.history.properties import judge_run
+    from ringscope.tolerance.assessment import ToleranceJudge
+
+    logs = [log] if has_test(scenario) else []
+    if not any(isinstance(action, Fault) for action in scenario.timeline):
+        return judge_run(scenario, seed, observers=logs), {}
+    judge = ToleranceJudge(scenario, is_course_test=has_test(scenario))
+    properties = judge_run(scenario, seed, observers=[*logs, judge.record])
+    return properties, {scenario.name: judge.report(properties, scenario.ticks)}
 
 
 def _with_scenario_name(section: Section, scenario: Scenario) -> Section:

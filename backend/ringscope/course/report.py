@@ -1,10 +1,12 @@
 """The data types for grading results: checks, sections, reports and explanations of lost points."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import sqrt
 from typing import Literal
 
 import msgspec
+
+from ringscope.tolerance.report import ToleranceReport
 
 #: The maximum number of log lines that a check keeps as evidence.
 MAX_EVIDENCE = 20
@@ -176,6 +178,7 @@ class Report(msgspec.Struct, frozen=True):
         unchecked: The ids of those checks that did not apply to the run. The verdict ignores them.
         unchanged: The descriptions of the user's invariants that prove nothing, because the state
             they read never changed.
+        tolerance: Whether the peers survived, by the name of each scenario with its own faults.
     """
 
     seed: int
@@ -184,6 +187,7 @@ class Report(msgspec.Struct, frozen=True):
     properties: Sequence[Check] = ()
     unchecked: Sequence[str] = ()
     unchanged: Sequence[str] = ()
+    tolerance: Mapping[str, ToleranceReport] = {}
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:

@@ -69,10 +69,15 @@ class _Assessment:
         violations = sorted(blame.violations(properties, tick), key=lambda found: found.tick)
         self._bugs = [violation for violation in violations if not violation.excuse]
         self._exempt = [violation for violation in violations if violation.excuse]
+        self._exempt_names = {violation.property for violation in self._exempt}
+        # The assignment does not ask a peer to delete a spare copy, and such a copy harms nobody.
+        if "replicas" in self._exempt_names and blame.are_copies_complete(tick):
+            self._exempt = [found for found in self._exempt if found.property != "replicas"]
+            self._properties = [summary for summary in properties if summary.name != "replicas"]
 
     def report(self) -> ToleranceReport:
         """Return whether the peers have survived so far, with the evidence."""
-        names = {found.property for found in self._exempt} - {bug.property for bug in self._bugs}
+        names = self._exempt_names - {bug.property for bug in self._bugs}
         report = (
             self._find_bug()
             or self._find_unexamined()
@@ -193,11 +198,14 @@ class _Assessment:
 
     def _unchecked(self, doubt: Doubt) -> ToleranceReport:
         is_open = doubt.is_recovering and self._tick < self._record.scenario.ticks
-        headline = self._headline("Not decided yet" if is_open else "Survival is not checked")
+        headline = self._headline("Not decided yet" if is_open else "Not decided")
+        if not self._incidents:
+            headline = "Fault tolerance is not checked"
+        is_cut_short = doubt.is_recovering and not is_open
         return ToleranceReport(
             "unchecked",
             headline,
-            doubt.text,
+            f"the run has ended, but {doubt.text}" if is_cut_short else doubt.text,
             guarantee=doubt.guarantee,
             is_recovering=doubt.is_recovering,
         )
@@ -205,12 +213,14 @@ class _Assessment:
     # --- survived ---------------------------------------------------------------------------------
 
     def _survived(self) -> ToleranceReport:
-        properties, exempt = self._properties, {found.property for found in self._exempt}
+        properties, exempt = self._properties, self._exempt_names
         clauses = describe_survival(self._record, self._incidents, properties, exempt, self._tick)
         evidence = f"{', '.join(clauses) or 'all checked guarantees hold'}."
         if late := next(filter(None, map(self._blame.find_missed_deadline, properties)), None):
             evidence += f" But recovery was slow: {late.property} was due by tick {late.tick - 1}."
-        return ToleranceReport("survived", f"Survived {self._name_faults()}", evidence)
+        is_active = any(entry.fault and entry.ended is None for entry in self._incidents)
+        headline = f"Survived {self._name_faults()}{' so far' if is_active else ''}"
+        return ToleranceReport("survived", headline, evidence)
 
 
 def _about(violation: Violation, report: ToleranceReport) -> ToleranceReport:

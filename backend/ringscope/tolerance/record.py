@@ -33,7 +33,7 @@ from ringscope.tolerance.unanswered import Unanswered, explain_unanswered
 #: The most events that are kept for the exemptions. Each change of a member list counts as one.
 MAX_EVENTS = 300_000
 
-_OTHER_EVENTS = CopyStored, CopyDropped, WaitChanged, OperationAnsweredLate
+_OTHER_EVENTS = CopyStored, CopyDropped, OperationAnsweredLate
 _tick_of = attrgetter("tick")
 
 
@@ -69,6 +69,7 @@ class RunRecord:
         self._faults = Disturbances(scenario)
         self._faults_by_count: dict[int, Disturbances] = {}
         self._pending: dict[int, OperationStarted] = {}
+        self._waits: dict[int, WaitChanged] = {}  # The last report of each peer.
         self._given_up: list[tuple[OperationStarted, OperationEnded]] = []  # in this tick
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             **dict.fromkeys(_OTHER_EVENTS, self._keep),
@@ -78,6 +79,7 @@ class RunRecord:
             MembersRemoved: self._on_removal,
             OperationStarted: self._on_request,
             OperationEnded: self._on_answer,
+            WaitChanged: self._on_wait,
             TickEnded: self._on_tick,
         }
 
@@ -143,6 +145,17 @@ class RunRecord:
         if started and event.outcome in ("timeout", "lost"):
             self._given_up.append((started, event))
 
+    def _on_wait(self, event: WaitChanged) -> None:
+        self._keep(event)
+        self._waits[event.peer] = event
+
+    def _list_awaited(self, operation: OperationStarted) -> set[int]:
+        """Return the peers for which the coordinator or a replica of `operation` is waiting."""
+        up = self._faults.presence.up
+        peers = self._waits.keys() & {operation.coordinator, *operation.replicas} & up.keys()
+        waits = (self._waits[peer] for peer in peers if self._waits[peer].tick >= up[peer].started)
+        return {peer for wait in waits for peer in wait.awaited}
+
     def _on_tick(self, event: TickEnded) -> None:
         self._keep(event)
         if self._pending:
@@ -150,7 +163,9 @@ class RunRecord:
         if self._given_up:
             # A crash is reported before its action, so its cause is known only now.
             self.unanswered += (
-                explain_unanswered(started, ended, self._faults, self.is_scripted)
+                explain_unanswered(
+                    started, ended, self._faults, self._list_awaited(started), self.is_scripted
+                )
                 for started, ended in self._given_up
             )
             self._given_up.clear()

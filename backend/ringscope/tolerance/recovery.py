@@ -15,7 +15,7 @@ from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.violation import Violation
-from ringscope.tolerance.wording import as_clause, name_fault
+from ringscope.tolerance.wording import as_clause, describe_active_fault
 
 #: The properties that show that the peers work again after a fault.
 _OF_RECOVERY = frozenset(
@@ -53,20 +53,18 @@ def list_doubts(
         if summary.standing != "holds" and not summary.is_unchecked
         if summary.name != "accuracy" and summary.transaction not in scripted
     ]
+    last_violation = max((s.violated_at or 0 for s in properties if not s.kept), default=-1)
     for obstacle in faults.obstacles:
         # Peers can work through loss and delay, but not across a complete block.
-        is_in_the_way = not (obstacle.loss or obstacle.delay) or not all(
-            summary.kept for summary in unsettled
-        )
-        if obstacle.incident.ended is None and is_in_the_way:
-            text = f"the {name_fault(obstacle.incident)} is still active."
-            yield Doubt(f"{text} End it to see whether the peers recover.", is_recovering=True)
+        is_tolerated = (obstacle.loss or obstacle.delay) and last_violation < obstacle.began
+        if obstacle.incident.ended is None and not is_tolerated:
+            yield Doubt(describe_active_fault(obstacle.incident), is_recovering=True)
     for summary in sorted(unsettled, key=lambda summary: summary.name != "completeness"):
         text = f"{_NOT_YET[summary.name]}." if summary.name in _NOT_YET else as_clause(summary.text)
         can_recover = summary.kind not in ("too-hard", "workload-error")
         yield Doubt(text, summary.name, is_recovering=can_recover)
     if tick <= (due := _last_tick_of_effects(faults, has_lists="completeness" in by_name)):
-        yield Doubt(f"a fault can still have effects until tick {due}.", is_recovering=True)
+        yield Doubt(f"the effects may take until tick {due} to show.", is_recovering=True)
     is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
         yield Doubt("a client is still waiting for an answer.", "progress", is_recovering=True)

@@ -11,7 +11,10 @@ from itertools import islice
 from msgspec.structs import replace
 
 from ringscope.events import CopyStored, OperationEnded, OperationStarted
+from ringscope.history.copies import CopyTracker
+from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.properties import PropertySummary, judge_events
+from ringscope.simulation.play import EventDispatcher
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_dirty_read, with_hidden_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
@@ -33,6 +36,7 @@ class RunBlame:
         # By property, what the last result depended on, and that result.
         self._latest: dict[str, tuple[object, list[Violation]]] = {}
         self._first_violations: dict[str, Violation | None] = {}
+        self._complete_copies: dict[int, bool] = {}
 
     def violations(self, properties: Sequence[PropertySummary], tick: int) -> Iterator[Violation]:
         """Yield the violations after `tick` ticks, given the state of the `properties` then.
@@ -61,6 +65,16 @@ class RunBlame:
         """Return whether a property that can recover had an exemption at its first violation."""
         first = self._find_first(summary)
         return bool(first and first.excuse)
+
+    def are_copies_complete(self, tick: int) -> bool:
+        """Return whether each replica has the newest value of its keys after `tick` ticks.
+
+        Unlike the property "replicas", this allows spare copies on other peers.
+        """
+        changes = count_before(self._record.events, tick) - tick  # without the ends of ticks
+        if changes not in self._complete_copies:
+            self._complete_copies = {changes: _are_copies_complete(self._evidence(tick))}
+        return self._complete_copies[changes]
 
     def _find_first(self, summary: PropertySummary) -> Violation | None:
         name, first = summary.name, summary.violated_at
@@ -119,6 +133,19 @@ class RunBlame:
     def _evidence(self, tick: int) -> Evidence:
         events = self._record.events
         return Evidence(self._scenario, events[: count_before(events, tick)])
+
+
+def _are_copies_complete(run: Evidence) -> bool:
+    membership = MembershipMatrix()
+    copies = CopyTracker(membership, run.scenario.placement)
+    EventDispatcher([membership, copies]).dispatch(run.events)
+    values = {(copy.key, copy.peer): copy.value for copy in run.events if type(copy) is CopyStored}
+    for key, held in copies.held.items():
+        newest = values[key, max(held, key=held.__getitem__)]
+        found = {values[key, peer] if peer in held else None for peer in copies.replica_set(key)}
+        if found != {newest}:
+            return False
+    return True
 
 
 def _with_assignment_limits(violation: Violation, run: Evidence) -> Violation:

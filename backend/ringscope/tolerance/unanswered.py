@@ -4,7 +4,7 @@ This module exempts nothing: the property "progress" decides whether the peers a
 client without an answer was harmed in any case, so the run has not simply survived.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import NamedTuple
 
 from ringscope.actions.action import Action
@@ -40,17 +40,21 @@ def explain_unanswered(
     started: OperationStarted,
     ended: OperationEnded,
     faults: Disturbances,
+    awaited: Collection[int],
     is_scripted: Callable[[Action | None], bool],
 ) -> Unanswered:
-    """Find the limit that explains a timeout or a lost operation, in the tick in which it ends."""
-    of_script = _Causes(started, ended, faults, lambda incident: is_scripted(incident.action))
-    of_all = _Causes(started, ended, faults, lambda incident: True)
-    # A direct cause comes first, even if the peers were also recovering from the test's faults.
-    for find in (_Causes.find_direct_limit, _Causes.find_recovery_limit):
-        for causes in (of_script, of_all):
-            if limit := find(causes):
-                return Unanswered(ended.tick, started, limit, is_scripted=causes is of_script)
-    return Unanswered(ended.tick, started, None, is_scripted=False)
+    """Find the limit that explains a timeout or a lost operation, in the tick in which it ends.
+
+    `awaited` has the peers whose data the built-in store is waiting for.
+    """
+    of_script = _Causes(
+        started, ended, faults, awaited, lambda incident: is_scripted(incident.action)
+    )
+    of_all = _Causes(started, ended, faults, awaited, lambda incident: True)
+    if limit := of_script.find_direct_limit():
+        return Unanswered(ended.tick, started, limit, is_scripted=True)
+    limit = of_all.find_direct_limit() or of_all.find_recovery_limit()
+    return Unanswered(ended.tick, started, limit, is_scripted=False)
 
 
 class _Causes(NamedTuple):
@@ -59,6 +63,7 @@ class _Causes(NamedTuple):
     started: OperationStarted
     ended: OperationEnded
     faults: Disturbances
+    awaited: Collection[int]
     counts: Callable[[Incident], bool]
 
     def find_direct_limit(self) -> Limit | None:
@@ -95,6 +100,9 @@ class _Causes(NamedTuple):
         if running < started.quorum and any(map(self._was_down, faults.presence.down)):
             clause = f"it needs {started.quorum} replicas, but the group had shrunk to {running}"
             return Limit("no-quorum", clause)
+        if down_peers := [*filter(self._was_down, self.awaited)]:
+            clause = f"the store waits for {peer_set(down_peers)}, which may have newer data"
+            return Limit("awaited-peers", clause)
         if not scenario.code:
             limits = recovery_limits(scenario)
             clause = "the store does not answer while a key's replicas are being replaced"

@@ -28,7 +28,8 @@ _HOLDING = {
     "eventually": "liveness conditions hold",
     "detection": "crashes detected in time",
 }
-_MAX_NAMED_FAULTS = 2
+#: A longer list of faults does not fit in a headline, so it is replaced by their number.
+_MAX_FAULT_CHARACTERS = 40
 
 
 def as_clause(text: str) -> str:
@@ -37,9 +38,12 @@ def as_clause(text: str) -> str:
     return text[0].lower() + text[1:] if word.isalpha() and word.istitle() else text
 
 
-def name_fault(incident: Incident) -> str:
-    """Return a noun phrase without an article, such as "pause of peer 3"."""
-    return name_faults([incident])
+def describe_active_fault(incident: Incident) -> str:
+    """Say that a lasting fault keeps the peers from recovering, and when or how it ends."""
+    name, until = name_faults([incident]), getattr(incident.fault, "until", None)
+    if until is None:
+        return f"the {name} is still active. End it to see whether the peers recover."
+    return f"the {name} lasts until tick {until}."
 
 
 def name_faults(incidents: Sequence[Incident]) -> str:
@@ -54,12 +58,16 @@ def name_faults(incidents: Sequence[Incident]) -> str:
         else:
             noun = _CHANGES_OF_PEERS[incident.kind]
         peers_by_noun.setdefault(noun, set()).update(filter(None, [incident.peer]))
-    if len(peers_by_noun) > _MAX_NAMED_FAULTS:
-        return pluralize(len({incident.action for incident in incidents}), "fault")
-    return join_words(
-        f"{noun} of {name_peers(sorted(peers))}" if peers else noun
-        for noun, peers in peers_by_noun.items()
+    nouns_by_peers: dict[tuple[int, ...], list[str]] = {}
+    for noun, peers in peers_by_noun.items():
+        nouns_by_peers.setdefault(tuple(sorted(peers)), []).append(noun)
+    text = join_words(
+        f"{join_words(nouns)} of {name_peers(peers)}" if peers else join_words(nouns)
+        for peers, nouns in nouns_by_peers.items()
     )
+    if len(peers_by_noun) > 1 and len(text) > _MAX_FAULT_CHARACTERS:
+        return pluralize(len({incident.action for incident in incidents}), "fault")
+    return text
 
 
 def describe_survival(
@@ -82,6 +90,8 @@ def describe_survival(
     if "accuracy" in holding and "replicas" not in holding:
         yield "no live peer removed"
     yield from (clause for name, clause in _HOLDING.items() if name in holding)
+    if "replicas" in exempt:
+        yield "all copies restored, with some spare ones"
     if "progress" in holding and "completeness" not in holding:
         yield "clients get answers"
 

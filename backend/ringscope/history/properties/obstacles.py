@@ -3,7 +3,7 @@
 from collections.abc import Iterable, Sequence
 from functools import lru_cache
 from math import inf
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import numpy as np
 
@@ -48,11 +48,18 @@ class Obstacle(NamedTuple):
 
 @lru_cache(maxsize=1024)
 def _is_between(fault: NetworkFault, live: tuple[int, ...], peer: int, other: int) -> bool:
-    peers = np.arange(1, max(peer, other, *live) + 1)
+    rows, ends, tick = _compile(fault, live, max(peer, other, *live))
+    links = (peer - 1, other - 1), (other - 1, peer - 1)
+    return any(applies_to_link(rows, ends, 0, *link, tick) for link in links)
+
+
+@lru_cache(maxsize=16)
+def _compile(fault: NetworkFault, live: tuple[int, ...], size: int) -> tuple[Any, Any, int]:
+    """Return the network's tables for `fault` among `size` peers, and a tick in which it acts."""
+    peers = np.arange(1, size + 1)
     effect = fault.effect(Peers(peers, np.array(live)))
     rows, ends, _ = compile_effects([(0, effect)], peers)
-    links = (peer - 1, other - 1), (other - 1, peer - 1)
-    return any(applies_to_link(rows, ends, 0, *link, effect.rhythm[0]) for link in links)
+    return rows, ends, effect.rhythm[0]
 
 
 def find_obstacle(incident: Incident, now: int | None = None) -> Obstacle | None:
