@@ -49,13 +49,14 @@ export function settledAt(
 export function failureSince(since: number, grade: RunGrade | null, isGraded: boolean): number | null {
   const report = grade?.tolerance;
   const isHarmed = report?.result === "broken" || report?.result === "beyond_limits";
-  const lost = checksOf(isGraded ? grade : null).filter(
-    (check) => stateOf(check) === "failed" || (isHarmed && stateOf(check) === "inapplicable"),
-  );
-  const ticks = [
-    ...lost.map(({ result_at, tick }) => result_at ?? tick),
-    report?.result === "broken" ? report.tick : null,
-  ].filter((tick): tick is number => tick !== null && tick >= since);
+  const lost = checksOf(isGraded ? grade : null).flatMap((check) => {
+    const tick = check.result_at ?? check.tick;
+    if (tick === null) return [];
+    if (stateOf(check) === "failed") return tick;
+    return isHarmed && stateOf(check) === "inapplicable" ? Math.max(tick, report.tick ?? tick) : [];
+  });
+  const broken = report?.result === "broken" && report.tick !== null ? [report.tick] : [];
+  const ticks = [...lost, ...broken].filter((tick) => tick >= since);
   return ticks.length ? Math.min(...ticks) : null;
 }
 

@@ -32,7 +32,7 @@ export function propertiesResult(rows: readonly PropertyRow[], exempt?: Readonly
   const [violated, open] = [rows.filter(isViolated), rows.filter(isUndecided)];
   const blamed = violated.filter(({ name }) => !exempt?.has(name));
   if (blamed.length) return { text: `${blamed.length} violated`, tone: "bad" };
-  if (violated.length) return { text: `${violated.length} not promised under these faults`, tone: "plain" };
+  if (violated.length) return { text: `${violated.length} not promised here`, tone: "plain" };
   const outside = open.find(({ name }) => name === "assumptions");
   if (outside) return { text: "outside the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };
   if (open.length) return { text: `${open.length} not decided yet`, tone: "doubtful" };
@@ -40,12 +40,6 @@ export function propertiesResult(rows: readonly PropertyRow[], exempt?: Readonly
   if (untested) return { text: `${untested} not checked, ${rows.length - untested} hold`, tone: "plain" };
   return rows.length ? { text: "all hold", tone: "good" } : null;
 }
-
-/** Return the undecided check with the earliest tick, or undefined if all checks are decided. */
-export const nextCheck = (grade: RunGrade | null): Check | undefined =>
-  checksOf(grade)
-    .filter((check) => stateOf(check) === "pending")
-    .toSorted((a, b) => (a.tick ?? Number.MAX_VALUE) - (b.tick ?? Number.MAX_VALUE))[0];
 
 /**
  * Return the *Why?* query for a check. If the run continues past its graded part, `end` is that part's last snapshot.

@@ -52,7 +52,8 @@
       padding-block: 0;
     }
     button:only-child {
-      max-width: 10rem;
+      max-width: 11rem;
+      line-height: 1.2;
       white-space: normal;
     }
   }
