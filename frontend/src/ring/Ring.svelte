@@ -253,7 +253,9 @@
     return marks;
   });
 
-  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, followed !== null, characters));
+  // A ring that plays reserves the space for values from the start, or it would shrink at the first operation.
+  const hasTags = $derived(followed !== null || !(plain || isStill));
+  const frame = $derived(ringGeometry(width, height, peers.length, scale, plain, hasTags, characters));
   const nodes = $derived(
     layoutNodes(
       peers,

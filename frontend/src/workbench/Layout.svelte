@@ -7,6 +7,7 @@
   import FaultPalette from "../faults/FaultPalette.svelte";
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
+  import { splitOf } from "../run/split";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import SidePanel from "../ui/SidePanel.svelte";
   import { scale } from "../ui/theme.svelte";
@@ -63,6 +64,11 @@
   const isPhone = new MediaQuery("max-width: 760px");
   const isLow = new MediaQuery("max-height: 56rem");
   let width = $state(innerWidth);
+  /** A split shows two rings. A node writes labels or a table beside its ring, unless it is the course's store. */
+  const needsWideRing = $derived(
+    ready &&
+      Boolean(splitOf(run.faults, run.size) || (run.node?.shows_variables && !(run.hasTest && run.has.positions))),
+  );
   const columns = $derived(
     arrangeColumns({
       widthRem: width / (16 * scale.value),
@@ -71,7 +77,7 @@
       hasExercise: card !== undefined,
       isLeftCovered: panel !== null && run.focus.panel !== null,
       hasTest: run.hasTest,
-      hasNode: Boolean(run.node),
+      needsWideRing,
       hasLists: run.has.lists,
       hasClients: run.has.clients,
     }),
@@ -283,7 +289,7 @@
     }
   }
   .three:not(.asking) {
-    grid-template: "left centre right" minmax(0, 1fr) / min(var(--left), 30rem) minmax(0, 1fr) var(--right);
+    grid-template: "left centre right" minmax(0, 1fr) / min(22cqw, 30rem) minmax(0, 1fr) var(--right);
   }
   .left {
     grid-area: left;
@@ -292,8 +298,7 @@
   }
   @container page (width < 68rem) {
     .three:not(.asking) {
-      --left: 23cqw;
-      --right: 19rem;
+      --right: min(35cqw, 20rem);
     }
     /* Leave enough width to show the ring and the table of cells side by side, even next to an editor. */
     .desk:not(.guided, .asking, .three):has(:global([data-cells])) {
@@ -303,9 +308,6 @@
 
   /* On a wide page, an exercise or an open panel takes the left column, and Grade stays visible. */
   @container page (min-width: 68rem) {
-    .desk {
-      --left: 22cqw;
-    }
     .desk:is(.guided, .asking) {
       grid-template: "left centre right" minmax(0, 1fr) / clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) var(--right);
     }

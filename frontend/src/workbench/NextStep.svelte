@@ -1,9 +1,11 @@
 <script lang="ts" module>
-  let isOpen = $state(true);
+  /** Whether the user has unfolded or folded the details, or null before the first click. */
+  let isOpenByChoice: boolean | null = $state(null);
 </script>
 
 <script lang="ts">
   /** A banner with a node's points in the course's scenarios, the next problem to fix, and a link to that problem. */
+  import { MediaQuery } from "svelte/reactivity";
   import { link, router } from "../routing/router.svelte";
   import { runRoute, snapshotAfter } from "../routing/routes";
   import { ApiError, startRun, stepRun } from "../run/api";
@@ -19,9 +21,15 @@
   const confirmation = $derived(grade?.confirmation);
   const isPending = $derived(confirmation?.state === "pending");
   const failure = $derived(standings.failure);
+  // In a small window, the details would take the height that the ring and the checks need.
+  const isSmallWindow = new MediaQuery("(max-height: 44rem), (max-height: 48rem) and (max-width: 68rem)");
+  const canFold = $derived(
+    Boolean(next || (isSmallWindow.current && (confirmation?.summary || confirmation?.notes.length))),
+  );
+  const isOpen = $derived(!canFold || (isOpenByChoice ?? !isSmallWindow.current));
   let isOpening = $state(false);
   const isStale = $derived(!standings.of(node) && !failure);
-  const notes = $derived(isStale || (next && !isOpen) ? [] : (confirmation?.notes ?? []));
+  const notes = $derived(isStale || !isOpen ? [] : (confirmation?.notes ?? []));
 
   $effect(() => standings.follow(node));
 
@@ -91,24 +99,24 @@
           {/if}
         </span>
       {:else if confirmation?.summary}
-        <span data-confirmation={confirmation.state}>
+        <span class:one-line={!isOpen} data-confirmation={confirmation.state}>
           {#if confirmation.state === "passed" && withPoints}<strong>Passed.</strong>{/if}
           {confirmation.summary}
         </span>
       {/if}
     </p>
-    {#if next}
+    {#if canFold}
       <div class="actions">
-        {#if grade.scenario}
+        {#if next && grade.scenario}
           <button class="link" onclick={showProblem} disabled={isOpening || isStale}>
             Show it in {grade.scenario}
           </button>
         {/if}
-        <button class="link" aria-expanded={isOpen} onclick={() => (isOpen = !isOpen)}>
+        <button class="link" aria-expanded={isOpen} onclick={() => (isOpenByChoice = !isOpen)}>
           {isOpen ? "Less" : "More"}
         </button>
       </div>
-      {#if isOpen}
+      {#if next && isOpen}
         <div class="details small">
           {next.finding}
           {#if next.reasons.length === 1}
@@ -138,6 +146,10 @@
   }
   .first {
     flex: 1 1 20rem;
+    min-width: 0;
+  }
+  .one-line {
+    flex: 1 1 6rem;
   }
   .details {
     flex-basis: 100%;

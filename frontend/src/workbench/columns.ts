@@ -22,7 +22,8 @@ export interface PageFacts {
   /** Whether the scenario or the list of faults is open, which covers the left column. */
   readonly isLeftCovered: boolean;
   readonly hasTest: boolean;
-  readonly hasNode: boolean;
+  /** Whether the picture is much wider than high, so that it needs the space of a column. */
+  readonly needsWideRing: boolean;
   readonly hasLists: boolean;
   readonly hasClients: boolean;
 }
@@ -33,9 +34,7 @@ const WIDE_REM = 68;
 const MIN_THREE_COLUMNS_REM = 55;
 
 export function arrangeColumns(page: PageFacts): Columns {
-  // A protocol outside the course, such as Raft, may need the width for a table beside its ring.
-  const canNarrowRing = page.hasTest || !page.hasNode;
-  const minWidthRem = page.isLow && canNarrowRing ? MIN_THREE_COLUMNS_REM : WIDE_REM;
+  const minWidthRem = page.isLow && !page.needsWideRing ? MIN_THREE_COLUMNS_REM : WIDE_REM;
   if (page.hasExercise || page.widthRem < minWidthRem) {
     const isGradeFirst = page.hasTest && !page.isPhone && !page.hasExercise;
     const first: PartName[] = isGradeFirst ? ["grade", "selected", "output"] : ["selected", "output", "grade"];

@@ -55,7 +55,8 @@
     scrollbar-width: thin;
   }
   .compact {
-    max-height: min(100%, 13rem);
+    max-height: min(100%, max(13rem, 30vh));
+    container-type: inline-size;
   }
   caption {
     text-align: left;
@@ -84,5 +85,15 @@
   button {
     min-height: 1.5rem;
     white-space: nowrap;
+  }
+  /* In a narrow panel, a third column would have space for only one word per line. */
+  @container (max-width: 14rem) {
+    tr {
+      display: flex;
+      flex-wrap: wrap;
+    }
+    td:last-child {
+      width: auto;
+    }
   }
 </style>

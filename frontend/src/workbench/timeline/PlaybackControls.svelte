@@ -118,7 +118,7 @@
   }
   @media (max-width: 760px) {
     .transport {
-      gap: 0.125rem;
+      gap: 0.375rem;
       justify-content: space-between;
     }
     .rare {
