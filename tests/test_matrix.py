@@ -332,6 +332,8 @@ def verdict(doors: Doors) -> None:
         ):
             assert report["verdict"] == json.loads(msgspec.json.encode(whole))
         assert (whole.outcome, whole.summary) == (expected, grading["summary"])
+        assert json.loads(graded.stdout)["tolerance"] == {expected: report["verdict"]["tolerance"]}
+        assert expected == "passed" or whole.fault_tolerance != "survived"
 
 
 class Feature(NamedTuple):

@@ -1,0 +1,19 @@
+"""Shortcuts to the answer on a run's fault tolerance."""
+
+import ringscope as rs
+from ringscope.cli.run import judge_seed
+
+COURSE = [
+    "singlefailure", "multifailure", "msgdropsinglefailure", "create", "delete", "read", "update",
+]  # fmt: skip
+
+
+def verdict_on(scenario, timeline="", **settings):
+    scenario = rs.load(scenario, timeline, **settings)
+    return judge_seed(scenario, scenario.seed).verdict
+
+
+def report_on(scenario, timeline="", **settings):
+    verdict = verdict_on(scenario, timeline, **settings)
+    assert verdict.fault_tolerance == verdict.tolerance.result
+    return verdict.tolerance

@@ -1,0 +1,102 @@
+"""Wrong code is broken under a fault that exposes it, and the same code without the bug is not."""
+
+import pytest
+from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
+from tests.tolerance.conftest import report_on
+
+from ringscope.scenario import load_scenario
+from ringscope.testcases import NODES_DIR
+from zoo.bugs import BUGS
+from zoo.hunt import CAUGHT
+from zoo.planting import planted
+
+pytestmark = pytest.mark.slow
+needs_cpp = pytest.mark.posix("C++ and programs with sockets")
+
+REMOVAL = "self.silent_for(self.T_CLEANUP)"
+SPLIT = "AT 200 PARTITION HALVES UNTIL 240"
+
+
+def edited_node(folder, name, old, new):
+    text = (NODES_DIR / f"{name}.py").read_text("utf-8")
+    assert old in text
+    (path := folder / "wrong.py").write_text(text.replace(old, new), "utf-8")
+    return path
+
+
+@pytest.mark.parametrize("name", BUGS)
+def test_each_wrong_store_is_broken(name):
+    scenario = load_scenario(CAUGHT / f"{name}.conf")
+    with planted(*BUGS[name].changes):
+        report = report_on(scenario)
+    assert (report.result, report.guarantee) == ("broken", BUGS[name].seen_by)
+    assert report_on(scenario.with_(store=None)).result != "broken"
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "timeline", "guarantee"),
+    [
+        (REMOVAL, f"{REMOVAL} if len(self.members) == 10 else ()", "AT 200 FAIL 9", "completeness"),
+        (REMOVAL, f"{REMOVAL} - {{1}}", "AT 200 FAIL 1", "completeness"),
+        ('self.send(peer, "join")', "pass", SPLIT, "completeness"),
+        ("T_CLEANUP = 20", "T_CLEANUP = 2", SPLIT, "accuracy"),
+    ],
+    ids=["removes once", "trusts the introducer", "never takes back", "hasty"],
+)
+def test_wrong_python_detector_is_broken(tmp_path, old, new, timeline, guarantee):
+    node = edited_node(tmp_path, "gossip", old, new)
+    report = report_on("singlefailure", timeline, node=node, ticks=320)
+    assert (report.result, report.guarantee) == ("broken", guarantee)
+    assert report_on("singlefailure", timeline, node="gossip", ticks=320).result == "survived"
+
+
+@pytest.mark.parametrize("timeline", ["AT 200 PARTITION HALVES", "AT 245 FAIL 3"])
+def test_a_later_fault_does_not_hide_a_missed_deadline(tmp_path, timeline):
+    node = edited_node(tmp_path, "gossip", REMOVAL, "()")
+    report = report_on("singlefailure", timeline, node=node, ticks=250)
+    assert report.result == "broken"
+    assert 100 < report.tick < 200
+
+
+@pytest.mark.parametrize(("until", "result"), [(211, "unchecked"), (230, "survived")])
+def test_a_removal_is_known_to_be_correct_only_after_t_cleanup(tmp_path, until, result):
+    node = edited_node(tmp_path, "gossip", "T_CLEANUP = 20", "T_CLEANUP = 9")
+    report = report_on("singlefailure", f"AT 200 PAUSE 3 UNTIL {until}", node=node, ticks=300)
+    assert (report.result, report.exempt) == (result, ("accuracy",))
+
+
+def test_the_crashes_of_the_course_do_not_exempt_a_python_store(tmp_path):
+    node = edited_node(tmp_path, "store", "self.store.setdefault(key, value)", "pass")
+    report = report_on("read", node=node, t_cleanup=20)
+    assert (report.result, report.guarantee) == ("broken", "consistency")
+
+
+def test_one_crashed_replica_does_not_explain_a_timeout(tmp_path):
+    node = edited_node(tmp_path, "store", "QUORUM = 2", "QUORUM = 3")
+    timeline = "AT 150 FAIL REPLICAS 1 banut\nAT 152 READ banut"
+    report = report_on("create", timeline, node=node)
+    assert (report.result, report.key) == ("unchecked", "banut")
+    assert report_on("create", timeline, node="store").result == "survived"
+
+
+@needs_cpp
+def test_wrong_cpp_detector_is_broken(tmp_path):
+    wrong = edited(tmp_path / "wrong", "MP1Node.cpp", "> TREMOVE", "> TREMOVE && list[i].id != 1")
+    assert report_on("singlefailure", node=wrong).result == "survived"
+    report = report_on("singlefailure", "AT 200 FAIL 1", node=wrong)
+    assert (report.result, report.guarantee) == ("broken", "completeness")
+
+
+@needs_cpp
+@pytest.mark.parametrize(
+    ("name", "timeline", "result", "limit"),
+    [
+        ("singlefailure", "AT 200 FAIL 1", "survived", ""),
+        ("update", "", "survived", ""),  # It writes the same value several times.
+        ("create", "AT 200 JOIN 11", "survived", ""),  # The old replicas keep spare copies.
+        ("multifailure", SPLIT, "beyond_limits", "removed-for-good"),
+    ],
+)
+def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limit):
+    report = report_on(name, timeline, node=SOLUTION)
+    assert (report.result, report.limit) == (result, limit)
