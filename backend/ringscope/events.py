@@ -9,7 +9,7 @@ are batched into events with parallel lists, because N joining peers cause N² c
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Literal
+from typing import Any, Literal
 
 import msgspec
 
@@ -594,7 +594,7 @@ class OperationForwarded(Event, frozen=True, gc=False, tag=True):
 
 
 class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
-    """Peers sent messages that belong to client operations.
+    """Peers other than the coordinator answered clients, which needs no message in the network.
 
     Each of the `messages` is (transaction, kind, source, target). The target 0 is the client. The
     event is emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
@@ -603,10 +603,21 @@ class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
     messages: Sequence[tuple[int, str, int, int]]
 
 
+class _RepliesChanged(Event, frozen=True, gc=False, tag=True):
+    """Replies to client operations were sent, arrived or got lost, or new rounds began.
+
+    Each of the `operations` is (transaction, replies, tallies), as in `OperationView`. The event is
+    emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
+    """
+
+    operations: Sequence[tuple[int, Any, Any]]
+
+
 #: The events that only observers receive. Recordings and event lists omit them, so that those stay
 #: the same as in earlier releases.
 FOR_OBSERVERS = (
     InvariantsUnchanged, OperationAnsweredLate, OperationForwarded, _OperationMessagesSent,
+    _RepliesChanged,
 )  # fmt: skip
 
 
@@ -661,4 +672,5 @@ AnyEvent = (
     | OperationAnsweredLate
     | OperationForwarded
     | _OperationMessagesSent
+    | _RepliesChanged
 )

@@ -33,6 +33,18 @@ it("the ring follows the key that was used last, but neither a batch nor a key t
   ]).toEqual(["k3", "k0"]);
 });
 
+it("after a failure in a batch, the ring follows the key that the fewest replicas have", () => {
+  const follow = (...changes: Partial<OperationView>[]) =>
+    defaultFollowedKey(
+      Array.from({ length: 9 }, (_, n) => done(n + 1, "create", { key: `k${n}`, started: 1, ...changes[n] })),
+      "k0",
+    );
+  const partial = { answers: answers(1, 2) };
+  expect(follow({}, partial)).toBe("k1");
+  expect(follow({}, partial, { outcome: "timeout" })).toBe("k2");
+  expect(follow({}, partial, { outcome: "timeout" }, { outcome: "lost", answers: [] })).toBe("k3");
+});
+
 describe("the followed key", () => {
   it("distinguishes newest, stale and missing copies", () => {
     const keys = [key("a", { holders: [1], stale: [2], stale_values: ["u"] })];
@@ -60,7 +72,7 @@ describe("the followed key", () => {
     expect(states(followKey("a", empty, [CREATE])!)).toEqual(["1 gone v", "2 gone v", "3 gone v"]);
     expect(followKey("a", empty, [CREATE])!.fate).toBe("missing");
     expect(followKey("a", empty, [CREATE, done(2, "delete")])!.fate).toBe("deleted");
-    expect(followKey("a", empty, [done(1, "create", { outcome: "timeout" })])).toBeNull();
+    expect(followKey("a", empty, [done(1, "create", { outcome: "timeout" })])!.fate).toBe("unwritten");
     expect(followKey("a", { ...empty, key_count: 900 }, [CREATE])).toBeNull();
     expect(followKey("a", snapshot(30, { keys: [], key_count: 0 }), [CREATE])).toBeNull();
   });
@@ -86,7 +98,9 @@ describe("the caption of an operation", () => {
     operationCaption(op, { expected: new Set(), wrong: new Set(wrong) }, followed, now);
 
   it("has an empty slot for each answer that the quorum lacks", () => {
-    const timedOut = caption(done(2, "read", { outcome: "timeout", answers: answers(3) }));
+    const timedOut = caption(
+      done(2, "read", { outcome: "timeout", tallies: [{ tick: 4, states: ["lost", "late", "arrived"] }] }),
+    );
     expect([timedOut.seats, ...words(timedOut)]).toEqual([
       [3, null],
       "doubtful",
@@ -100,7 +114,7 @@ describe("the caption of an operation", () => {
   });
 
   it("has a slot for each peer that answered, and gives the end tick of a past operation", () => {
-    const read = done(2, "read", { answers: answers(1, 2, 3), replicas: [1, 2, 3] });
+    const read = done(2, "read", { tallies: [{ tick: 4, states: ["arrived", "arrived", "arrived"] }] });
     expect(caption(read).seats).toEqual([1, 2, 3]);
     expect(caption(read, [], read.ended! + 6).details).toEqual([`through peer ${read.coordinator}`]);
     expect(caption(read, [], read.ended! + 7).details).toEqual([`at tick ${read.ended}`]);

@@ -17,10 +17,12 @@ import ringscope as rs
 from ringscope import events
 from ringscope.emulnet.effect import CUT
 from ringscope.faults.network import Cut, Flap, Split
+from ringscope.history.message_tracker import MessageTracker, on_layer
 from ringscope.scenario import shipped
 from ringscope.simulation.inputs import RunInputs
 from ringscope.teaching.lessons.resolve import get_lesson, lesson_files
 from ringscope.testcases import shipped_nodes
+from ringscope.why.store.rounds import RoundTracker
 
 pytestmark = pytest.mark.slow
 
@@ -35,6 +37,7 @@ READ_PICTURE = """() => {
     return {
         marks: all("[data-mark=vote]").map(({ dataset }) => [+dataset.of, dataset.legend]),
         lines: all("[data-reply]").map((line) => [+line.dataset.reply, line.dataset.state]),
+        heads: all("[data-arrow-head]").map(({ dataset }) => +dataset.arrowHead),
         values: all("[data-copy]").map((tag) =>
             [+tag.dataset.copy, tag.dataset.state, tag.textContent.trim()]),
         chords: all("[data-does=cuts][data-chord]").map(({ dataset }) => dataset.chord),
@@ -55,12 +58,15 @@ SHOW = """async ([path, tick]) => {
 class Truth(NamedTuple):
     """What the events say at the end of one tick.
 
-    answered: by transaction, the peers that have sent an answer.
+    answered: by transaction, the peers whose replies have arrived in time. For the built-in store,
+        these are the replies to the current round that *Why?* counts.
+    replicas: by transaction, the replicas of the current round.
     values: by key and running peer.
     cut, passed: the links on which a message of this tick was cut, or was not.
     """
 
     answered: dict[int, set[int]]
+    replicas: dict[int, set[int]]
     values: dict[str, dict[int, str]]
     cut: set[tuple[int, int]]
     passed: set[tuple[int, int]]
@@ -69,23 +75,29 @@ class Truth(NamedTuple):
 
 def play(scenario):
     """Return the truth by tick, the operations by transaction, and one operation for each tick."""
-    cluster, truths, operations, shown = rs.Cluster(scenario), {}, {}, {}
+    truths, operations, shown, rounds, replicas, messages = (
+        {},
+        {},
+        {},
+        {},
+        {},
+        MessageTracker(on_layer("store")),
+    )
     answered, values, cuts, pending = defaultdict(set), defaultdict(dict), [], []
-    while not cluster.finished:
-        tick, links, ended = cluster.tick, defaultdict(set), []
-        for event in cluster.step():
+    for computed in RunInputs.of(scenario).rerun().ticks(traced=range(scenario.ticks)):
+        tick, links, ended = computed.number, defaultdict(set), []
+        for event in (*computed.events, *computed.traffic):
             match event:
                 case events.OperationStarted():
                     operations[event.transaction] = event
+                    rounds[event.transaction] = RoundTracker(event)
+                    replicas[event.transaction] = {*event.replicas}
                     pending.append(event.transaction)
                 case events.OperationEnded():
                     ended.append(event.transaction)
                 case events.MessagesSent():
                     for i, source in enumerate(event.sources):
                         links[event.fates[i] == CUT].add((source, event.targets[i]))
-                        # The examples' replicas send nothing for an operation but their answers.
-                        if event.layer == "store" and (scenario.code or event.kinds[i] == "reply"):
-                            answered[event.transactions[i]].add(source)
                 case events.CopyStored():
                     values[event.key][event.peer] = event.value
                 case events.CopyDropped():
@@ -97,10 +109,21 @@ def play(scenario):
                     cuts.append(event.fault)
                 case events.FaultEnded() if event.fault in cuts:
                     cuts.remove(event.fault)
+        if scenario.code:
+            # The examples' replicas send nothing for an operation but their answers.
+            for message in messages.on_tick(computed).received:
+                if message.transaction in pending:
+                    answered[message.transaction].add(message.source)
+        else:
+            for number in pending:
+                rounds[number].on_tick(computed)
+                last = rounds[number].rounds[-1]
+                answered[number], replicas[number] = {*last.counted_replies()}, {*last.exchanges}
         if pending:
             shown[tick] = operations[pending[-1]]
         truths[tick] = Truth(
             {number: {*peers} for number, peers in answered.items()},
+            {**replicas},
             {key: {**by_peer} for key, by_peer in values.items()},
             links[True],
             links[False],
@@ -113,10 +136,13 @@ def play(scenario):
 def check_replies(picture, truth, operation, is_node):
     answered = truth.answered.get(operation.transaction, set())
     for peer, state in picture["marks"] + picture["lines"]:
-        assert peer in operation.replicas
+        assert peer in truth.replicas[operation.transaction]
         # A node's coordinator also sends requests, and may use its own copy without a message.
         if not (is_node and peer == operation.coordinator):
-            assert (state != "waiting") == (peer in answered), f"peer {peer} is drawn as {state}"
+            is_counted = state in ("yes", "no", "replied")
+            assert is_counted == (peer in answered), f"peer {peer} is drawn as {state}"
+    own = {operation.coordinator} if is_node else set()
+    assert {*picture["heads"]} - own == answered - own
 
 
 def check_values(picture, truth, key):
@@ -187,11 +213,33 @@ def test_the_ring_agrees_with_the_events_at_every_tick_with_an_operation(page, r
         if picture["operations"] == [operation.transaction]:
             check_replies(picture, truths[tick], operation, scenario.code is not None)
             drawn = {peer for peer, _ in picture["marks"] + picture["lines"]}
-            assert picture["sides"] or drawn >= {*operation.replicas} - {operation.coordinator}
+            asked = truths[tick].replicas[operation.transaction]
+            assert picture["sides"] or drawn >= asked - {operation.coordinator}
         else:
             assert picture["sides"] or not operation.replicas
         check_values(picture, truths[tick], operation.key)
         check_cuts(picture, truths[tick])
+
+
+@pytest.mark.parametrize(
+    ("lines", "stop"),
+    [
+        ("AT 60 READ tea VIA 1\nAT 60 CUT FROM 4,5 TO 1", "lost"),
+        ("AT 60 UPDATE tea cold VIA 2\nAT 63 CUT FROM 4,5 TO 2", "lost"),
+        ("AT 60 DELETE tea VIA 1\nAT 61 PARTITION 1-3 | 4-6", "lost"),
+        ("AT 60 READ tea VIA 2\nAT 60 CLOG FROM 4,5 TO 2", "underway"),
+    ],
+)
+def test_arrows_and_quorum_circles_equal_the_number_in_why(page, run_at, lines, stop):
+    # The replicas of "tea" are peers 4, 5 and 2.
+    path = run_at(80, f"MAX_NNB: 6\nTICKS: 80\nAT 30 CREATE tea hot\n{lines}")
+    visit(page, f"{path}?{urlencode({'why': 'operation=2'})}")
+    expect(page.get_by_text(re.compile(r"got 1 \w+ and needed 2")).first).to_be_visible()
+    picture = page.locator("[data-what-happened] [data-operation='2']")
+    expect(picture.locator("[data-arrow-head]")).to_have_count(1)
+    expect(picture.locator(f"[data-stop={stop}]")).to_have_count(2)
+    expect(picture.locator("[data-legend=seats]")).to_have_count(2)
+    expect(picture.locator("[data-legend=seats] .taken")).to_have_count(1)
 
 
 @pytest.mark.parametrize("name", LESSONS_WITH_OPERATIONS)

@@ -254,7 +254,10 @@ def _as_of(operation: OperationView, until: int) -> OperationView:
         operation = replace(operation, value=None)
     answers = [answer for answer in operation.answers if answer.tick < until]
     replies = operation.replies and tuple(hop for hop in operation.replies if hop.tick < until)
-    return replace(operation, answers=answers, replies=replies, ended=None, outcome=None)
+    tallies = operation.tallies and tuple(t for t in operation.tallies if t.tick < until)
+    return replace(
+        operation, answers=answers, replies=replies, tallies=tallies, ended=None, outcome=None
+    )
 
 
 def _end(operation: OperationView | None) -> object:

@@ -14,24 +14,13 @@ from ringscope.events import (
     OperationStarted,
     Outcome,
     ReplicaAnswered,
-    _OperationMessagesSent,
+    _RepliesChanged,
 )
+from ringscope.simulation.replies import Hop as Hop
+from ringscope.simulation.replies import ReplyTally
 
 #: The maximum number of messages that are recorded in an operation's `path`.
 MAX_PATH = 200
-#: The maximum number of operations whose replies are collected at one time. Nobody inspects the
-#: individual operations of a larger batch, and collecting their replies would slow down the run.
-_MAX_FOLLOWED = 200
-#: Replies are collected for this many ticks after the end of their operation.
-_LATE_TICKS = 10
-
-
-class Hop(msgspec.Struct, frozen=True, gc=False):
-    """A message that belongs to a client operation, sent in `tick` from `source` to `target`."""
-
-    tick: int
-    source: int
-    target: int
 
 
 class ReplicaAnswer(msgspec.Struct, frozen=True, gc=False):
@@ -55,6 +44,8 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
         replies: Each replica's first reply. Its `target` is 0 if it went to the client. The field
             is left out if replies were not tracked, as in the replay of a log or a very large
             batch.
+        tallies: The states of the replies after each tick in which they changed. The field is left
+            out if it is unknown whether the replies arrived.
     """
 
     transaction: int
@@ -74,6 +65,7 @@ class OperationView(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     logged: LoggedEnd = ""
     path: tuple[Hop, ...] = ()
     replies: tuple[Hop, ...] | None = None
+    tallies: tuple[ReplyTally, ...] | None = None
 
     # We borrow these properties from `OperationStarted`. They read only fields that both classes
     # have.
@@ -90,14 +82,11 @@ class OperationTracker:
     def __init__(self) -> None:
         self.operations: dict[int, OperationView] = {}
         self.changed: dict[int, None] = {}
-        #: For each transaction, the kind of the first request from each source to each target.
-        self._requests: dict[int, dict[tuple[int, int], str]] = {}
-        self._last_start = -1
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             OperationStarted: self._started,
             ReplicaAnswered: self._answered,
             OperationForwarded: self._forwarded,
-            _OperationMessagesSent: self._sent,
+            _RepliesChanged: self._replies_changed,
             OperationEnded: self._ended,
         }
 
@@ -109,15 +98,9 @@ class OperationTracker:
     def take(self, transaction: int) -> OperationView:
         """Remove and return an operation, so that a long run needs little memory."""
         self.changed.pop(transaction, None)
-        self._requests.pop(transaction, None)
         return self.operations.pop(transaction)
 
     def _started(self, event: OperationStarted) -> None:
-        if event.tick != self._last_start:
-            self._last_start = event.tick
-            self._forget_requests(event.tick - _LATE_TICKS)
-        if event.replicas and len(self._requests) < _MAX_FOLLOWED:
-            self._requests[event.transaction] = {}
         self.changed[event.transaction] = None
         self.operations[event.transaction] = OperationView(
             transaction=event.transaction,
@@ -155,35 +138,10 @@ class OperationTracker:
                 replace(operation, ended=ended, outcome=outcome, value=value, logged=logged)
             )
 
-    def _sent(self, event: _OperationMessagesSent) -> None:
-        """Record the first reply of each replica among the messages in `event`.
-
-        Messages are not labelled as replies, so a message counts as one if it goes:
-
-        - to the client, or from another peer to the coordinator, or
-        - back to the sender of a request, with another kind. (Replicas may swap the same update.)
-        """
-        for transaction, kind, source, target in event.messages:
-            if (requests := self._requests.get(transaction)) is None:
-                continue
-            operation = self.operations[transaction]
-            if operation.replies is None:
-                self._update(operation := replace(operation, replies=()))
-            is_to_coordinator = source != target == operation.coordinator
-            is_sent_back = requests.get((target, source), kind) != kind
-            if not (target == 0 or is_to_coordinator or is_sent_back):
-                requests.setdefault((source, target), kind)
-            elif source in operation.replicas:
-                replies = operation.replies or ()
-                if source not in [reply.source for reply in replies]:
-                    self._update(
-                        replace(operation, replies=(*replies, Hop(event.tick, source, target)))
-                    )
-
-    def _forget_requests(self, ended_before: int) -> None:
-        for transaction in [*self._requests]:
-            if (ended := self.operations[transaction].ended) is not None and ended < ended_before:
-                del self._requests[transaction]
+    def _replies_changed(self, event: _RepliesChanged) -> None:
+        for transaction, replies, tallies in event.operations:
+            if operation := self.operations.get(transaction):
+                self._update(replace(operation, replies=replies, tallies=tallies))
 
     def _update(self, operation: OperationView) -> None:
         self.operations[operation.transaction] = operation

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from html import escape
-from math import cos, pi, sin
+from math import atan2, cos, degrees, pi, sin
 from textwrap import wrap
 
 from ringscope.emulnet.effect import CUT, LOST
@@ -21,6 +21,17 @@ _CAPTION_CHARS, _CENTRE_CHARS, _LABEL_CHARS = 54, 26, 12
 _MAX_LABELLED_PEERS = 9
 _ENDINGS = {None: "waiting", "timeout": "timed out", "failure": "failed"}
 _TURN = 2 * pi
+#: For each state of a reply: the colour of its line, the share of the way that the line covers, and
+#: the text at its end. Only a reply that has arrived gets an arrow head.
+_REPLY_LOOKS = {
+    "arrived": (TEAL, 1, ""),
+    "unsent": (GREY, 1, ""),
+    "unknown": (GREY, 1, ""),
+    "underway": (BLUE, 0.5, "●"),
+    "lost": (RED, 0.5, "✕"),
+    "late": (GREY, 0.5, "late"),
+    "ignored": (GREY, 0.5, "not counted"),
+}
 
 
 class SvgPicture:
@@ -135,25 +146,15 @@ def _labels(labels: dict[int, str], angles: Sequence[float]) -> Iterator[str]:
 
 
 def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[str]:
-    end = operation.ended
-    heard = {answer.peer for answer in operation.answers if end is None or answer.tick < end}
-    if operation.replies is not None:
-        # Only the coordinator can use its copy without sending a message.
-        heard &= {operation.coordinator}
-        heard |= {
-            reply.source
-            for reply in operation.replies
-            if end is None or reply.tick < end or reply.target == 0
-        }
-    x, y = _at(angles[operation.coordinator - 1], PEERS)
+    states = _reply_states(operation)
     # Clip the lines around the centre, where they would look like a strike-through of the text.
     outside = f"M0 0H{SIDE}V{SIDE}H0ZM{SIDE / 2 - 85} {SIDE / 2 - 36}h170v84h-170Z"
     yield f'<clipPath id="outside"><path clip-rule="evenodd" d="{outside}"/></clipPath>'
-    for replica in operation.replicas:
-        if replica != operation.coordinator:
-            far_x, far_y = _at(angles[replica - 1], PEERS)
-            ink = f'"{TEAL}"' if replica in heard else f'"{GREY}" stroke-dasharray="2 4"'
-            yield f'<path d="M{x} {y}L{far_x} {far_y}" clip-path="url(#outside)" stroke={ink}/>'
+    targets = {reply.source: reply.target for reply in operation.replies or ()}
+    for replica, state in states.items():
+        if target := targets.get(replica, operation.coordinator):
+            line = _reply_line(state, angles[replica - 1], angles[target - 1])
+            yield f'<g data-reply="{replica}" data-delivery="{state}">{line}</g>'
     ticks = sorted({hop.tick for hop in operation.path})
     for hop in operation.path:
         (x1, y1), (x2, y2) = (_at(angles[peer - 1], PEERS) for peer in (hop.source, hop.target))
@@ -167,18 +168,55 @@ def _operation(operation: OperationView, angles: Sequence[float]) -> Iterator[st
     # A failed operation's value may be the one that it tried to write, so it is not a result.
     if operation.value and outcome == "success":
         result = operation.value
-    count = f"{len(heard)} of {len(operation.replicas)} replicas answered"
     lines = [
         (operation.asked, 13, BLUE),
         (result, 17, BLUE if outcome in (None, "success") else RED),
         (f"through peer {operation.coordinator}", 13, GREY),
-        (count if heard and operation.replicas else "", 13, GREY),
+        (_count_replies([*states.values()]), 13, GREY),
     ]
     for i, (text, size, ink) in enumerate(lines):
         yield (
             f'<text x="{SIDE / 2}" y="{SIDE / 2 + 21 * (i - 1)}" font-size="{size}" fill="{ink}">'
             f"{_cut(text, _CENTRE_CHARS)}</text>"
         )
+
+
+def _reply_states(operation: OperationView) -> dict[int, str]:
+    """Return the state of each replica's reply, or "unknown" if only its log line is known."""
+    if operation.tallies:
+        tally = operation.tallies[-1]
+        return dict(zip(tally.replicas or operation.replicas, tally.states, strict=True))
+    logged = {answer.peer for answer in operation.answers if operation.tallies is None}
+    return {peer: "unknown" if peer in logged else "unsent" for peer in operation.replicas}
+
+
+def _count_replies(states: Sequence[str]) -> str:
+    if "unknown" in states:
+        return f"{states.count('unknown')} of {len(states)} logged a result"
+    is_silent = {*states} <= {"unsent"}
+    return "" if is_silent else f"{states.count('arrived')} of {len(states)} replies arrived"
+
+
+def _reply_line(state: str, source: float, target: float) -> str:
+    """Draw a reply between the peers at two angles. It bends around the text in the centre."""
+    ink, share, sign = _REPLY_LOOKS[state]
+    turn = (target - source + pi) % _TURN - pi
+    if not turn:  # The coordinator's reply to itself is a loop.
+        source, turn = source - 0.07, 0.14
+    # Longer lines run further inside, so that lines to the same coordinator stay apart.
+    depth, steps = 26 + 9 * abs(turn), 40
+    points = [
+        _at(source + turn * i / steps, PEERS - 16 - depth * abs(sin(pi * i / steps)) ** 0.6)
+        for i in range(round(share * steps) + 1)
+    ]
+    (before_x, before_y), (x, y) = points[-2:]
+    dashes = "none" if state in ("arrived", "underway", "unknown") else "2 4"
+    path = "L".join(f"{point[0]} {point[1]}" for point in points)
+    line = f'<path d="M{path}" fill="none" stroke="{ink}" stroke-dasharray="{dashes}"/>'
+    if state == "arrived":
+        pose = f"translate({x} {y}) rotate({degrees(atan2(y - before_y, x - before_x)):.0f})"
+        return f'{line}<path d="M0 0l-8 -4v8Z" fill="{ink}" transform="{pose}"/>'
+    return line + (f'<text x="{x}" y="{y + 4.5}" fill="{ink}">{sign}</text>' if sign else "")
 
 
 def _cut(text: str, letters: int) -> str:

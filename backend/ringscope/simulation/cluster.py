@@ -35,7 +35,6 @@ from ringscope.events import (
     PeerStarted,
     RunStarted,
     TickEnded,
-    _OperationMessagesSent,
 )
 from ringscope.faults.fault import Fault
 from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
@@ -49,6 +48,7 @@ from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.hosts import host_class
 from ringscope.simulation.hosts.host import Host, HostedNode, Inbox, Ports
 from ringscope.simulation.member_lists import TickResults
+from ringscope.simulation.replies import ReplyWatcher
 from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerState, Snapshot, take_snapshot
 from ringscope.time_limit import check_time
 
@@ -111,6 +111,7 @@ class Cluster:
         self.leaving: list[int] = []
         self.events: list[AnyEvent] = []
         self._transactions = 0  # The number of client operations started so far.
+        self._replies: ReplyWatcher | None = None
         self.active_faults = ActiveFaults(self, self.network, self.seed, self.events.append)
         self._fault_stream = RandomStream(self.seed, "faults")
         self._client_stream = RandomStream(self.seed, "workload")
@@ -218,6 +219,7 @@ class Cluster:
         first, network, end_tick = self.tick, self.network, self._host.end_tick
         changes, is_counted = turns.changes, self.trace or self.counted == "membership"
         strikes = self.active_faults.strikes
+        first_event = 0  # The index of the first event that `_replies` has not seen.
         for now, (sent, received, lost) in enumerate(turns.counts, first):
             check_time()
             self.tick = now
@@ -244,6 +246,9 @@ class Cluster:
                         self.fail(peer, group_failure)
             if self.leaving:
                 self._finish_leaving(now)
+            if self._replies and (self._replies.active or network.store_sent or now in self._due):
+                self.events += self._replies.end_tick(now, self.events[first_event:])
+                first_event = len(self.events)
             self.events.append(TickEnded(now, sent, received, lost))
         self.tick += 1
         events = self.events.copy()
@@ -545,6 +550,8 @@ class Cluster:
         """Wake the live members before the first client operation, so that the store can start."""
         started_at = {peer: self.since[peer - 1] for peer in self.live_members()}
         self._host.admit_clients(started_at)
+        if self._host.reports_replies:
+            self._replies = ReplyWatcher(self.network, self.nodes)
         for peer in started_at:
             self.schedule_turn(peer, self.tick)
 
@@ -632,14 +639,8 @@ class Cluster:
                 if tick < self.ticks:  # This is `schedule_turn`, inlined for speed.
                     self._wake_ups[tick].add(peer)
         network.send_store(now)
-        if self._host.reports_replies:
-            sent = [
-                (message.transaction, message.kind, source, target)
-                for source, target, message in network.store_sent
-                if message.transaction
-            ]
-            if sent:
-                self.events.append(_OperationMessagesSent(now, sent))
+        if self._replies:
+            self._replies.inboxes = now, inboxes
         if self.trace or (self.counted == "store" and (arriving or len(network.store.in_flight))):
             by_peer = [len(inboxes.get(peer, ())) for peer in range(1, self.size + 1)]
             self._emit_counts(now, "store", network.sent_by_peer(network.store), by_peer)

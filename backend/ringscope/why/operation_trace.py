@@ -16,7 +16,7 @@ from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 from ringscope.why.store.rounds import ROUND_TICKS, Round, RoundTracker
 
 
-class OperationMessage(msgspec.Struct, frozen=True, gc=False):
+class OperationMessage(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
     """A message that two peers exchanged for an operation.
 
     Times are snapshot numbers. Snapshot n shows the state after tick n - 1.
@@ -25,12 +25,14 @@ class OperationMessage(msgspec.Struct, frozen=True, gc=False):
         sent: The first snapshot after the message was sent.
         arrives: The first snapshot after it arrived. Null if it had not arrived when the operation
             ended.
+        is_late: Whether it was still on its way when the operation ended.
     """
 
     sent: int
     arrives: int | None
     source: int
     target: int
+    is_late: bool = False
 
 
 class OperationTrace(msgspec.Struct, frozen=True, gc=False):
@@ -156,4 +158,5 @@ def _messages(rounds: Sequence[Round], end: int) -> Iterator[OperationMessage]:
 
 def _drawn(message: TracedMessage, end: int) -> OperationMessage:
     arrives = None if message.arrival is None or message.arrival >= end else message.arrival + 1
-    return OperationMessage(message.tick + 1, arrives, message.source, message.target)
+    is_late = arrives is None and not message.is_lost
+    return OperationMessage(message.tick + 1, arrives, message.source, message.target, is_late)

@@ -12,11 +12,14 @@
    * Draws the centre of a story's ring. It shows the first of these that exists: an operation with its replicas'
    * answers, a number, the copies of a key, a fault, or the live peers.
    */
+  import { isStopped } from "../ring/peerMarks";
+  import ReplyArrow from "../ring/ReplyArrow.svelte";
   import type { RingPositions } from "../ring/Ring.svelte";
   import { polar } from "../ring/ringLayout";
   import { fitText, MIN_TEXT, textWidth } from "../ring/textWidth";
-  import { quorumSoFar } from "../run/history";
+  import { describeRound, quorumSoFar } from "../run/history";
   import { plural } from "../run/phrasing";
+  import { repliesOf } from "../run/replies";
   import { iconColor, iconPath } from "../ui/faultIcons";
   import { answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
   import { type FaultView, type KeyView, type OperationTrace, type OperationView } from "../wire";
@@ -65,8 +68,11 @@
   const snapshot = $derived(Math.floor(time));
   const answers = $derived((trace?.answers ?? []).filter(({ tick }) => tick <= snapshot));
   const yes = $derived(answers.filter(({ ok }) => ok));
-  /** The number of slots drawn for answers, which is the quorum. It is 0 for a user's node. */
-  const seats = $derived(operation?.quorum ?? 0);
+  /** Whether `answers` are replies that have arrived. A log shows only what the replicas did. */
+  const hasArrivals = $derived(Boolean(operation?.tallies || (operation?.quorum && trace?.messages.length)));
+  /** The number of slots drawn for answers, which is the quorum. It is 0 for a user's node and for a log. */
+  const seats = $derived(hasArrivals ? operation!.quorum : 0);
+  const replies = $derived(operation ? repliesOf(operation) : []);
   const over = $derived(operation !== null && operation.outcome !== null);
   const good = $derived(operation?.outcome === "success" && !wrong);
 
@@ -79,18 +85,23 @@
       const answer = answers.find((answer) => answer.peer === peer);
       const state = answer ? (answer.ok ? "yes" : "no") : snapshot >= trace.since + 2 ? "silent" : "open";
       const connector = connectorPath(frame, from, to, hubRadius + (0.6 + 0.5 * (i % 2)) * em);
-      const messages = trace.messages.flatMap(({ sent, arrives, source, target }) => {
+      const messages = trace.messages.flatMap(({ sent, arrives, source, target, is_late }) => {
         if ((source !== peer && target !== peer) || sent >= time || time >= (arrives ?? sent + 1)) return [];
-        const share = (time - sent) / ((arrives ?? sent + 1) - sent);
+        // A message that does not arrive in time gets only half of the way.
+        const share = (time - sent) / (arrives === null ? 2 : arrives - sent);
         return [
           {
             ...connector.at(source === peer ? 1 - share : share),
             back: source === peer,
-            lost: arrives === null && share > 0.45,
+            lost: arrives === null && !is_late && share > 0.25,
           },
         ];
       });
-      return [{ peer, state, connector, messages }];
+      const reply = replies.find((candidate) => candidate.peer === peer);
+      const isMissing = reply && state === "silent" && isStopped(reply.delivery);
+      const unarrived = reply && (isMissing || (answer && !hasArrivals)) ? { ...reply, line: connector } : null;
+      // The line of a reply that is on its way already has a symbol for it.
+      return [{ peer, state, connector, unarrived, messages: messages.filter(({ back }) => !(back && unarrived)) }];
     });
   });
 
@@ -105,7 +116,8 @@
   const words = $derived.by(() => {
     if (!operation) return "";
     if (!over && small) return `${operation.kind} waits`;
-    if (!over) return seats ? quorumSoFar(operation, yes.length) : "waiting";
+    if (!over && seats) return describeRound(answers.length, seats, trace?.writes);
+    if (!over) return operation.quorum ? quorumSoFar(operation) : "waiting";
     const { stores, deletes } = meaningOf(operation);
     const done = stores
       ? "saved"
@@ -158,16 +170,20 @@
   font-size={em}
   aria-hidden="true"
 >
-  {#each connectors as { peer, state, connector, messages } (peer)}
-    <path
-      class="wire {state}"
-      data-reply={peer}
-      data-state={state}
-      d={connector.path}
-      stroke-width={0.16 * em}
-      stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null}
-    />
-    {#if state === "yes" || state === "no"}<path class="head {state}" d={connector.head(0.75 * em)} />{/if}
+  {#each connectors as { peer, state, connector, unarrived, messages } (peer)}
+    {#if unarrived}
+      <ReplyArrow reply={unarrived} {em} width={0.16 * em} />
+    {:else}
+      <path
+        class="wire {state}"
+        data-reply={peer}
+        data-state={state}
+        d={connector.path}
+        stroke-width={0.16 * em}
+        stroke-dasharray={state === "silent" ? `0.01 ${0.42 * em}` : null}
+      />
+      {#if state === "yes" || state === "no"}<path class="head {state}" d={connector.head(0.75 * em)} />{/if}
+    {/if}
     {#each messages as { x, y, back, lost }, i (i)}
       {#if lost}
         <path
@@ -195,7 +211,7 @@
       {/each}
       {#each { length: seats } as _, i (i)}
         {@const x = (i - (seats - 1) / 2) * 2.5 * seat}
-        {@const answer = yes[i] ?? (yes.length ? undefined : answers[i])}
+        {@const answer = yes[i] ?? answers.filter(({ ok }) => !ok)[i - yes.length]}
         {@const y = small ? -0.25 * hubRadius : 0}
         <circle class="seat" class:yes={answer?.ok} class:no={answer && !answer.ok} cx={x} cy={y} r={seat} />
         {#if answer}<text

@@ -5,7 +5,7 @@
   import { leadersOf, termOf } from "../run/attributes";
   import { detectionCaption } from "../ring/caption";
   import { findDetection } from "../run/detection";
-  import { votes } from "../run/history";
+  import { repliesOf, type Vote } from "../run/replies";
   import { groupsOf } from "../run/split";
   import { type Copy, followKey } from "../run/followedKey";
   import { ageOf, isUp, type PeerAppearance, peerAppearances, describePace, sideAppearances } from "../run/peers";
@@ -51,6 +51,13 @@
   const NEW_TICKS = 15;
   /** If the selected peer sends more messages than this in one tick, they get no labels. */
   const MAX_LABELLED = 2;
+  const UNANSWERED_NOTES: Partial<Record<Vote, string>> = {
+    waiting: "silent",
+    underway: "on its way",
+    lost: "reply lost",
+    late: "too late",
+    ignored: "not counted",
+  };
 
   const shown = $derived(run.shown!);
   const named = (kind: Highlight["kind"]) => highlightsOf(step, kind);
@@ -65,11 +72,11 @@
     const found = step.asked.find(({ transaction }) => transaction === operation?.transaction);
     if (!found || !run.has.ring || operation!.path?.length) return null;
     // For users' code, the trace shows what each replica did with its copy. That may differ from its reply.
-    return run.node && operation!.replies ? { ...found, answers: answersOf(operation!) } : found;
+    return run.node && operation!.tallies ? { ...found, answers: answersOf(operation!) } : found;
   });
   function answersOf(op: OperationView): ReplicaAnswer[] {
-    return votes(op).flatMap((vote, i) =>
-      vote === "waiting" || vote === "late" ? [] : { tick: shown.tick - 1, peer: op.replicas[i]!, ok: vote !== "no" },
+    return repliesOf(op).flatMap(({ peer, delivery, vote }) =>
+      delivery === "arrived" ? { tick: shown.tick - 1, peer, ok: vote !== "no" } : [],
     );
   }
   /** The scene's key, or null. It is always null in the replay of a log, which does not contain the copies. */
@@ -203,12 +210,11 @@
     if (operation && trace) {
       if (appearance.status === "crashed" && !trace.answers.some((answer) => answer.peer === peer)) return "crashed";
       if (operations.some(({ coordinator }) => coordinator === peer)) return operations.length > 1 ? "" : "coordinator";
-      const vote = votes(operation)[operation.replicas.indexOf(peer)] ?? "waiting";
+      const vote = repliesOf(operation).find((reply) => reply.peer === peer)?.vote ?? "waiting";
       const answer = trace.answers.find((answer) => answer.peer === peer && answer.tick <= shown.tick);
       if (answer) return !answer.ok ? "no" : meaningOf(operation).writes && vote !== "replied" ? "yes" : "answered";
       if (!trace.replicas.includes(peer) || shown.tick < trace.since + 2) return "";
-      // Its answer may have been lost, or belong to an earlier round.
-      return vote === "waiting" ? "silent" : vote === "late" ? "too late" : "not heard";
+      return UNANSWERED_NOTES[vote] ?? "";
     }
     if (appearance.status === "crashed") return "crashed";
     if (detection?.notes.has(peer) && !appearance.hasLook) return detection.notes.get(peer)!;

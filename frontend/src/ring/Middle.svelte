@@ -3,6 +3,7 @@
   import type { OperationView } from "../wire";
   import type { Caption } from "./caption";
   import type { ReplyLine } from "./connectors";
+  import ReplyArrow from "./ReplyArrow.svelte";
   import type { RingGeometry } from "./ringLayout";
   import { fitText } from "./textWidth";
 
@@ -45,10 +46,7 @@
 {/snippet}
 
 <g class={caption.tone} aria-hidden="true" data-caption={caption.tone} data-operation={operation?.transaction}>
-  {#each lines as { peer, vote, line } (peer)}
-    <path class="line {vote}" d={line.path} data-reply={peer} data-state={vote} data-legend={vote} />
-    {#if vote !== "waiting"}<path class="head {vote}" d={line.head(0.7 * em)} />{/if}
-  {/each}
+  {#each lines as reply (reply.peer)}<ReplyArrow {reply} {em} />{/each}
   <g transform="translate({frame.cx} {frame.cy})">
     {@render row(caption.subject, top + 0.65 * em, "subject", 1.1 * em)}
     {@render row(caption.main, belowMain - 0.65 * mainFontSize, "main", mainFontSize)}
@@ -71,31 +69,8 @@
   g {
     pointer-events: none;
   }
-  [data-legend] {
+  g > :global([data-legend]) {
     pointer-events: auto;
-  }
-  .line {
-    fill: none;
-    stroke: var(--ink);
-    stroke-width: 2;
-    stroke-linecap: round;
-  }
-  .head {
-    fill: var(--ink);
-  }
-  .yes,
-  .replied {
-    --ink: var(--alive);
-  }
-  .no {
-    --ink: var(--failed);
-  }
-  .late {
-    --ink: var(--quiet);
-  }
-  .waiting {
-    --ink: var(--quiet);
-    stroke-dasharray: 0.1 6;
   }
   text {
     fill: var(--text);

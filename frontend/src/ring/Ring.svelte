@@ -33,7 +33,7 @@
   import { lacksCopy, type PeerAppearance } from "../run/peers";
   import type { Side } from "../run/split";
   import Tooltip from "../ui/Tooltip.svelte";
-  import { votes } from "../run/history";
+  import { repliesOf } from "../run/replies";
   import type { Hop, MessageView, NodeInfo, OperationView, PeerView, Snapshot } from "../wire";
   import Arrows from "./Arrows.svelte";
   import type { Caption } from "./caption";
@@ -71,7 +71,16 @@
     spoke,
     TURN,
   } from "./ringLayout";
-  import { CLIENT_MARK, DIFFERS_MARK, faultMark, initialMark, type PeerMark, rankMark, voteMark } from "./peerMarks";
+  import {
+    CLIENT_MARK,
+    DIFFERS_MARK,
+    faultMark,
+    initialMark,
+    isStopped,
+    type PeerMark,
+    rankMark,
+    voteMark,
+  } from "./peerMarks";
   import Peers from "./Peers.svelte";
   import { type Box, boxAround, boxesAlong, boxOfLabel } from "./tags";
 
@@ -159,16 +168,14 @@
   const peer = $derived(selected?.type === "peer" ? selected.peer : null);
   const key = $derived((selected?.type === "key" && keys.find((key) => key.key === selected.key)) || null);
   const ranked = $derived(operation || !key ? [] : (followed?.replicas ?? []));
-  const votesByPeer = $derived(
-    new Map(operation ? votes(operation).map((vote, i) => [operation.replicas[i]!, vote]) : []),
-  );
+  const replies = $derived(operation ? repliesOf(operation) : []);
   const isRemote = (peer: number) => side !== null && !side.peers.has(peer);
   /** The peers to emphasise. If there are any, the other healthy peers of a small cluster are faded. */
   const involved = $derived(
     new Set([
       ...highlighted,
       ...(followed?.copies.map(({ peer }) => peer) ?? []),
-      ...(operation?.replicas.length ? [operation.coordinator, ...operation.replicas] : []),
+      ...(operation?.replicas.length ? [operation.coordinator, ...replies.map(({ peer }) => peer)] : []),
       ...path.flatMap(({ source, target }) => [source, target]),
     ]),
   );
@@ -241,8 +248,12 @@
     const add = (peer: number, mark: PeerMark) => marks.set(peer, [...(marks.get(peer) ?? []), mark]);
     ranked.forEach((peer, i) => add(peer, rankMark(i + 1)));
     if (operation) add(operation.coordinator, CLIENT_MARK);
-    // A small ring omits the "yes" mark, because the arrow from the replica already shows that it has answered.
-    for (const [replica, vote] of votesByPeer) if (vote !== "yes" || frame.hasLabels) add(replica, voteMark(vote));
+    for (const { peer, vote, delivery } of replies) {
+      const isOnLine = isStopped(delivery) && peer !== operation!.coordinator && !path.length && !hasLooks;
+      // A small ring omits the "yes" mark, because the arrow from the replica already shows that it has answered.
+      const isObvious = vote === "yes" && delivery === "arrived" && !frame.hasLabels;
+      if (!isOnLine && !isObvious) add(peer, voteMark(vote));
+    }
     for (const fault of faults)
       for (const peer of ON_DISCS.includes(fault.does) ? [] : fault.peers) add(peer, faultMark(fault));
     for (const peer of frame.hasLabels ? [] : attributes.keys()) {
@@ -261,7 +272,10 @@
       peers,
       frame,
       new Set([...notes.keys(), ...marks.keys(), ...attributes.keys()]),
-      (peer) => isRemote(peer) && !side!.listed.has(peer),
+      (peer) =>
+        isRemote(peer) &&
+        !side!.listed.has(peer) &&
+        !replies.some((reply) => reply.peer === peer && reply.delivery !== "unsent"),
     ),
   );
   const labels = $derived(placeLabels(nodes, notes, frame, attributes));
@@ -385,8 +399,8 @@
   const lacksCopies = $derived(hasKeys && copies && keys.some(lacksCopy));
   const entries = $derived.by(() => {
     const allMarks = [...marks.values()].flat();
-    // A small ring draws the arrow of a "yes" reply without its mark, but the legend still needs the entry.
-    const answered = lines.filter(({ vote }) => vote === "yes").map(({ vote }) => voteMark(vote));
+    // Some replies have a line but no mark at their replica. The legend still needs their entries.
+    const answered = lines.map(({ vote }) => voteMark(vote));
     return [
       ...peerEntries(side ? drawn.filter((_, i) => !nodes[i]!.isAbsent) : drawn, isLocalView),
       ...markEntries([...allMarks, ...answered]),
@@ -394,6 +408,7 @@
         ...(followed && shapesOfCopies(followed)),
         place,
         way,
+        unknown: lines.some(({ delivery }) => delivery === "unknown"),
         seats: middle?.seats.length,
         keys: hasKeys,
         lacking: lacksCopies,

@@ -4,6 +4,7 @@ import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
 import { AFTERGLOW_TICKS, answerOf, meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "../run/operations";
 import { namePeers, plural } from "../run/phrasing";
+import { neededReplies, peersWith } from "../run/replies";
 import type { Judged } from "../run/results";
 import type { OperationView } from "../wire";
 import { describePath } from "./connectors";
@@ -14,7 +15,7 @@ export interface Caption {
   readonly main: string;
   readonly details: readonly string[];
   readonly tone: "plain" | "good" | "doubtful" | "bad" | "wrong";
-  /** The circles that show the progress of the quorum. Each is a peer that answered yes, or null if still needed. */
+  /** The circles that show the progress of the quorum. Each is a peer whose reply arrived, or null if missing. */
   readonly seats: readonly (number | null)[];
 }
 
@@ -30,22 +31,21 @@ export function operationCaption(
   followed: FollowedKey | null,
   now: number,
 ): Caption {
-  const { transaction, outcome, quorum, replicas, value, ended } = operation;
+  const { transaction, outcome, quorum, value, ended } = operation;
   const replicaVotes = votes(operation);
-  const yesVoters = replicas.filter((_, i) => replicaVotes[i] === "yes");
-  // Replies in a write's query round do not count as votes. Empty circles would suggest that nobody had replied.
-  const isUncounted = outcome === "timeout" && meaningOf(operation).writes && !yesVoters.length;
-  const seats =
-    outcome === "failure" || isUncounted
-      ? []
-      : Array.from({ length: quorum && Math.max(quorum, yesVoters.length) }, (_, i) => yesVoters[i] ?? null);
+  const arrived = peersWith(operation, "arrived");
+  // Without a record of the replies, both filled and empty circles would be a guess.
+  const hasSeats = operation.tallies && quorum && outcome !== "failure";
+  const length = hasSeats ? Math.max(neededReplies(operation), arrived.length) : 0;
+  const seats = Array.from({ length }, (_, i) => arrived[i] ?? null);
   const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW_TICKS);
   const when = isAnotherTick ? [`${ended > now ? "later, " : ""}at tick ${ended}`] : [];
   const path = operation.path?.length ? [describePath(operation.path)] : [];
   const common = { subject: requestOf(operation), seats };
   if (!outcome) {
-    const arriving = yesVoters.length >= quorum ? ["answers are on their way"] : [];
-    const details = quorum ? [quorumSoFar(operation, yesVoters.length), ...arriving] : path;
+    const underway = peersWith(operation, "underway").length;
+    const arriving = underway ? [`${underway} on the way`] : [];
+    const details = quorum ? [quorumSoFar(operation), ...arriving] : path;
     return { ...common, main: "waiting", details, tone: "plain" };
   }
   const { stores, deletes } = meaningOf(operation);
@@ -113,6 +113,7 @@ export function keyCaption(followed: FollowedKey): Caption {
     seats: [],
   });
   if (fate === "missing") return caption("bad", "missing", "no running peer", "has a copy");
+  if (fate === "unwritten") return caption("doubtful", "not stored", "its create failed");
   if (fate === "deleted") return caption("plain", "deleted");
   const held = copies.filter(({ state }) => state === "newest" || state === "stale");
   if (repairs.length) {

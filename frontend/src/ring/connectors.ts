@@ -1,6 +1,6 @@
 /** Curved arrows between peers. They bend around the center of the ring, so that the caption there stays readable. */
-import { type Vote, votes } from "../run/history";
 import { plural } from "../run/phrasing";
+import { repliesOf, type Reply } from "../run/replies";
 import { type Hop, MAX_PATH, type OperationView } from "../wire";
 import { along, type RingGeometry, type RingNode, toPolar, type Point, polar, TURN } from "./ringLayout";
 
@@ -8,6 +8,8 @@ interface Connector {
   readonly path: string;
   /** Return the point at a fraction of the line, from 0 (start) to 1 (end). */
   at(share: number): Point;
+  /** Return the SVG path from a fraction of the line to its end. */
+  pathFrom(share: number): string;
   /** Return the SVG path of an arrow head at the start of the line. */
   head(size: number): string;
 }
@@ -43,11 +45,25 @@ export function connectorPath(
     const reach = (end.r + away * frame.em) / (Math.hypot(dx, dy) || 1);
     return { x: end.x + dx * reach, y: end.y + dy * reach };
   };
-  const line = { from: edge(a, 0.8), by, to: edge(b, 0.5) };
+  return curve({ from: edge(a, 0.8), by, to: edge(b, 0.5) });
+}
+
+/** Return a loop from a disc to itself. It is outside the ring, because the disc's marks and arrows are inside. */
+function loopPath({ em }: RingGeometry, { x, y, r, shown }: RingNode): Connector {
+  const at = (turn: number, away: number) => polar({ cx: x, cy: y }, shown + turn, r + away * em);
+  return curve({ from: at(0.6, 0.15), by: at(0, 3), to: at(-0.6, 0.15) });
+}
+
+function curve(line: { from: Point; by: Point; to: Point }): Connector {
+  const { by, to } = line;
   const text = ({ x, y }: Point) => `${x.toFixed(1)} ${y.toFixed(1)}`;
   return {
     path: `M${text(line.from)}Q${text(by)} ${text(line.to)}`,
     at: (share) => along(line, share),
+    pathFrom(share) {
+      const control = { x: by.x + (to.x - by.x) * share, y: by.y + (to.y - by.y) * share };
+      return `M${text(along(line, share))}Q${text(control)} ${text(to)}`;
+    },
     head(size) {
       const [tip, after] = [line.from, along(line, 0.08)];
       const angle = Math.atan2(after.y - tip.y, after.x - tip.x);
@@ -61,24 +77,20 @@ export function connectorPath(
 }
 
 /** The line that shows the reply of the replica `peer`, or that its reply is still missing. */
-export interface ReplyLine {
-  readonly peer: number;
-  readonly vote: Vote;
+export interface ReplyLine extends Reply {
   readonly line: Connector;
 }
 
 /** Return a line between each replica and the receiver of its reply, which by default is the coordinator. */
 export function replyLines(operation: OperationView, nodes: readonly RingNode[], frame: RingGeometry): ReplyLine[] {
-  const replicaVotes = votes(operation);
-  return operation.replicas.flatMap((peer, i) => {
+  return repliesOf(operation).flatMap((reply, i) => {
+    const { peer, delivery } = reply;
     const target = operation.replies?.find(({ source }) => source === peer)?.target ?? operation.coordinator;
     const [from, to] = [nodes[target - 1], nodes[peer - 1]];
-    if (!from || !to || to === from || to.isAbsent) return [];
-    return {
-      peer,
-      vote: replicaVotes[i]!,
-      line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius),
-    };
+    if (!from || !to || to.isAbsent) return [];
+    // The coordinator's own reply counts like any other, so it needs an arrow too.
+    if (to === from) return delivery === "arrived" ? { ...reply, line: loopPath(frame, to) } : [];
+    return { ...reply, line: connectorPath(frame, from, to, (0.6 + 0.06 * (i % 3)) * frame.radius) };
   });
 }
 

@@ -1,5 +1,5 @@
 /** Defines the small round marks that the ring draws next to a peer. */
-import type { Vote } from "../run/history";
+import type { Delivery, Vote } from "../run/replies";
 import { iconColor, iconPath } from "../ui/faultIcons";
 import type { FaultView } from "../wire";
 
@@ -30,16 +30,28 @@ export const CLIENT_MARK: PeerMark = {
 /** Marks a peer whose state differs between two runs that are being compared. */
 export const DIFFERS_MARK: PeerMark = { name: "differs", legend: "differs", text: "≠", ...ACCENT };
 
-const VOTE_LOOKS: Readonly<Record<Vote, Pick<PeerMark, "text" | "sign" | "color">>> = {
+const VOTE_LOOKS: Readonly<Record<Vote, Pick<PeerMark, "text" | "sign" | "color" | "filled">>> = {
   yes: { text: "✓", color: "var(--alive)" },
   no: { text: "✕", color: "var(--failed)" },
   replied: { text: "", sign: ANSWER_SIGN, color: "var(--alive)" },
   late: { text: "", sign: iconPath("slows"), color: "var(--quiet)" },
+  underway: { text: "", sign: "M-7-5H7V5H-7zM-7-5 0 1 7-5", color: "var(--reply)", filled: false },
+  lost: { text: "", sign: "M-6-6 6 6M6-6-6 6", color: "var(--failed)", filled: false },
+  ignored: { text: "", sign: "M-6 0H6", color: "var(--quiet)", filled: false },
   waiting: { text: "?", color: "var(--quiet)" },
 };
 
 /** Return the mark that shows how a replica has replied to an operation. */
-export const voteMark = (vote: Vote): PeerMark => ({ name: "vote", legend: vote, filled: true, ...VOTE_LOOKS[vote] });
+export const voteMark = (vote: Vote): PeerMark => ({
+  name: "vote",
+  // The entry "lost" of the legend is about messages of any kind.
+  legend: vote === "lost" ? "lost-reply" : vote,
+  filled: true,
+  ...VOTE_LOOKS[vote],
+});
+
+/** Return whether the line of a reply stops on its way. Its mark is then at the line's end, and not at the replica. */
+export const isStopped = (delivery: Delivery): boolean => !["arrived", "unsent", "unknown"].includes(delivery);
 
 /** Return the mark that shows a replica's number in the replica set. The primary has rank 1. */
 export const rankMark = (rank: number): PeerMark => ({ name: "rank", legend: "rank", text: String(rank), ...ACCENT });

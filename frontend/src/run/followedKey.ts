@@ -1,8 +1,9 @@
 /** The ring highlights the copies of one key, the *followed* key. This module picks that key and finds its copies. */
 import type { KeyView, OperationView, Repair, Snapshot } from "../wire";
 import { confirmedKeys } from "./history";
-import { meaningOf } from "./operations";
+import { hasFailed, meaningOf } from "./operations";
 import { crashedReplicas, isUp } from "./peers";
+import { askedReplicas } from "./replies";
 import type { Side } from "./split";
 
 /** The state of a key on one peer. "missing" means a replica without a copy, and "gone" means a crashed peer. */
@@ -15,8 +16,11 @@ export interface Copy {
 
 export interface FollowedKey {
   readonly key: string;
-  /** The key is "missing" if a client was told that it is stored, but no running peer has a copy. */
-  readonly fate: "stored" | "missing" | "deleted";
+  /**
+   * The key is "missing" if a client was told that it is stored, but no running peer has a copy. It is "unwritten" if
+   * it has no copy because its create failed.
+   */
+  readonly fate: "stored" | "missing" | "deleted" | "unwritten";
   /** The newest value on any running peer, or null if there is none. */
   readonly value: string | null;
   /** The key's position on the ring, from 0 to 1, or null if it is unknown. */
@@ -34,7 +38,8 @@ const MIN_BATCH_SIZE = 8;
 /**
  * Return the key to follow by default: the key that a client used last, or else `tested`, the scenario's test key.
  *
- * Batches of operations, and operations on keys that were never created, are ignored because they would distract.
+ * Of several operations in one tick, one that failed comes first. Batches without a failure, and operations on keys
+ * that were never created, are ignored because they would distract.
  */
 export function defaultFollowedKey(operations: readonly OperationView[], tested: string | null): string | null {
   const stored = new Set(operations.flatMap((operation) => (meaningOf(operation).needs_key ? [] : operation.key)));
@@ -42,11 +47,28 @@ export function defaultFollowedKey(operations: readonly OperationView[], tested:
     const { started, kind } = operations[end - 1]!;
     let first = end - 1;
     while (operations[first - 1]?.started === started && operations[first - 1]!.kind === kind) first--;
-    const last = end - first < MIN_BATCH_SIZE && operations.slice(first, end).findLast(({ key }) => stored.has(key));
+    const together = operations.slice(first, end).filter(({ key }) => stored.has(key));
+    const last = findWorstFailure(together) ?? (end - first < MIN_BATCH_SIZE && together.at(-1));
     if (last) return last.key;
     end = first;
   }
   return tested;
+}
+
+/**
+ * Return the failed operation that the fewest replicas carried out, as *Why?* does for a failed check.
+ *
+ * The course's tests also fail if a write succeeds without one of its replicas. Such a write is the second choice.
+ */
+function findWorstFailure(operations: readonly OperationView[]): OperationView | undefined {
+  const reached = ({ answers }: OperationView) => new Set(answers.map(({ peer }) => peer)).size;
+  const isPartial = (operation: OperationView) =>
+    operation.answers.length > 0 && operation.answers.length < operation.replicas.length && meaningOf(operation).writes;
+  let failed = operations.filter(hasFailed);
+  // While a batch is running, the choice would change in every tick.
+  if (!failed.length && operations.length >= MIN_BATCH_SIZE && operations.every(({ outcome }) => outcome))
+    failed = operations.filter(isPartial);
+  return failed.length ? failed.reduce((worst, next) => (reached(next) < reached(worst) ? next : worst)) : undefined;
 }
 
 /** Return the state and the copies of the key `name` in a snapshot, or null if there is nothing to show for it. */
@@ -71,8 +93,17 @@ export function followKey(name: string, shown: Snapshot, operations: readonly Op
     const writtenTo = isKnown ? recipientsOf(value, keyOperations) : [];
     return { key, fate: "stored", value, position, replicas, copies, repairs, writtenTo };
   }
-  if (!write || !isKnown || (shown.keys?.length ?? 0) < shown.key_count) return null;
+  if (!isKnown || (shown.keys?.length ?? 0) < shown.key_count) return null;
   const absent = { key: name, value: null, position: null, replicas: [], repairs: [], writtenTo: [] };
+  if (!write) {
+    const create = keyOperations.findLast(
+      (operation) => meaningOf(operation).stores && !meaningOf(operation).needs_key,
+    );
+    // If no key is visible at all, the node may store its values where Ringscope cannot see them.
+    if (!create || !hasFailed(create) || !(create.quorum || shown.key_count)) return null;
+    const running = create.replicas.filter((peer) => isUp(shown.peers[peer - 1]!));
+    return { ...absent, fate: "unwritten", copies: running.map((peer) => ({ peer, state: "missing", value: null })) };
+  }
   if (meaningOf(write).deletes) return { ...absent, fate: "deleted", copies: [] };
   // If no holder has crashed, the node may just store its values where Ringscope cannot see them.
   const isMissing = confirmedKeys(keyOperations).has(name) && crashed.length > 0;
@@ -134,8 +165,9 @@ export function keyOnSide(followed: FollowedKey, side: Side, shown: Snapshot, co
 }
 
 /** Return the key with the replicas that the operation's coordinator chose, which may not be the actual replicas. */
-export function keyOfOperation(followed: FollowedKey, { key, replicas }: OperationView): FollowedKey {
-  if (key !== followed.key || !replicas.length) return followed;
+export function keyOfOperation(followed: FollowedKey, operation: OperationView): FollowedKey {
+  const replicas = askedReplicas(operation);
+  if (operation.key !== followed.key || !replicas.length) return followed;
   const copies = followed.copies.filter(({ peer, state }) => state !== "missing" || replicas.includes(peer));
   return { ...followed, replicas, copies };
 }

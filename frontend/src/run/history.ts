@@ -12,6 +12,7 @@ import {
 } from "../wire";
 import { meaningOf, endingOf, OUTCOME_WORDS, requestOf } from "./operations";
 import { checksOf, stateOf } from "./score";
+import { neededReplies, peersWith, repliesOf, type Vote } from "./replies";
 
 // --- marks ---
 
@@ -105,13 +106,15 @@ export function lossBands(start: number, sent: readonly number[], lost: readonly
 
 /** Return the operation as it was at snapshot `tick`, without any answers or outcome that came later. */
 export function asOf(operation: OperationView, tick: number): OperationView {
-  const { answers, replies, path, ended } = operation;
+  const { answers, replies, tallies, path, ended } = operation;
   const hasEnded = ended !== null && ended < tick;
-  if (hasEnded && Math.max(answers.at(-1)?.tick ?? 0, replies?.at(-1)?.tick ?? 0) < tick) return operation;
+  const changed = Math.max(answers.at(-1)?.tick ?? 0, replies?.at(-1)?.tick ?? 0, tallies?.at(-1)?.tick ?? 0);
+  if (hasEnded && changed < tick) return operation;
   return {
     ...operation,
     answers: answers.filter((answer) => answer.tick < tick),
     ...(replies && { replies: replies.filter((reply) => reply.tick < tick) }),
+    ...(tallies && { tallies: tallies.filter((tally) => tally.tick < tick) }),
     ...(path && { path: path.filter((hop) => hop.tick < tick) }),
     ...(!hasEnded && { ended: null, outcome: null }),
   };
@@ -139,34 +142,8 @@ export function operationIn(question: string | null): number | null {
   return found && Number(found[1]);
 }
 
-/**
- * A replica's response to an operation.
- *
- * - `yes`: it stored or read its copy, and answered.
- * - `no`: it answered that its copy does not allow the operation.
- * - `replied`: it answered without changing its copy, as in the first round of a write.
- * - `late`: it answered only after the operation had ended.
- * - `waiting`: it has sent no answer, although it may have changed its copy.
- */
-export type Vote = "yes" | "no" | "replied" | "late" | "waiting";
-
-/** Return how each replica responded to an operation, in the order of `replicas`. */
-export function votes({ replicas, answers, replies, coordinator, ended }: OperationView): Vote[] {
-  return replicas.map((replica) => {
-    const results = answers.filter(({ peer }) => peer === replica);
-    const reply = replies?.find(({ source }) => source === replica);
-    // A log has results but no messages, and a coordinator needs no message to use its own copy.
-    const sent = reply ?? (!replies || replica === coordinator ? results[0] : undefined);
-    if (!sent) return "waiting";
-    // A message takes at least one tick, but the client gets its answer at once.
-    const isImmediate = reply ? reply.target === 0 : Boolean(replies);
-    const isInTime = ({ tick }: { tick: number }) => ended === null || tick < ended + Number(isImmediate);
-    if (!isInTime(sent)) return "late";
-    const counted = results.filter(isInTime);
-    if (!counted.length) return "replied";
-    return counted.some(({ ok }) => ok) ? "yes" : "no";
-  });
-}
+/** Return how each replica responded to the operation's current round. */
+export const votes = (operation: OperationView): Vote[] => repliesOf(operation).map(({ vote }) => vote);
 
 const countVotes = (operation: OperationView, ...wanted: Vote[]): number =>
   votes(operation).filter((vote) => wanted.includes(vote)).length;
@@ -174,16 +151,25 @@ const countVotes = (operation: OperationView, ...wanted: Vote[]): number =>
 /**
  * Return whether showing the replicas' responses would be misleading for an operation that timed out.
  *
- * That is the case if a quorum answered but the answers did not arrive, or if the log omits the answers.
+ * That can happen only without a record of the replies: a quorum has logged a result, or the log omits the answers.
  */
 export function votesMislead(operation: OperationView): boolean {
   const answerCount = countVotes(operation, "yes", "no");
-  if (operation.outcome !== "timeout") return false;
-  return answerCount ? answerCount >= operation.quorum : meaningOf(operation).writes && !operation.replies;
+  if (operation.outcome !== "timeout" || operation.tallies) return false;
+  return answerCount ? answerCount >= operation.quorum : meaningOf(operation).writes;
 }
 
 /** One character for each vote, for lists of operations. */
-export const VOTE_SYMBOLS: Record<Vote, string> = { yes: "●", no: "✕", replied: "◐", late: "◌", waiting: "○" };
+export const VOTE_SYMBOLS: Record<Vote, string> = {
+  yes: "●",
+  no: "✕",
+  replied: "◐",
+  late: "◌",
+  waiting: "○",
+  underway: "◔",
+  lost: "⊗",
+  ignored: "⊖",
+};
 
 const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
   yes: "yes",
@@ -191,16 +177,27 @@ const VOTE_TEXTS: Readonly<Record<Vote, string>> = {
   replied: "answered without changing its copy",
   late: "answered too late",
   waiting: "no answer",
+  underway: "reply on its way",
+  lost: "reply lost",
+  ignored: "reply not counted",
 };
 
 /** Return the words for what a replica did if it voted "yes". */
 const voteAction = (operation: OperationView): string => (meaningOf(operation).writes ? "stored it" : "had it");
 
-/**
- * Describe progress towards a quorum, such as "1 stored it, 2 needed". `yes` excludes replies to a write's query round.
- */
-export const quorumSoFar = (operation: OperationView, yes: number): string =>
-  `${yes} ${meaningOf(operation).writes ? "stored it" : "answered"}, ${operation.quorum} needed`;
+/** Describe a round's progress in the words of *Why?*, such as "1 confirmed, 2 needed". */
+export const describeRound = (arrived: number, needed: number, isWrite = false): string =>
+  `${arrived} ${isWrite ? "confirmed" : "answered"}, ${needed} needed`;
+
+/** Describe progress towards a quorum. Without a record of the replies, this counts what the replicas have logged. */
+export const quorumSoFar = (operation: OperationView): string =>
+  operation.tallies
+    ? describeRound(
+        peersWith(operation, "arrived").length,
+        neededReplies(operation),
+        operation.tallies.at(-1)?.is_write,
+      )
+    : `${countVotes(operation, "yes")} ${voteAction(operation)}, ${operation.quorum} needed`;
 
 /** Return a short phrase that explains why an operation did not succeed, such as "1 answered, 2 needed". */
 export function failureReason(operation: OperationView): string {
@@ -211,13 +208,18 @@ export function failureReason(operation: OperationView): string {
   // The quorum of a user's node is not known.
   if (!quorum) {
     if (no && (outcome === "failure" || !yes)) return `${no} of ${replicas.length} refused it`;
+    // Other replicas may have done the same, although their replies have not arrived.
+    if (countVotes(operation, "underway", "lost", "late"))
+      return `${answerCount} of ${replicas.length} replies arrived`;
     if (yes) return `${yes} of ${replicas.length} ${voteAction(operation)}`;
     return answerCount ? `${answerCount} of ${replicas.length} answered` : OUTCOME_WORDS[endingOf(operation)].because;
   }
+  if (operation.tallies && answerCount < neededReplies(operation)) return quorumSoFar(operation);
+  if (operation.tallies && outcome === "timeout") return "no time for another round";
   // A log lacks the replies to a write's query round, so some replica may have answered.
-  if (!answerCount && meaningOf(operation).writes && !operation.replies) return `no quorum of ${quorum}`;
+  if (!answerCount && meaningOf(operation).writes) return `no quorum of ${quorum}`;
   if (answerCount < quorum) return `${answerCount || "none"} answered, ${quorum} needed`;
-  if (outcome === "timeout") return yes && yes < quorum ? quorumSoFar(operation, yes) : "too few replies arrived";
+  if (outcome === "timeout") return yes && yes < quorum ? quorumSoFar(operation) : "too few replies arrived";
   const { compares, needs_key } = meaningOf(operation);
   return compares ? "its condition was not met" : needs_key ? "there is no such key" : "the key already exists";
 }
@@ -226,7 +228,7 @@ export function failureReason(operation: OperationView): string {
 export function describeVotes(operation: OperationView): string {
   const replicaVotes = votes(operation);
   const yes = replicaVotes.filter((vote) => vote === "yes").length;
-  const each = operation.replicas.map((peer, i) => `peer ${peer} ${VOTE_TEXTS[replicaVotes[i]!]}`);
+  const each = repliesOf(operation).map(({ peer, vote }) => `peer ${peer} ${VOTE_TEXTS[vote]}`);
   return `${yes} of ${replicaVotes.length} ${voteAction(operation)}${operation.quorum ? ` (quorum ${operation.quorum})` : ""}: ${each.join(", ")}`;
 }
 

@@ -339,6 +339,13 @@
     background: var(--failed);
     color: var(--surface);
   }
+  /* A target must be at least 24 pixels high, so that a finger can hit it. */
+  summary,
+  details .follow {
+    min-height: 1.5rem;
+    line-height: 1.5rem;
+    cursor: pointer;
+  }
   details .follow {
     margin-right: 0.75rem;
   }

@@ -19,6 +19,7 @@
     gone: `${TAG}M-6 0H6`,
     repair: ARROW,
     seats: "M-5-4A4 4 0 1 0-4.99-4M5-4A4 4 0 1 0 5.01-4",
+    unknown: "M-9 0H9",
     keys: "M-5-4V4M0-4V4M5-4V4",
     lacking: "M0-6V6",
     positions: DOT,

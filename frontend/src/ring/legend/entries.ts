@@ -49,14 +49,20 @@ const LOCAL_STATUSES: Readonly<Partial<Record<Status, Words>>> = {
 
 const PEER_MARKS: Readonly<Record<string, Words>> = {
   client: ["coordinator", "The client has sent its request to this peer, which asks the replicas."],
-  yes: ["answered", "This replica has stored or read its copy, and has sent an answer."],
+  yes: ["answered", "This replica has stored or read its copy. An arrow head shows that its reply has arrived."],
   no: ["refused", "This replica has refused the operation, for example because it does not have the key."],
   replied: [
     "answered, no change",
-    "This replica has sent an answer, but has not changed its copy. That happens in the first round of a write, or if the replica has a newer copy.",
+    "This replica's reply has arrived, but it has not changed its copy. That happens in the first round of a write, or if the replica has a newer copy.",
   ],
-  late: ["answered late", "This replica sent its answer only after the operation had ended."],
-  waiting: ["no answer", "This replica has not sent an answer."],
+  underway: ["reply on its way", "This replica has sent a reply, which the coordinator has not received yet."],
+  "lost-reply": ["reply lost", "This replica has sent a reply, but the network lost it, or its receiver had crashed."],
+  late: ["too late", "The operation ended before this replica's reply could arrive."],
+  ignored: [
+    "not counted",
+    "This reply has arrived, but does not count. For example, the replica expects a newer write.",
+  ],
+  waiting: ["no answer", "This replica has not replied to the latest request. The request may not have reached it."],
   rank: ["replica 1, 2, 3", "The replicas of the selected key, in clockwise order. Replica 1 is the primary."],
   differs: ["differs", "This peer has a different state in the other run."],
   initial: [
@@ -78,8 +84,9 @@ const SHAPES = {
   repair: ["repair", "A copy is on its way to a replica that lacks it."],
   seats: [
     "quorum",
-    "A filled circle is a replica that has answered yes. Each empty circle means that one more yes is needed.",
+    "A filled circle is a reply that has arrived. Each empty circle means that one more reply is needed.",
   ],
+  unknown: ["arrival unknown", "This replica has logged a result. The run does not record whether its reply arrived."],
   keys: ["keys", "Each short line is one key, at its position on the ring. Click a line to follow that key."],
   lacking: ["key lacks a copy", "A replica of this key has no copy, or has an old copy."],
   positions: ["virtual node", "Each peer has several positions on the ring. This mark is one of them."],
