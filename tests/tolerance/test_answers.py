@@ -43,6 +43,7 @@ def test_removing_an_unreachable_peer_is_correct_once_it_is_taken_back(fault):
     [
         (f"AT 60 FAIL 4\nAT 60 FAIL 7\n{READ}", "no-quorum"),
         (f"AT 60 CUT BETWEEN 1 AND 4,7 UNTIL 80\n{READ}", "no-quorum"),
+        ("AT 0 CUT BETWEEN 1 AND OTHERS UNTIL 60", "no-quorum"),
         (f"{READ}\nAT 63 FAIL 1", "coordinator-down"),
         ("AT 60 FAIL REPLICAS 3 tea", "lost-replicas"),
         ("AT 60 PARTITION 4,7,8 | 1-3,5,6,9,10 UNTIL 150\nAT 130 READ tea VIA 1", "split"),

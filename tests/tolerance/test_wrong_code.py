@@ -100,3 +100,12 @@ def test_wrong_cpp_detector_is_broken(tmp_path):
 def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limit):
     report = report_on(name, timeline, node=SOLUTION)
     assert (report.result, report.limit) == (result, limit)
+
+
+@needs_cpp
+@pytest.mark.parametrize(
+    ("targets", "result"), [("ring", "survived"), ("vector<Node>()", "broken")]
+)
+def test_cpp_may_keep_spare_copies_but_must_restore_missing_ones(tmp_path, targets, result):
+    node = edited(tmp_path / "other", old="findNodes(pair.first)", new=targets)
+    assert report_on("create", "AT 150 FAIL 3", node=node, keys=10).result == result

@@ -15,6 +15,7 @@ from functools import cached_property
 
 from msgspec.structs import replace
 
+from ringscope.faults.peers import Crash
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
 from ringscope.phrasing import join_words, peer_set, verb
@@ -32,7 +33,7 @@ from ringscope.tolerance.wording import as_clause, describe_survival, name_fault
 _HARM = {
     "consistency": "a client got a wrong answer about {key}",
     "durability": "a write to {key} was lost",
-    "replicas": "the copies of {key} are not on its replicas",
+    "replicas": "some copies of {key} are not restored",
     "progress": "an operation on {key} did not succeed",
     "completeness": "the member lists stay wrong",
     "agreement": "the member lists stay different",
@@ -70,9 +71,10 @@ class _Assessment:
         self._bugs = [violation for violation in violations if not violation.excuse]
         self._exempt = [violation for violation in violations if violation.excuse]
         self._exempt_names = {violation.property for violation in self._exempt}
-        # The assignment does not ask a peer to delete a spare copy, and such a copy harms nobody.
-        if "replicas" in self._exempt_names and blame.are_copies_complete(tick):
-            self._exempt = [found for found in self._exempt if found.property != "replicas"]
+        violated = {summary.name for summary in properties if not summary.kept}
+        # This is the case if a student's C++ only keeps spare copies, which harm nobody.
+        if record.is_complete(tick) and "replicas" in violated - {v.property for v in violations}:
+            self._exempt_names.add("replicas")
             self._properties = [summary for summary in properties if summary.name != "replicas"]
 
     def report(self) -> ToleranceReport:
@@ -100,11 +102,14 @@ class _Assessment:
     def _incidents(self) -> list[Incident]:
         """The effects of the faults that the user added, or of all faults if there are none."""
         added, faults = {*self._added}, self._faults
+        # The course's driver merges the crashes of a tick, so they may name another crash's line.
+        named = {incident.action for incident in faults.incidents.all}
+        merged = {fault.tick for fault in added - named if isinstance(fault, Crash)}
         return [
             incident
             for incident in faults.incidents.all
             if incident.action is not None and incident.action not in faults.unstruck
-            if not added or incident.action in added
+            if not added or incident.action in added or incident.began in merged
         ]
 
     def _name_faults(self) -> str:

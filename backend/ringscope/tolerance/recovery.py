@@ -73,7 +73,11 @@ def list_doubts(
     if all(summary.standing != "holds" for summary in of_recovery):
         lacking += of_recovery
     for summary in lacking:
-        yield Doubt(f"{summary.name} was not checked. {summary.text}", summary.name)
+        needs_client = (
+            summary.name in ("consistency", "progress") and scenario.capabilities.has_clients
+        )
+        advice = " Add an operation, such as a read, to check it." if needs_client else ""
+        yield Doubt(f"{summary.name} was not checked. {summary.text}{advice}", summary.name)
     if all(summary.standing != "holds" or summary.name == "code" for summary in properties):
         yield Doubt("the run has checked no guarantee.")
 

@@ -85,6 +85,11 @@ class _Causes(NamedTuple):
             if any(obstacle.is_between(coordinator, peer) for obstacle in obstacles)
         }
         missing, total = down | hindered, len(started.replicas)
+        if obstacles and 0 < total < started.quorum:
+            clause = (
+                f"it needs {started.quorum} replicas, but its coordinator could find only {total}"
+            )
+            return Limit("no-quorum", clause)
         if not missing or total - len(missing) >= started.quorum:
             return None
         states = ["down"] * bool(down) + ["not reliably reachable"] * bool(hindered)
