@@ -72,6 +72,7 @@ nav:
       - docs/reference/scenarios.md
       - docs/reference/faults.md
       - docs/reference/properties.md
+      - docs/reference/fault-tolerance.md
       - docs/reference/outages.md
       - docs/reference/search.md
       - docs/reference/dashboard.md
