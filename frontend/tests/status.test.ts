@@ -4,7 +4,7 @@ import { headlines } from "../src/run/headline";
 import { lostPoints, propertiesAt } from "../src/run/history";
 import { describePoints } from "../src/run/results";
 import { type StatusInput, statusLines } from "../src/run/status";
-import { exemptIn } from "../src/run/survival";
+import { exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
 import type { Check, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
 import { violationMarks } from "../src/workbench/timeline/lanes";
@@ -93,6 +93,11 @@ describe("after a user's fault", () => {
     expect(feedEvents(marks, [], [], { ...JUDGED, exempt: new Set(["accuracy"]) })[0]!.tone).toBe("plain");
     expect(violationMarks(marks, ["accuracy"])[0]!.lane).toBe("expected");
     expect([describePoints(grade)!.tone, lostPoints(grade), failureSince(0, grade, true)]).toEqual(["plain", [], null]);
+  });
+
+  it("the ring follows the harmed key until the next operation", () => {
+    const harm = report("beyond_limits", { key: "b", tick: 40 });
+    expect([30, 41].map((started) => findHarmedKey(harm, [operation(1, { started })]))).toEqual(["b", null]);
   });
 
   it("a red check is not hidden by a green bar", () => {

@@ -201,7 +201,9 @@ def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at:
     visit(page, f"{run}?tick=60")
     expect_text(page, "This tick is in the past. An action here creates a branch.")
     page.locator('[data-peer="5"]').click()
-    expect(action(page, "Crash")).to_have_attribute("title", "Adds AT 61 FAIL 5, in a branch")
+    expect(action(page, "Crash")).to_have_attribute(
+        "title", re.compile("^Adds AT 61 FAIL 5, in a branch")
+    )
     action(page, "Crash").click()
     expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer 5")
     assert injected(page) == ["AT 61 FAIL 5"]

@@ -164,7 +164,7 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
     expect(page.locator("[data-points]")).to_contain_text("1 check does not apply")
-    expect_little_in_sight(page)
+    expect_little_in_sight(page, extra_words=18)  # The evidence has this many words.
 
     page.keyboard.press("ArrowRight")
     expect(page.get_by_role("group", name="Ring at tick 161")).to_be_visible()

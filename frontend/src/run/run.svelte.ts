@@ -79,7 +79,7 @@ import {
 import { expectedFailures, passedChecks } from "./results";
 import { scoreOf } from "./score";
 import { statusLines } from "./status";
-import { exemptIn } from "./survival";
+import { exemptIn, findHarmedKey } from "./survival";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { servedFiles } from "./servedFiles.svelte";
@@ -304,7 +304,8 @@ export class Run extends Cursor {
     this.pickedKey ??
       (this.hasLook && !this.has.positions
         ? null
-        : defaultFollowedKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null))),
+        : (findHarmedKey(this.tolerance, this.operations) ??
+          defaultFollowedKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null)))),
   );
   /** The data needed to draw the ring at the cursor. Read this only after the first snapshot has arrived. */
   readonly moment = $derived.by(() => {

@@ -3,7 +3,7 @@
  *
  * The server decides the result and writes the words, so that the page and the shell always agree.
  */
-import type { RunGrade, ToleranceReport } from "../wire";
+import type { OperationView, RunGrade, ToleranceReport } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { whyOperation, whyViolated } from "./questions";
@@ -18,6 +18,10 @@ const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
 /** Return the names of the violated properties for which the peers are not to blame. */
 export const exemptIn = (grade: RunGrade | null): readonly string[] =>
   (grade?.tolerance ?? grade?.verdict?.tolerance)?.exempt ?? [];
+
+/** Return the key whose harm `report` describes, so that the ring can show it. It is null after a later operation. */
+export const findHarmedKey = (report: ToleranceReport | null, operations: readonly OperationView[]): string | null =>
+  report?.key && report.tick !== null && (operations.at(-1)?.started ?? 0) <= report.tick ? report.key : null;
 
 function findQuestion({ guarantee, transaction }: ToleranceReport, rows: readonly PropertyRow[]): string | undefined {
   // An exception needs no explanation, because its text names the line of code.
