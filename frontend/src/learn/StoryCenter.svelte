@@ -170,9 +170,9 @@
   font-size={em}
   aria-hidden="true"
 >
-  {#each connectors as { peer, state, connector, unarrived, messages } (peer)}
+  {#each connectors as { peer, state, connector, unarrived, messages }, index (peer)}
     {#if unarrived}
-      <ReplyArrow reply={unarrived} {em} width={0.16 * em} />
+      <ReplyArrow reply={unarrived} {index} {em} width={0.16 * em} />
     {:else}
       <path
         class="wire {state}"

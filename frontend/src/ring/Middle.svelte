@@ -46,7 +46,7 @@
 {/snippet}
 
 <g class={caption.tone} aria-hidden="true" data-caption={caption.tone} data-operation={operation?.transaction}>
-  {#each lines as reply (reply.peer)}<ReplyArrow {reply} {em} />{/each}
+  {#each lines as reply, index (reply.peer)}<ReplyArrow {reply} {index} {em} />{/each}
   <g transform="translate({frame.cx} {frame.cy})">
     {@render row(caption.subject, top + 0.65 * em, "subject", 1.1 * em)}
     {@render row(caption.main, belowMain - 0.65 * mainFontSize, "main", mainFontSize)}

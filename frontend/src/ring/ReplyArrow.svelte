@@ -4,12 +4,12 @@
   import MarkGlyph from "./MarkGlyph.svelte";
   import { isStopped, voteMark } from "./peerMarks";
 
-  let { reply, em, width = 2 }: { reply: ReplyLine; em: number; width?: number } = $props();
+  let { reply, index, em, width = 2 }: { reply: ReplyLine; index: number; em: number; width?: number } = $props();
 
   const { peer, vote, delivery, line } = $derived(reply);
   const mark = $derived(voteMark(vote));
-  /** The point at which a reply stops, as a fraction of its way. */
-  const STOP = 0.5;
+  /** Where a reply stops, as a fraction of its line. Neighbours differ, so that their marks do not overlap. */
+  const stop = $derived(0.45 + 0.14 * (index % 3));
 </script>
 
 <g
@@ -18,7 +18,7 @@
 >
   <path
     class="line {delivery}"
-    d={isStopped(delivery) ? line.pathFrom(STOP) : line.path}
+    d={isStopped(delivery) ? line.pathFrom(stop) : line.path}
     stroke-width={width}
     style:--width="{width}px"
     data-reply={peer}
@@ -28,7 +28,7 @@
   {#if delivery === "arrived"}
     <path class="head" data-arrow-head={peer} d={line.head(0.7 * em)} />
   {:else if isStopped(delivery)}
-    {@const { x, y } = line.at(STOP)}
+    {@const { x, y } = line.at(stop)}
     <g transform="translate({x} {y})" data-stop={delivery}><MarkGlyph {mark} {em} /></g>
   {/if}
 </g>

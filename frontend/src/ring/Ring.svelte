@@ -544,6 +544,8 @@
     position: absolute;
     inset: 0;
     display: block;
+    /* In a small ring, the loop of a coordinator's own reply reaches a few pixels beyond the edge. */
+    overflow: visible;
   }
   .track {
     fill: none;

@@ -51,7 +51,7 @@ export function connectorPath(
 /** Return a loop from a disc to itself. It is outside the ring, because the disc's marks and arrows are inside. */
 function loopPath({ em }: RingGeometry, { x, y, r, shown }: RingNode): Connector {
   const at = (turn: number, away: number) => polar({ cx: x, cy: y }, shown + turn, r + away * em);
-  return curve({ from: at(0.6, 0.15), by: at(0, 3), to: at(-0.6, 0.15) });
+  return curve({ from: at(0.6, 0.15), by: at(0, 2.5), to: at(-0.6, 0.15) });
 }
 
 function curve(line: { from: Point; by: Point; to: Point }): Connector {
