@@ -121,7 +121,7 @@ def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_pa
 def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)
-    expect(page.locator("[data-total]")).to_have_text("12 points so far")
+    expect(page.locator("[data-total]")).to_have_text("21 points so far")
     assert findings(page) == []
     for part in "Membership", "Grade", "Events":
         page.get_by_role("button", name=f"Enlarge {part}").click()

@@ -34,16 +34,35 @@ def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(
     expect(rows).to_have_count(6)
     expect(rows.last).to_be_in_viewport(ratio=0.99)
     expect(rows.first).to_have_attribute("aria-current", "step")
-    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+by 175\s+3.*Next"))
+    expect(rows.first).to_contain_text(re.compile(r"Read a key\s+tick 150\s+3.*Next"))
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
-def test_clicking_an_undecided_check_runs_to_the_deciding_tick(page, run_at):
+def test_clicking_an_undecided_check_runs_to_the_start_of_its_test(page, run_at):
     visit(page, run_at(1, conf("read")))
     page.locator('[data-check="read.2"]').click()
-    expect_tick(page, 225)
-    expect(page.locator("[data-verdict=passed]")).to_have_count(2)
-    expect(part(page, "grade").locator("[aria-current]")).to_contain_text("must fail")
+    expect_tick(page, 175)
+    expect(page.locator("[data-verdict=passed]")).to_have_count(1)
+    expect(part(page, "grade").locator("[aria-current]")).to_contain_text("1 replica down")
+
+
+def test_clicking_a_check_shows_its_result_and_the_total_of_the_rows(page, run_at):
+    visit(page, run_at(300, conf("read")))
+    for check, tick, total in ("read.3.1", 235, 21), ("read.1", 152, 3), ("read.2", 177, 12):
+        page.locator(f'[data-check="{check}"]').click()
+        expect_tick(page, tick)
+        expect(page.locator("[data-total]")).to_have_text(f"{total} points so far")
+
+
+def test_a_second_crash_is_announced_and_makes_two_checks_grey(page, run_at):
+    visit(page, run_at(130, conf("singlefailure")))
+    crash, premise = page.get_by_role("button", name="Crash a peer"), "expects exactly one crash"
+    expect(crash).to_have_attribute("title", re.compile(f"{premise}.* will turn grey"))
+    crash.click()
+    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text([premise, premise])
+    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
+    expect(part(page, "grade").locator(".bad, .failed")).to_have_count(0)
+    expect(crash).not_to_have_attribute("title", re.compile("grey"))
 
 
 def test_recovering_guarantee_shows_its_deadline(page, run_at):

@@ -87,9 +87,9 @@ def test_clicking_a_check_shows_its_evidence_and_moves_the_cursor(
     seen = tick(page)
     assert 0 < seen < 300
     expect_snapshot(page, seen)
-    # The others are as of that tick; the open check keeps its verdict and its explanation.
+    # All rows are as of that tick. The open row shows the log lines so far.
     expect(page.locator("[data-total]")).to_contain_text("12 points so far")
-    expect(page.locator("li", has=check)).to_have_attribute("data-verdict", "passed")
+    expect(page.locator("li", has=check)).to_have_attribute("data-verdict", "pending")
     expect(first).to_contain_text("READ OPERATION")
 
 

@@ -14,6 +14,7 @@ from ringscope.events import (
     PeerFailed,
 )
 from ringscope.faults.fault import LastingFault
+from ringscope.faults.peers import Join
 from ringscope.scenario import Scenario
 
 
@@ -80,4 +81,4 @@ class AddedActions:
         elif kind == "crash":
             added.peers |= {crash.peer for crash in self._crashes if crash.tick == tick}
         if kind not in ("crash", "network", "operation"):
-            added.peers = frozenset(action.peers)
+            added.peers = frozenset([action.peer] if isinstance(action, Join) else action.peers)

@@ -37,6 +37,12 @@
   /** The points that failed checks have lost. Only these are red. */
   const failedPoints = $derived(score ? score.lost - score.inapplicable : 0);
 
+  /** Return whether a collapsed row has a *Why?* button. The compact panel has space for only one. */
+  function offersWhy(check: Check): boolean {
+    const failed = checksOf(grade).filter((other) => stateOf(other) === "failed");
+    return compact ? check === failed[0] && run.status[0]?.why !== whyCheck(check) : failed.includes(check);
+  }
+
   /** Return `check`, or its newest version if it is pending at the cursor. This only tells where a click goes. */
   const withResult = (check: Check): Check =>
     stateOf(check) === "pending" ? (checksOf(run.lastGrade).find(({ id }) => id === check.id) ?? check) : check;
@@ -118,7 +124,7 @@
                 </span>
               </span>
             {/snippet}
-            {#if isExpanded || (state === "failed" && !(compact && run.status[0]?.why === whyCheck(check)))}
+            {#if isExpanded || offersWhy(check)}
               <div class="ask">
                 <WhyButton {run} question={whyCheck(check, run.keptGrade?.tick)} about={check.title} />
               </div>
