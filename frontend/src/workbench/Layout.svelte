@@ -181,6 +181,7 @@
     container: page / inline-size;
   }
   .desk {
+    --left: clamp(min(22cqw, 16.5rem), 20cqw, 30rem);
     --right: clamp(20rem, 24cqw, 30rem);
     display: grid;
     grid-template: "centre right" minmax(0, 1fr) / minmax(0, 1fr) var(--right);
@@ -289,7 +290,7 @@
     }
   }
   .three:not(.asking) {
-    grid-template: "left centre right" minmax(0, 1fr) / min(22cqw, 30rem) minmax(0, 1fr) var(--right);
+    grid-template: "left centre right" minmax(0, 1fr) / var(--left) minmax(0, 1fr) var(--right);
   }
   .left {
     grid-area: left;

@@ -71,7 +71,7 @@
         {finding}
       </p>
     {/each}
-    <p class="first" aria-live="polite">
+    <p class="first" class:folded={!isOpen} aria-live="polite">
       {#if withPoints}
         <a
           {...link({ name: "course", node })}
@@ -150,6 +150,20 @@
   }
   .one-line {
     flex: 1 1 6rem;
+  }
+  @media (min-width: 761px) and (max-height: 44rem) {
+    .folded {
+      flex-wrap: nowrap;
+      overflow-x: clip;
+      white-space: nowrap;
+    }
+    .folded > :is(strong, span) {
+      overflow: hidden;
+      text-overflow: ellipsis;
+    }
+    .folded > span {
+      flex: 1 1 0;
+    }
   }
   .details {
     flex-basis: 100%;

@@ -141,7 +141,7 @@
     padding: 0.25rem 0.5rem;
   }
   /* Hide only the buttons. Hiding their parent would also hide an open dialog, which would still block the page. */
-  @container page (width > 55rem) {
+  @container page (width > 52rem) {
     .below:not(:has(:global(dialog))),
     .narrow > :global(button) {
       display: none;
@@ -150,7 +150,7 @@
   .below:not(:has(.own)) {
     display: none;
   }
-  @container page (max-width: 55rem) {
+  @container page (max-width: 52rem) {
     .wide {
       display: contents;
     }
@@ -164,7 +164,7 @@
     }
   }
   /* The buttons for the user's node need this space. The scenario panel also has a button to load files. */
-  @container page (55rem < width < 68rem) {
+  @container page (52rem < width < 68rem) {
     .optional {
       display: none;
     }

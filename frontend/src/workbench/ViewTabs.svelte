@@ -113,7 +113,7 @@
   @media (min-width: 761px) {
     /* The fault buttons change their words. With a fixed width, that cannot push the tabs to another line. */
     .bar > :global([role="group"]) {
-      flex: 0 1 24.75rem;
+      flex: 0 1 24.375rem;
       flex-wrap: nowrap;
       min-width: 0;
     }

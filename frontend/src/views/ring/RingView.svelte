@@ -164,7 +164,7 @@
   }
   @container (max-width: 30rem) {
     .ring {
-      margin-top: 1rem;
+      margin-top: 1.5rem;
     }
   }
 </style>
