@@ -9,7 +9,7 @@ are batched into events with parallel lists, because N joining peers cause N² c
 """
 
 from collections.abc import Mapping, Sequence
-from typing import Any, Literal
+from typing import Literal
 
 import msgspec
 
@@ -603,6 +603,37 @@ class _OperationMessagesSent(Event, frozen=True, gc=False, tag=True):
     messages: Sequence[tuple[int, str, int, int]]
 
 
+#: The state of a replica's reply. `ReplyTally` explains the values.
+ReplyState = Literal["unsent", "underway", "arrived", "ignored", "lost", "late"]
+
+
+class Hop(msgspec.Struct, frozen=True, gc=False):
+    """A message that belongs to a client operation, sent in `tick` from `source` to `target`."""
+
+    tick: int
+    source: int
+    target: int
+
+
+class ReplyTally(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
+    """The replies to the current round of an operation, at the end of `tick`.
+
+    Attributes:
+        states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
+            (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
+            crashed peer) or `late` (it arrived after the operation's end).
+        is_write: Whether this is a write round of the built-in store.
+        replicas: The replicas of this round, if they differ from those at the operation's start.
+        quorum: The number of replies needed, if the coordinator has raised it since the start.
+    """
+
+    tick: int
+    states: tuple[ReplyState, ...]
+    is_write: bool = False
+    replicas: tuple[int, ...] | None = None
+    quorum: int | None = None
+
+
 class _RepliesChanged(Event, frozen=True, gc=False, tag=True):
     """Replies to client operations were sent, arrived or got lost, or new rounds began.
 
@@ -610,7 +641,7 @@ class _RepliesChanged(Event, frozen=True, gc=False, tag=True):
     emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
     """
 
-    operations: Sequence[tuple[int, Any, Any]]
+    operations: Sequence[tuple[int, tuple[Hop, ...], tuple[ReplyTally, ...]]]
 
 
 #: The events that only observers receive. Recordings and event lists omit them, so that those stay

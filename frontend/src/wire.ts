@@ -1420,7 +1420,7 @@ export interface _OperationMessagesSent {
 export interface _RepliesChanged {
   event: "_RepliesChanged";
   tick: number;
-  operations: readonly (readonly [number, unknown, unknown])[];
+  operations: readonly (readonly [number, readonly Hop[], readonly ReplyTally[]])[];
 }
 
 /**
@@ -3712,6 +3712,32 @@ export interface Caller {
   function: string;
 }
 
+/** A message that belongs to a client operation, sent in `tick` from `source` to `target`. */
+export interface Hop {
+  tick: number;
+  source: number;
+  target: number;
+}
+
+/**
+ * The replies to the current round of an operation, at the end of `tick`.
+ *
+ * Attributes:
+ *     states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
+ *         (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
+ *         crashed peer) or `late` (it arrived after the operation's end).
+ *     is_write: Whether this is a write round of the built-in store.
+ *     replicas: The replicas of this round, if they differ from those at the operation's start.
+ *     quorum: The number of replies needed, if the coordinator has raised it since the start.
+ */
+export interface ReplyTally {
+  tick: number;
+  states: readonly ("arrived" | "ignored" | "late" | "lost" | "underway" | "unsent")[];
+  is_write?: boolean;
+  replicas?: readonly number[] | null;
+  quorum?: number | null;
+}
+
 /**
  * The operations that clients send to a user's node, in place of the store's operations.
  *
@@ -4053,32 +4079,6 @@ export interface ReplicaAnswer {
   tick: number;
   peer: number;
   ok: boolean;
-}
-
-/** A message that belongs to a client operation, sent in `tick` from `source` to `target`. */
-export interface Hop {
-  tick: number;
-  source: number;
-  target: number;
-}
-
-/**
- * The replies to the current round of an operation, at the end of `tick`.
- *
- * Attributes:
- *     states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
- *         (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
- *         crashed peer) or `late` (it arrived after the operation's end).
- *     is_write: Whether this is a write round of the built-in store.
- *     replicas: The replicas of this round, if they differ from those at the operation's start.
- *     quorum: The number of replies needed, if the coordinator has raised it since the start.
- */
-export interface ReplyTally {
-  tick: number;
-  states: readonly ("arrived" | "ignored" | "late" | "lost" | "underway" | "unsent")[];
-  is_write?: boolean;
-  replicas?: readonly number[] | null;
-  quorum?: number | null;
 }
 
 /**

@@ -157,7 +157,9 @@ def test_replicas_that_confirm_a_write_without_storing_are_drawn_as_replied(page
 
 def test_caption_says_that_sent_answers_have_not_arrived_yet(page, run_at):
     visit(page, run_at(152, conf("read")))
-    expect(page.locator("[data-caption]")).to_contain_text("answers are on their way")
+    expect(page.locator("[data-caption]")).to_contain_text("3 on the way")
+    expect(page.locator("[data-stop=underway]").first).to_be_visible()
+    expect(page.locator("[data-arrow-head], [data-legend=seats] .taken")).to_have_count(0)
 
 
 def expect_all_marks_in_the_legend(page):

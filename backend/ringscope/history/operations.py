@@ -14,10 +14,10 @@ from ringscope.events import (
     OperationStarted,
     Outcome,
     ReplicaAnswered,
+    ReplyTally,
     _RepliesChanged,
 )
-from ringscope.simulation.replies import Hop as Hop
-from ringscope.simulation.replies import ReplyTally
+from ringscope.events import Hop as Hop
 
 #: The maximum number of messages that are recorded in an operation's `path`.
 MAX_PATH = 200

@@ -48,12 +48,12 @@ from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.hosts import host_class
 from ringscope.simulation.hosts.host import Host, HostedNode, Inbox, Ports
 from ringscope.simulation.member_lists import TickResults
-from ringscope.simulation.replies import ReplyWatcher
 from ringscope.simulation.snapshot import KeyView, KeyViewCache, PeerState, Snapshot, take_snapshot
 from ringscope.time_limit import check_time
 
 if TYPE_CHECKING:
     from ringscope.simulation.hosts.node_host import NodeHost
+    from ringscope.simulation.replies import ReplyWatcher
 
 _RUNNING_STATES: dict[int, PeerState] = {JOINING: "joining", MEMBER: "member", LEAVING: "leaving"}
 _NO_TURNS = TickResults([[0, 0, 0]], {})
@@ -551,6 +551,8 @@ class Cluster:
         started_at = {peer: self.since[peer - 1] for peer in self.live_members()}
         self._host.admit_clients(started_at)
         if self._host.reports_replies:
+            from ringscope.simulation.replies import ReplyWatcher  # Only pictures need this.
+
             self._replies = ReplyWatcher(self.network, self.nodes)
         for peer in started_at:
             self.schedule_turn(peer, self.tick)

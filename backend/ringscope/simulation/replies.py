@@ -9,18 +9,19 @@ The watcher only reads the network and the nodes. It is not part of a run's stat
 
 from collections.abc import Iterable, Mapping, Sequence
 from itertools import chain
-from typing import Any, Literal, TypeAlias
-
-import msgspec
+from typing import Any, TypeAlias
 
 from ringscope.emulnet.emulnet import EmulNet
 from ringscope.emulnet.fates import ORIGINAL, SENT
 from ringscope.emulnet.message import Envelope
 from ringscope.events import (
     AnyEvent,
+    Hop,
     OperationEnded,
     OperationStarted,
     ReplicaAnswered,
+    ReplyState,
+    ReplyTally,
     _OperationMessagesSent,
     _RepliesChanged,
 )
@@ -29,8 +30,6 @@ from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest,
 from ringscope.protocol.store.node import KeyValueNode
 from ringscope.simulation.hosts.host import HostedNode, Inbox
 
-#: The state of a replica's reply. `ReplyTally` explains the values.
-ReplyState: TypeAlias = Literal["unsent", "underway", "arrived", "ignored", "lost", "late"]
 _Inboxes: TypeAlias = Mapping[int, Inbox]
 
 #: The maximum number of operations whose replies are followed at one time. Nobody inspects the
@@ -38,33 +37,6 @@ _Inboxes: TypeAlias = Mapping[int, Inbox]
 _MAX_FOLLOWED = 200
 #: Replies are followed if they are sent up to at least this many ticks after their operation's end.
 _LATE_TICKS = 10
-
-
-class Hop(msgspec.Struct, frozen=True, gc=False):
-    """A message that belongs to a client operation, sent in `tick` from `source` to `target`."""
-
-    tick: int
-    source: int
-    target: int
-
-
-class ReplyTally(msgspec.Struct, frozen=True, gc=False, omit_defaults=True):
-    """The replies to the current round of an operation, at the end of `tick`.
-
-    Attributes:
-        states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
-            (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
-            crashed peer) or `late` (it arrived after the operation's end).
-        is_write: Whether this is a write round of the built-in store.
-        replicas: The replicas of this round, if they differ from those at the operation's start.
-        quorum: The number of replies needed, if the coordinator has raised it since the start.
-    """
-
-    tick: int
-    states: tuple[ReplyState, ...]
-    is_write: bool = False
-    replicas: tuple[int, ...] | None = None
-    quorum: int | None = None
 
 
 class _Followed:

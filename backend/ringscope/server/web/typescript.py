@@ -234,8 +234,6 @@ def _type(kind: schema.Type) -> str:
         return f"readonly ({item})[]" if " " in item else f"readonly {item}[]"
     if isinstance(kind, schema.CustomType) and issubclass(kind.cls, Action):
         return "string"  # An action is sent as its scenario line.
-    if isinstance(kind, schema.AnyType):
-        return "unknown"
     raise TypeError(f"no TypeScript for {kind}")
 
 
