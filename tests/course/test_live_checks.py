@@ -1,12 +1,14 @@
 """A check gets its result when its test ends, and is grey only if an added action is to blame."""
 
 from itertools import groupby
+from pathlib import Path
 
 import pytest
 
 import ringscope as rs
 from ringscope.course.official import TESTS
 from ringscope.course.premises import list_premises
+from ringscope.faults.registry import parse_line
 from ringscope.runs.engine import RunEngine
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check
@@ -16,7 +18,9 @@ SCENARIOS = [*TESTS["mp1"], *TESTS["mp2"]]
 
 
 def inputs_of(name, *lines, **settings):
-    return RunInputs(name, rs.load(name, ticks=TICKS, **settings).text, 425, lines)
+    return RunInputs.of(
+        rs.load(name, ticks=TICKS, **settings), 425, [parse_line(line, 10) for line in lines]
+    )
 
 
 def finished(name, *lines, **settings):
@@ -123,7 +127,7 @@ def test_a_second_crash_changes_the_premise_that_the_warning_named(is_injected):
         (),
         ("AT 190 FAIL 5",),  # After the failure.
         ("AT 30 DROP 0.3 UNTIL 40",),  # Long before the test.
-        ("AT 170 JOIN 11",),  # Not a replica of the key.
+        ("AT 170 FAIL 4",),  # Not a replica of the key.
         ("AT 160 CREATE tea green",),  # Another key.
         ("AT 170 DROP MESSAGE reply NUMBER 999",),  # It affects no message.
     ],
@@ -140,6 +144,13 @@ def test_a_false_removal_before_the_added_crash_stays_red():
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("tick", [110, 200])
+def test_a_slow_but_correct_detector_is_not_red_after_an_added_crash(tick):
+    engine = finished("singlefailure", f"AT {tick} FAIL RANDOM", node="swim")
+    assert "red" not in colours_over_time(engine)["single.completeness"]
+
+
+@pytest.mark.slow
 def test_why_explains_a_provisional_result_under_the_name_of_its_row():
     assert explain_check(inputs_of("read"), "read.2", 180).question == (
         "Why did “Read, 1 replica down” pass?"
@@ -147,3 +158,15 @@ def test_why_explains_a_provisional_result_under_the_name_of_its_row():
     line = "AT 105 FAIL RANDOM"
     found = explain_check(inputs_of("singlefailure", line), "single.completeness", 110)
     assert (found.question, found.without) == ("Why did “Crashed peers are removed” fail?", (line,))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "line", ["AT 110 FAIL RANDOM", "AT 200 FAIL RANDOM", "AT 60 DROP 0.3 UNTIL 90"]
+)
+def test_a_detector_that_removes_nobody_ends_red_despite_an_added_fault(tmp_path, line):
+    source = (Path(__file__).parents[2] / "testcases/nodes/gossip.py").read_text("utf-8")
+    node = tmp_path / "never.py"
+    node.write_text(source.replace("self.silent_for(self.T_CLEANUP)", "()"), "utf-8")
+    engine = finished("singlefailure", node=str(node), timeline=line)
+    assert colour(checks_at(engine)["single.completeness"]) == "red"

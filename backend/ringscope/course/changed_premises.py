@@ -21,16 +21,25 @@ def membership_premise(
     plan: CheckPlan,
     actions: Sequence[AddedAction],
     changes: Sequence[PropertyChange],
+    *,
+    is_final: bool,
 ) -> str:
     """Return the premise of a membership check that one of `actions` has changed, or "".
 
     `actions` took effect before the check failed. `changes` are the property changes so far.
+    `is_final` says whether the run has ended.
     """
     violations = [change for change in changes if change.standing == "violated"]
-    wrong_list = next((change for change in violations if change.name == "completeness"), None)
+    # The course sets no deadline, so a list that became right too late is no defect.
+    right_at = max(
+        (c.tick for c in changes if (c.name, c.standing) == ("completeness", "holds")), default=0
+    )
+    wrong_list = next(
+        (c for c in violations if c.name == "completeness" and c.tick > right_at), None
+    )
     false_removal = next((change for change in violations if change.name == "accuracy"), None)
     is_unnoticed = wrong_list is not None and wrong_list.kind == "still-listed"
-    if plan.subject == "completeness" and is_unnoticed:
+    if plan.subject == "completeness" and is_unnoticed and is_final:
         return ""  # The peers had time to remove a crashed peer, and did not.
     if plan.subject == "join" and is_unnoticed:
         wrong_list = None

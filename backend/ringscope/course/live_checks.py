@@ -102,7 +102,8 @@ class LiveChecks:
             return check
         if plan.is_membership:
             so_far = [change for change in changes if change.tick <= tick]
-            premise = membership_premise(self._scenario, plan, actions, so_far)
+            is_final = tick >= self._scenario.ticks
+            premise = membership_premise(self._scenario, plan, actions, so_far, is_final=is_final)
             return replace(check, changed_premise=premise)
         if (plan.id, failed_at) not in self._store_premises:
             passed_starts = [

@@ -94,6 +94,9 @@
   .inapplicable .name {
     color: var(--quiet);
   }
+  .compact.inapplicable .text {
+    font-style: italic;
+  }
   .failed .name {
     font-weight: 600;
   }

@@ -240,6 +240,9 @@
     padding: 0.125rem 0 0.75rem 1.75rem;
     overflow: auto;
   }
+  .compact .story {
+    max-height: 18vh;
+  }
   .story > button {
     justify-self: start;
   }
