@@ -12,7 +12,17 @@ import { info, key, mark, peer, section, series, snapshot } from "./fixtures";
 
 const grade = (tick: number, total: number) => {
   const own = { ...section([]), total };
-  return { run: "r", tick, final: false, lacking_evidence: [], verdict: null, note: "", mp1: own, mp2: own };
+  return {
+    run: "r",
+    tick,
+    final: false,
+    lacking_evidence: [],
+    verdict: null,
+    tolerance: null,
+    note: "",
+    mp1: own,
+    mp2: own,
+  };
 };
 const saved: SavedRun = {
   info: info({ tick: 3, state: "finished" }),

@@ -1,10 +1,15 @@
 """The main job on a server: load a .conf, watch it live, break it, see pass or fail."""
 
+import json
 import re
 
 import pytest
 from playwright.sync_api import expect
+from tests.browser.conftest import ROOT
+from tests.browser.diagnostics import serving
 from tests.browser.workbench import expect_text, visit
+
+from ringscope.benchmarks.browser import ask
 
 from . import main_job
 from .test_access import AXE
@@ -94,6 +99,25 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
         expect(page.get_by_role("group", name=f"Ring at tick {tick}")).to_be_visible()
         # The answer must arrive with the ring, so this does not wait.
         assert status(page).get_attribute("data-tolerance") == result
+
+
+@pytest.mark.slow
+def test_first_crash_breaks_a_detector_that_never_removes_a_peer(open_page, tmp_path):
+    source = (ROOT / "testcases/nodes/gossip.py").read_text(encoding="utf-8")
+    file = tmp_path / "mine.py"
+    file.write_text(source.replace("self.silent_for(self.T_CLEANUP)", "()"), encoding="utf-8")
+    page = open_page(**STILL)
+    with serving(tmp_path / "instance", str(file)) as address:
+        # The run is long, so that it does not end before a slow page has paused it.
+        text = "NODE: mine\nMAX_NNB: 6\nTICKS: 10000\n"
+        run = ask(f"{address}/api/runs", {"text": text, "tick": 30, "paused": True, "speed": 30})
+        page.goto(f"{address}/runs/{json.loads(run)['id']}")
+        page.get_by_role("button", name="Crash a peer").click()
+        expect_text(page, "The run paused at the failure.")
+        expect(status(page)).to_have_attribute("data-tolerance", "broken")
+        expect(status(page)).to_have_attribute("data-tone", "bad")
+        status(page).get_by_role("button", name="Why?").click()
+        expect(page).to_have_url(re.compile("why=violated%3Dcompleteness"))
 
 
 @pytest.mark.slow

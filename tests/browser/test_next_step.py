@@ -11,7 +11,6 @@ from tests.grader.test_standing import DETECTOR, SENDS
 from ringscope.benchmarks.browser import ask
 
 from .test_access import serious
-from .workbench import status
 
 
 def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
@@ -37,10 +36,3 @@ def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
         expect(page.get_by_role("group", name="Actions for peer 1")).to_have_count(0)
         page.set_viewport_size({"width": 360, "height": 720})
         expect(page.get_by_role("button", name="Find a failure")).to_be_in_viewport(ratio=0.99)
-
-        # The same click that the built-in store survives must blame this detector.
-        page.get_by_role("button", name="Skip to the end").click()
-        expect(page.locator("[data-finished]")).to_be_visible()
-        page.get_by_role("button", name="Crash a peer").click()
-        expect(status(page)).to_have_attribute("data-tolerance", "broken")
-        expect(status(page)).to_have_attribute("data-tone", "bad")

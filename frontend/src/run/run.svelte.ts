@@ -53,7 +53,7 @@ import {
   setSpeed,
   ApiError,
 } from "./api";
-import { isRole, defaultRingAttributes, type Track, tracksOf } from "./attributes";
+import { groupBy, isRole, defaultRingAttributes, type Track, tracksOf } from "./attributes";
 import { leaveBranchStart, modelOfBranch, takeBranchStart } from "./branchStart";
 import { type Challenge, challengeOf } from "./challenge";
 import { Cursor, NORMAL_SPEED, SPEEDS } from "./cursor.svelte";
@@ -304,8 +304,7 @@ export class Run extends Cursor {
     this.pickedKey ??
       (this.hasLook && !this.has.positions
         ? null
-        : (findHarmedKey(this.tolerance, this.operations) ??
-          defaultFollowedKey(this.operations, this.isMembershipTest ? null : (this.info?.tested_key ?? null)))),
+        : (findHarmedKey(this.tolerance, this.operations) ?? this.defaultKey())),
   );
   /** The data needed to draw the ring at the cursor. Read this only after the first snapshot has arrived. */
   readonly moment = $derived.by(() => {
@@ -385,6 +384,13 @@ export class Run extends Cursor {
     this.histories.close();
     this.why.close();
     this.source.close();
+  }
+
+  private defaultKey(): string | null {
+    if (!this.isMembershipTest) return defaultFollowedKey(this.operations, this.info?.tested_key ?? null);
+    // A membership test crashes peers during its batch of creates. The ring must show the crash, not those keys.
+    const byTick = [...groupBy(this.operations, ({ started }) => started).values()];
+    return defaultFollowedKey(byTick.filter(({ length }) => length <= FEW_OPERATIONS).flat(), null);
   }
 
   /** Return the peers' appearances with the attributes, labels and colours of the user's node added. */
