@@ -97,23 +97,13 @@ describe("marks", () => {
   });
 
   it("of lost points belong to failed checks only", () => {
-    const check = {
-      id: "",
-      title: "t",
-      points: 0,
-      max: 3,
-      reason: "r",
-      evidence: [],
-      tick: 9,
-      explanation: null,
-      expected_failures: [],
-    };
+    const lost = check("t", { points: 0, max: 3, reason: "r", tick: 9 });
     const section = {
       total: 0,
       max: 3,
       checks: [
-        { ...check, passed: false },
-        { ...check, passed: null },
+        { ...lost, passed: false },
+        { ...lost, passed: null },
       ],
     };
     const grade = {
