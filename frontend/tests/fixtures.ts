@@ -180,6 +180,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   label: "",
   of_lesson: false,
   notes: [],
+  premises: [],
   ...over,
 });
 
@@ -194,6 +195,12 @@ export const check = (id: string, over: Partial<Check> = {}): Check => ({
   tick: null,
   explanation: null,
   expected_failures: [],
+  starts_at: null,
+  result_at: null,
+  closes_at: null,
+  provisional: null,
+  provisional_points: 0,
+  changed_premise: "",
   ...over,
 });
 
