@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { chooseLabels } from "./matrixLabels";
+import { chooseLabels } from "../src/views/members/matrixLabels";
 
 const ONE_TO_TEN = [14, 14, 14, 14, 14, 14, 14, 14, 14, 22];
 
