@@ -111,9 +111,15 @@ def play(scenario):
                     cuts.remove(event.fault)
         if scenario.code:
             # The examples' replicas send nothing for an operation but their answers.
-            for message in messages.on_tick(computed).received:
-                if message.transaction in pending:
-                    answered[message.transaction].add(message.source)
+            traffic = messages.on_tick(computed)
+            for message in traffic.received:
+                number = message.transaction
+                if number in pending and message.source in replicas[number]:
+                    answered[number].add(message.source)
+            # Cassandra's read waits for a second reply from each stale replica that it repairs.
+            for message in traffic.sent:
+                if message.kind == "put" and message.transaction in {*pending} - {*ended}:
+                    answered[message.transaction].discard(message.target)
         else:
             for number in pending:
                 rounds[number].on_tick(computed)

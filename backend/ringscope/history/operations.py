@@ -139,9 +139,11 @@ class OperationTracker:
             )
 
     def _replies_changed(self, event: _RepliesChanged) -> None:
+        operations, changed = self.operations, self.changed
         for transaction, replies, tallies in event.operations:
-            if operation := self.operations.get(transaction):
-                self._update(replace(operation, replies=replies, tallies=tallies))
+            if operation := operations.get(transaction):  # This inlines `_update`, for speed.
+                operations[transaction] = replace(operation, replies=replies, tallies=tallies)
+                changed[transaction] = None
 
     def _update(self, operation: OperationView) -> None:
         self.operations[operation.transaction] = operation
