@@ -10,7 +10,6 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
-from ringscope.course.live_checks import LiveChecks
 from ringscope.course.official import (
     GRADED_PEERS,
     MAX_MEMBERSHIP_PEERS,
@@ -80,6 +79,9 @@ class RunEngine:
     """
 
     def __init__(self, inputs: RunInputs, run: str, also: Iterable[EventObserver] = ()) -> None:
+        # Many commands import this module, but compute no run with it.
+        from ringscope.course.live_checks import LiveChecks
+
         self._inputs = inputs
         self._run = run
         self.cluster = inputs.cluster()
