@@ -102,3 +102,11 @@ def test_the_answer_at_a_tick_is_the_same_live_and_after_a_rewind(fault):
     assert [tick for tick, report in live.items() if report] == [*range(61, 201)]
     assert all(live[tick].result != "survived" for tick in range(61, 81))
     assert live[200].result == report_on(TEA, f"AT 60 {fault}").result
+
+
+@pytest.mark.slow
+def test_a_group_that_forms_late_without_its_introducer_is_never_broken():
+    engine = RunEngine(RunInputs.of(rs.load("multifailure", "AT 0 FAIL 1", ticks=250)), "")
+    engine.finish()
+    results = {engine.grade(tick, False).tolerance.result for tick in range(1, 251)}
+    assert results == {"unchecked", "survived"}

@@ -38,6 +38,8 @@ _HARM = {
     "completeness": "the member lists stay wrong",
     "agreement": "the member lists stay different",
 }
+#: These exemptions only postpone the recovery: a fault can still end, and a group can form again.
+_TEMPORARY = ("active-fault", "no-member")
 
 
 class ToleranceJudge:
@@ -135,8 +137,7 @@ class _Assessment:
 
     def _list_harm(self) -> Iterator[ToleranceReport]:
         for violation in sorted(self._exempt, key=lambda found: found.key is None):
-            # A removed peer can still be taken back, and a fault can still end.
-            if violation.property in _HARM and violation.excuse_name != "active-fault":
+            if violation.property in _HARM and violation.excuse_name not in _TEMPORARY:
                 key = f"key {violation.key}" if violation.key else "the data"
                 limit = Limit(violation.excuse_name, REASONS[violation.excuse_name])
                 harm = _HARM[violation.property].format(key=key)

@@ -10,6 +10,7 @@ from itertools import islice
 
 from ringscope.events import CopyStored
 from ringscope.history.properties import PropertySummary, judge_events
+from ringscope.history.properties.property import recovery_limits
 from ringscope.tolerance.assignment import examine_for_assignment
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_dirty_read, with_hidden_violations
 from ringscope.tolerance.excuses.evidence import Evidence
@@ -83,6 +84,11 @@ class RunBlame:
         if summary.kept or summary.violated_at is None:
             return []
         violation, record = Violation.of(summary, summary.violated_at), self._record
+        if (first := self._find_first(summary)) and first.excuse_name == "no-member":
+            # The deadline passed while there was no group. A new group needs its own time to form.
+            earlier = max(first.tick + 1, tick - recovery_limits(self._scenario).members)
+            if self._evidence(earlier).group.is_gone:
+                return [first]
         is_final = tick >= self._scenario.ticks
         changes = 0  # The exemption of a past answer depends only on the events before it.
         if summary.name == "accuracy":

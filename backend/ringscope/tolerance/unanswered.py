@@ -15,6 +15,10 @@ from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.phrasing import peer_set, verb
 
 
+#: Without this peer, the others may not find each other.
+_INTRODUCER = 1
+
+
 class Limit(NamedTuple):
     """A limit that faults have exceeded: its stable `name`, and a clause that says how."""
 
@@ -85,7 +89,7 @@ class _Causes(NamedTuple):
             if any(obstacle.is_between(coordinator, peer) for obstacle in obstacles)
         }
         missing, total = down | hindered, len(started.replicas)
-        if obstacles and 0 < total < started.quorum:
+        if 0 < total < started.quorum and (obstacles or self._was_down(_INTRODUCER)):
             clause = (
                 f"it needs {started.quorum} replicas, but its coordinator could find only {total}"
             )
@@ -105,8 +109,8 @@ class _Causes(NamedTuple):
         if running < started.quorum and any(map(self._was_down, faults.presence.down)):
             clause = f"it needs {started.quorum} replicas, but the group had shrunk to {running}"
             return Limit("no-quorum", clause)
-        if down_peers := [*filter(self._was_down, self.awaited)]:
-            clause = f"the store waits for {peer_set(down_peers)}, which may have newer data"
+        if self.awaited:
+            clause = f"the store waits for {peer_set(self.awaited)}, which may have newer data"
             return Limit("awaited-peers", clause)
         if not scenario.code:
             limits = recovery_limits(scenario)
