@@ -14,7 +14,6 @@ from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.phrasing import peer_set, verb
 
-
 #: Without this peer, the others may not find each other.
 _INTRODUCER = 1
 
