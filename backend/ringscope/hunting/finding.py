@@ -7,12 +7,12 @@ from textwrap import wrap
 import msgspec
 
 from ringscope.actions.operations import ClientOperation
-from ringscope.hunting.guarantees import ALWAYS_COUNTED
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.required_faults import Need, describe_needs
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
+from ringscope.tolerance.blame import ALWAYS_COUNTED
 from ringscope.tolerance.violation import Violation
 from ringscope.why.remarks import Remarks
 
