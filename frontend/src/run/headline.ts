@@ -37,6 +37,8 @@ export interface HeadlineInput {
   readonly role: string | undefined;
   /** The transaction numbers of the operations that the course's test expects to fail. */
   readonly expected?: ReadonlySet<number>;
+  /** Whether the grade, which can arrive after the snapshot, has yet to say if an operation was meant to fail. */
+  readonly awaitsGrade?: (operation: OperationView) => boolean;
   /** Whether the course grades only the member lists. Headlines about keys then come last, unless they are "bad". */
   readonly isMembershipTest?: boolean;
   /** The names of the properties that the run must still exercise in order to pass. */
@@ -111,9 +113,9 @@ export function headlines(input: HeadlineInput): Headline[] {
   const moreTime = rows.get("progress")?.moreTime;
   const clients = [
     ...describeContradiction(violatedRow("consistency")),
-    ...describeUnanswered(input.operations.filter((operation) => !isExpected(operation))).map((headline) =>
-      moreTime ? { ...headline, text: `${headline.text} ${moreTime}` } : headline,
-    ),
+    ...describeUnanswered(
+      input.operations.filter((operation) => !isExpected(operation) && !input.awaitsGrade?.(operation)),
+    ).map((headline) => (moreTime ? { ...headline, text: `${headline.text} ${moreTime}` } : headline)),
   ];
   const isRecent = ({ tick }: Headline) => now - tick! <= RECENT_TICKS;
   const roles = describeRoles(input);

@@ -77,7 +77,7 @@ import {
   INITIAL_PLAYBACK,
 } from "./playback";
 import { expectedFailures, passedChecks } from "./results";
-import { scoreOf } from "./score";
+import { isTestPending, scoreOf } from "./score";
 import { statusLines } from "./status";
 import { exemptIn, findHarmedKey } from "./survival";
 import type { OpenSource, RunSource, Topic } from "./source";
@@ -239,6 +239,7 @@ export class Run extends Cursor {
       expected,
       exempt,
       isMembershipTest,
+      awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.shownGrade, started),
       isScripted: this.hasTest && !this.tolerance,
       lacking: this.grade?.lacking_evidence,
     };

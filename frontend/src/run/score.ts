@@ -49,3 +49,7 @@ export function scoreOf(grade: RunGrade | null): Score | null {
     max: sum(({ max }) => max),
   };
 }
+
+/** Return whether a test that starts in `tick` has no result yet. Without a grade, no test has one. */
+export const isTestPending = (grade: RunGrade | null, tick: number): boolean =>
+  !grade || checksOf(grade).some((check) => check.starts_at === tick && stateOf(check) === "pending");
