@@ -70,7 +70,9 @@ def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -
 
 
 def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
-    scenario, reason, *properties, verdict = invoke("grade", str(losing)).output.splitlines()
+    output = invoke("grade", str(losing)).output
+    scenario, tolerance, reason, *properties, verdict = output.splitlines()
+    assert tolerance.startswith("  Beyond the limits")
     assert all(line.startswith("  losing.") for line in properties)
     assert scenario.split()[1:3] == ["0/3", "failed"]
     assert reason.startswith("  create.1 (0/3): Expected 20")

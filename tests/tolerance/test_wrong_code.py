@@ -109,3 +109,23 @@ def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limi
 def test_cpp_may_keep_spare_copies_but_must_restore_missing_ones(tmp_path, targets, result):
     node = edited(tmp_path / "other", old="findNodes(pair.first)", new=targets)
     assert report_on("create", "AT 150 FAIL 3", node=node, keys=10).result == result
+
+
+def test_a_python_store_must_restore_copies_that_no_client_reads(tmp_path):
+    node = edited_node(tmp_path, "store", "self.store.setdefault(key, value)", "pass")
+    report = report_on("create", "AT 150 FAIL 3", node=node)
+    assert (report.result, report.guarantee) == ("broken", "replicas")
+    assert report_on("create", "AT 150 FAIL 3", node="store").result == "survived"
+
+
+@pytest.mark.parametrize("node", ["store", pytest.param(SOLUTION, marks=needs_cpp, id="C++")])
+def test_a_lost_key_is_harm_even_if_no_client_reads_it(node):
+    report = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=node)
+    assert (report.result, report.limit) == ("beyond_limits", "lost-holders")
+
+
+@pytest.mark.parametrize("settings", [{}, {"node": "store"}], ids=["built-in", "Python"])
+def test_no_store_of_the_course_is_blamed_for_an_answer_during_a_long_split(settings):
+    timeline = "AT 120 PARTITION 5,8,10 | 1-4,6,7,9 UNTIL 250\nAT 220 READ banut VIA 1"
+    report = report_on("create", timeline, **settings)
+    assert (report.result, report.guarantee) == ("beyond_limits", "consistency")

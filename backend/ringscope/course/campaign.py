@@ -183,7 +183,7 @@ def _check_run(
     if not any(isinstance(action, Fault) for action in scenario.timeline):
         return judge_run(scenario, seed, observers=logs), {}
     judge = ToleranceJudge(scenario, is_course_test=has_test(scenario))
-    properties = judge_run(scenario, seed, observers=[*logs, judge.record])
+    properties = judge_run(scenario, seed, observers=[*logs, *judge.observers])
     return properties, {scenario.name: judge.report(properties, scenario.ticks)}
 
 

@@ -165,7 +165,7 @@ class RunJudge:
         self.log = DebugLog(store=scenario.crud_test is not None, members=is_small)
         self.observers: list[EventObserver] = [self.errors, *([self.log] if self._test else [])]
         self._tolerance = ToleranceJudge(scenario, is_course_test=self._test is not None)
-        self.observers.append(self._tolerance.record)
+        self.observers += self._tolerance.observers
         self._counted: CountedLog | None = None
         if self._test in MEMBERSHIP_TESTS and not is_small:
             self._counted = CountedLog(scenario.peers)

@@ -20,6 +20,7 @@ from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
 from ringscope.phrasing import join_words, peer_set, verb
 from ringscope.scenario import Scenario
+from ringscope.tolerance.assignment import find_required_replicas
 from ringscope.tolerance.excuses.table import OUTSIDE, REASONS
 from ringscope.tolerance.record import MAX_EVENTS, RunRecord, count_before
 from ringscope.tolerance.recovery import Doubt, find_early_removal, list_doubts
@@ -43,19 +44,22 @@ _TEMPORARY = ("active-fault", "no-member")
 
 
 class ToleranceJudge:
-    """Decides whether the peers of a run have survived. Attach its observer `record` to the run."""
+    """Decides whether the peers of a run have survived. Pass `observers` to the run."""
 
     def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
-        self.record = RunRecord(scenario, is_course_test=is_course_test)
-        self._blame = RunBlame(self.record)
+        self._record = RunRecord(scenario, is_course_test=is_course_test)
+        self.observers = self._record.observers
+        self._blame = RunBlame(self._record)
 
     def has_added_fault(self, tick: int) -> bool:
         """Return whether a user has added a fault to the scenario's own before `tick`."""
-        return count_before(self.record.added, tick) > 0
+        return count_before(self._record.added, tick) > 0
 
     def report(self, properties: Sequence[PropertySummary], tick: int) -> ToleranceReport:
         """Return the answer after `tick` ticks, given the state of the `properties` then."""
-        return _Assessment(self.record, self._blame, properties, tick).report()
+        if replicas := find_required_replicas(self._record, tick):
+            properties = [*properties, replicas]
+        return _Assessment(self._record, self._blame, properties, tick).report()
 
 
 class _Assessment:
@@ -65,7 +69,7 @@ class _Assessment:
         self, record: RunRecord, blame: RunBlame, properties: Sequence[PropertySummary], tick: int
     ) -> None:
         self._record, self._blame, self._properties, self._tick = record, blame, properties, tick
-        self._faults = record.faults_before(tick)
+        self._faults, self._copies = record.faults_before(tick), record.copies_before(tick)
         self._added = record.added[: count_before(record.added, tick)]
         unanswered = record.unanswered[: count_before(record.unanswered, tick)]
         self._unanswered = [entry for entry in unanswered if not entry.is_scripted]
@@ -130,7 +134,7 @@ class _Assessment:
         if not self._bugs:
             return None
         bug = self._bugs[0]
-        evidence = f"this is a bug, because no limit explains it. {bug.text}"
+        evidence = f"this is a bug, because the faults were within the limits. {bug.text}"
         return _about(bug, ToleranceReport("broken", self._headline("Broken", bug.tick), evidence))
 
     # --- beyond the limits ------------------------------------------------------------------------
@@ -156,6 +160,10 @@ class _Assessment:
             else:
                 continue
             yield replace(report, guarantee=summary.name, key=summary.key)
+        if self._copies.lost and self._copies.is_lost_in_crash:
+            limit = Limit("lost-holders", REASONS["lost-holders"])
+            report = self._beyond(f"no running peer has key {self._copies.lost}", limit)
+            yield replace(report, key=self._copies.lost)
         for entry in self._unanswered:
             if entry.limit:
                 harm = self._describe_unanswered(entry)
@@ -164,10 +172,18 @@ class _Assessment:
     def _beyond(self, harm: str, limit: Limit, tick: int | None = None) -> ToleranceReport:
         headline = self._headline("Beyond the limits", tick)
         evidence = f"{harm}. This is expected, because {limit.clause}."
+        if (
+            limit.name == "left-or-returned"
+        ):  # Correct stabilisation usually handles this case, too.
+            evidence = (
+                f"{harm}. This may be a bug, but the assignment does not require you to handle a "
+                "peer that leaves, joins or comes back."
+            )
         return ToleranceReport("beyond_limits", headline, evidence, limit.name)
 
     def _describe_unanswered(self, entry: Unanswered) -> str:
-        text = f"“{entry.operation.asked}” got no answer at tick {entry.tick}"
+        asked, peer = entry.operation.asked, entry.operation.coordinator
+        text = f"“{asked}” through peer {peer} got no answer at tick {entry.tick}"
         count = len(self._unanswered)
         return f"{text} (one of {count:,} such operations)" if count > 1 else text
 
@@ -189,7 +205,7 @@ class _Assessment:
         if not self._unanswered:
             return None
         entry = self._unanswered[0]
-        text = f"{self._describe_unanswered(entry)}, and no limit explains it."
+        text = f"{self._describe_unanswered(entry)}, for no known reason."
         if self._record.scenario.code and entry.operation.replicas:
             text += " This may be a bug, because a quorum of its replicas was reachable."
         return _about_operation(entry, self._unchecked(Doubt(text)))
@@ -198,6 +214,8 @@ class _Assessment:
         if not self._incidents:
             lines = join_words((fault.text for fault in self._added), 3)
             yield Doubt(f"{lines} had no effect." if lines else "no fault has taken effect.")
+        if key := self._copies.lost:
+            yield Doubt(f"key {key} is in no peer's store any more. This may be a bug.")
         yield from list_doubts(self._record, self._properties, self._tick)
         removals = (found for found in self._exempt if found.property == "accuracy")
         yield from filter(None, (find_early_removal(found, self._faults) for found in removals))
@@ -206,7 +224,7 @@ class _Assessment:
         is_open = doubt.is_recovering and self._tick < self._record.scenario.ticks
         headline = self._headline("Not decided yet" if is_open else "Not decided")
         if not self._incidents:
-            headline = "Fault tolerance is not checked"
+            headline = "Fault tolerance was not tested"
         is_cut_short = doubt.is_recovering and not is_open
         return ToleranceReport(
             "unchecked",

@@ -1,61 +1,71 @@
-"""Hold a student's C++ only to what the course's assignment requires.
+"""Hold a student's store to what the course's assignment requires.
 
-The failure search also reports flaws that the assignment allows, so that a student can learn from
-them. The verdict on a run must not call them bugs.
+The failure search also reports flaws of C++ that the assignment allows, so that a student can learn
+from them. The verdict on a run must not call them bugs. On the other hand, the assignment requires
+three copies of each key, which a Python node does not promise by default.
 """
 
 from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from ringscope.events import CopyStored, OperationEnded, OperationStarted
-from ringscope.history.copies import CopyTracker
-from ringscope.history.membership_matrix import MembershipMatrix
+from ringscope.events import OperationEnded, OperationStarted
+from ringscope.history.properties import PropertySummary
+from ringscope.history.properties.calm import find_calm_start, recovery_ticks
 from ringscope.phrasing import peer_set, pluralize
-from ringscope.simulation.play import EventDispatcher
-from ringscope.tolerance.blame import with_hidden_violations
+from ringscope.tolerance.copies import CopiesState
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import CPP_EXCUSES, with_excuse
+from ringscope.tolerance.excuses.table import CPP_EXCUSES, excuses_of, with_excuse
+from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.violation import Violation
 
-#: The most keys with a missing copy that are examined. Each takes several replays of the run.
-_MAX_EXAMINED_KEYS = 10
+
+def follows_assignment(record: RunRecord) -> bool:
+    """Return whether the peers are a student's C++, or a Python store in one of the course's tests.
+
+    A Python store that lists its own properties is held to those instead.
+    """
+    scenario = record.scenario
+    if excuses_of(scenario) == CPP_EXCUSES:
+        return True
+    is_tested_store = record.is_course_test and scenario.capabilities.uses_ring
+    return bool(is_tested_store and scenario.code and scenario.code.cls.properties is None)
 
 
-def examine_for_assignment(violation: Violation, run: Evidence) -> Iterator[Violation]:
-    """Yield `violation` and those that it may hide, each with its exemption if it has one.
+def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | None:
+    """Return the property "replicas" after `tick` ticks, if only the assignment requires it.
+
+    Returns None otherwise, and if the peers show no copies.
+    """
+    scenario, copies = record.scenario, record.copies_before(tick)
+    if not (copies.has_keys and follows_assignment(record)):
+        return None
+    if "replicas" in (scenario.capabilities.properties or ()):
+        return None
+    if not copies.incomplete:
+        return PropertySummary("replicas", "holds", "", None, kept=True)
+    since = max(copies.tick, find_calm_start(record.faults_before(tick)))
+    if tick <= (due := since + recovery_ticks(scenario)):
+        return PropertySummary("replicas", "open", "", None, kept=True, kind="misplaced")
+    return PropertySummary("replicas", "violated", "", due, kept=False, kind="misplaced")
+
+
+def examine_missing_copies(
+    violation: Violation, run: Evidence, copies: CopiesState
+) -> Iterator[Violation]:
+    """Yield a `violation` of "replicas" for keys that lack a copy, each with its exemption, if any.
 
     Nothing is yielded if the only flaw is a spare copy, which a solution need not delete.
     """
-    if violation.property != "replicas":
-        for found in with_hidden_violations(violation, run, CPP_EXCUSES):
-            yield _exempt_outdated_answer(found, run)
-        return
-    missing = _find_missing_copies(run)
-    for key in [*missing][:_MAX_EXAMINED_KEYS]:
+    for key, peers in copies.missing:
         text = (
-            f"The copies of {pluralize(len(missing), 'key')} were not restored in time. "
-            f"The newest value of {key} is missing on {peer_set(missing[key])}."
+            f"The copies of {pluralize(copies.incomplete, 'key')} were not restored in time. "
+            f"The newest value of {key} is missing on {peer_set(peers)}."
         )
         yield with_excuse(replace(violation, key=key, text=text), run, CPP_EXCUSES)
 
 
-def _find_missing_copies(run: Evidence) -> dict[str, list[int]]:
-    """Return, by key, the replicas that lack its newest value at the end of `run`."""
-    membership = MembershipMatrix()
-    copies = CopyTracker(membership, run.scenario.placement)
-    EventDispatcher([membership, copies]).dispatch(run.events)
-    values = {(copy.key, copy.peer): copy.value for copy in run.events if type(copy) is CopyStored}
-    missing = {}
-    for key, held in copies.held.items():
-        newest = values[key, max(held, key=held.__getitem__)]
-        holders = {peer for peer in held if values[key, peer] == newest}
-        if newest is not None and (peers := sorted({*copies.replica_set(key)} - holders)):
-            missing[key] = peers
-    return missing
-
-
-def _exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
+def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
     """Exempt a wrong answer if the operation was allowed to fail because its replicas disagreed.
 
     The assignment's design has no versions, so old copies can then form a quorum. A value that no

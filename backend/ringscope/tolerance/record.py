@@ -28,6 +28,8 @@ from ringscope.events import (
 from ringscope.faults.fault import Fault
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
+from ringscope.simulation.play import EventObserver
+from ringscope.tolerance.copies import CopiesState, CopyWatcher
 from ringscope.tolerance.unanswered import Unanswered, explain_unanswered
 
 #: The most events that are kept for the exemptions. Each change of a member list counts as one.
@@ -43,9 +45,10 @@ def count_before(records: Sequence[Any], tick: int) -> int:
 
 
 class RunRecord:
-    """An observer that keeps the faults of a run, its unanswered operations, and its main events.
+    """Keeps the faults of a run, its unanswered operations, and its main events.
 
     Attributes:
+        observers: Pass these to the run.
         events: The events that the exemptions read. See `is_complete`.
         outline: All events about faults, and about peers that start or stop.
         added: The faults that a user added to the scenario's own, up to the current tick.
@@ -64,6 +67,10 @@ class RunRecord:
         self.removals: list[int] = []
         self.removals_of: dict[int, list[int]] = defaultdict(list)
         self.busy_ticks: set[int] = set()
+        capabilities = scenario.capabilities
+        is_users_store = scenario.code and capabilities.uses_ring and not capabilities.workload
+        self._copies = CopyWatcher(scenario) if is_users_store else None
+        self.observers: list[EventObserver] = [self, *filter(None, [self._copies])]
         self._size = 0
         self._unscripted = {action for action in scenario.timeline if isinstance(action, Fault)}
         self._faults = Disturbances(scenario)
@@ -95,6 +102,11 @@ class RunRecord:
     def is_complete(self, tick: int) -> bool:
         """Return whether `events` covers the first `tick` ticks."""
         return self._full_at is None or tick <= self._full_at
+
+    def copies_before(self, tick: int) -> CopiesState:
+        """Return the copies after `tick` ticks. It shows no keys except for a user's ring store."""
+        states = self._copies.states if self._copies else [CopiesState()]
+        return states[count_before(states, tick) - 1]
 
     def faults_before(self, tick: int) -> Disturbances:
         """Return the faults, and the states of the peers, after `tick` ticks."""

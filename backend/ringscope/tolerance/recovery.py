@@ -76,8 +76,8 @@ def list_doubts(
         needs_client = (
             summary.name in ("consistency", "progress") and scenario.capabilities.has_clients
         )
-        advice = " Add an operation, such as a read, to check it." if needs_client else ""
-        yield Doubt(f"{summary.name} was not checked. {summary.text}{advice}", summary.name)
+        advice = "Add an operation, such as a read, to check it." if needs_client else summary.text
+        yield Doubt(f"{summary.name} was not checked. {advice}", summary.name)
     if all(summary.standing != "holds" or summary.name == "code" for summary in properties):
         yield Doubt("the run has checked no guarantee.")
 
@@ -121,6 +121,7 @@ def find_early_removal(removal: Violation, faults: Disturbances) -> Doubt | None
     observer, member = removal.peers
     return Doubt(
         f"peer {observer} removed the live peer {member} at tick {removal.tick}, although no fault "
-        f"had cut it off for T_CLEANUP ({scenario.t_cleanup}) ticks. Its timeout may be too short.",
+        f"had cut it off for T_CLEANUP ({scenario.t_cleanup}) ticks. "
+        "This may be a bug in the detector.",
         removal.property,
     )

@@ -8,20 +8,26 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from itertools import islice
 
+from msgspec.structs import replace
+
 from ringscope.events import CopyStored
 from ringscope.history.properties import PropertySummary, judge_events
 from ringscope.history.properties.property import recovery_limits
-from ringscope.tolerance.assignment import examine_for_assignment
+from ringscope.tolerance.assignment import (
+    examine_missing_copies,
+    exempt_outdated_answer,
+    follows_assignment,
+)
 from ringscope.tolerance.blame import ALWAYS_COUNTED, find_dirty_read, with_hidden_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
-    CPP_EXCUSES,
     LOST_STATE,
     RECOVERING_PROPERTIES,
     excuses_of,
 )
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.violation import Violation
+from ringscope.tolerance.wording import as_clause
 
 
 class RunBlame:
@@ -29,7 +35,7 @@ class RunBlame:
 
     def __init__(self, record: RunRecord) -> None:
         self._record, self._scenario = record, record.scenario
-        self._follows_assignment = excuses_of(record.scenario) == CPP_EXCUSES
+        self._follows_assignment = follows_assignment(record)
         # By property, what the last result depended on, and that result.
         self._latest: dict[str, tuple[object, list[Violation]]] = {}
         self._first_violations: dict[str, Violation | None] = {}
@@ -72,7 +78,7 @@ class RunBlame:
                 violation
                 for earlier in judge_events(self._scenario, run.events)
                 if earlier.name == name and not earlier.kept
-                for violation in self._examine(Violation.of(earlier, first), run)
+                for violation in self._examine(Violation.of(earlier, first), first + 1)
             )
             self._first_violations[name] = next(found, None)
         return self._first_violations[name]
@@ -80,7 +86,7 @@ class RunBlame:
     def _violations_of(self, summary: PropertySummary, tick: int) -> list[Violation]:
         # A new fault moves the deadline, but it must not hide that the last one was missed.
         if missed := self.find_missed_deadline(summary):
-            return [missed]
+            return [replace(missed, text=f"At tick {missed.tick}, {as_clause(missed.text)}")]
         if summary.kept or summary.violated_at is None:
             return []
         violation, record = Violation.of(summary, summary.violated_at), self._record
@@ -90,26 +96,28 @@ class RunBlame:
             if self._evidence(earlier).group.is_gone:
                 return [first]
         is_final = tick >= self._scenario.ticks
-        changes = 0  # The exemption of a past answer depends only on the events before it.
+        changes: object = None  # The exemption of a past answer depends only on earlier events.
         if summary.name == "accuracy":
             changes = bisect_left(record.removals, tick)
-        elif summary.name in RECOVERING_PROPERTIES and self._follows_assignment:
-            changes = count_before(record.events, tick) - tick  # without the ends of ticks
         elif summary.name in RECOVERING_PROPERTIES:
-            changes = count_before(record.outline, tick)
+            changes = count_before(record.outline, tick), record.copies_before(tick)
         inputs = violation, is_final, changes
         if summary.name not in self._latest or self._latest[summary.name][0] != inputs:
-            found = self._examine(violation, self._evidence(tick))
+            found = self._examine(violation, tick)
             # Looking behind an exempt key takes many replays, so it waits for the end. Until then
             # the exempt key itself keeps the result from being "survived".
             most = None if is_final or summary.name == "accuracy" else 1
             self._latest[summary.name] = inputs, [*islice(found, most)]
         return self._latest[summary.name][1]
 
-    def _examine(self, violation: Violation, run: Evidence) -> Iterator[Violation]:
+    def _examine(self, violation: Violation, tick: int) -> Iterator[Violation]:
+        run, copies = self._evidence(tick), self._record.copies_before(tick)
+        if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
+            return examine_missing_copies(violation, run, copies)
+        found = with_hidden_violations(violation, run, self._excuses_for(violation, run))
         if self._follows_assignment:
-            return examine_for_assignment(violation, run)
-        return with_hidden_violations(violation, run, self._excuses_for(violation, run))
+            return (exempt_outdated_answer(entry, run) for entry in found)
+        return found
 
     def _excuses_for(self, violation: Violation, run: Evidence) -> Sequence[str]:
         """Return the exemptions to try, without one that the course's test would always satisfy.
@@ -118,7 +126,7 @@ class RunBlame:
         survive that. So lost state counts only if an added fault has crashed a holder of the key.
         """
         names, record = excuses_of(self._scenario), self._record
-        if LOST_STATE not in names or not record.is_course_test:
+        if LOST_STATE not in names or not self._follows_assignment:
             return names
         copies = (event for event in run.events if type(event) is CopyStored)
         holders = {copy.peer for copy in copies if copy.key == violation.key}
