@@ -85,7 +85,7 @@
         <strong>{next.kind === "start" ? "First step" : "Fix next"}: {next.title}</strong>
         {#if next.place}<code>{next.place}</code>{/if}
       {:else if !confirmation}
-        <span>Nothing to fix: the course's scenarios found no problem with seed {grade.seed}.</span>
+        <span>The course's own scenarios found no problem with seed {grade.seed}.</span>
       {/if}
       {#if isStale}
         <span class="quiet">Grading the new version…</span>
