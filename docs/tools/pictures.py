@@ -99,6 +99,12 @@ class Studio:
         self.post(f"/runs/{self.run}/speed", speed=NORMAL)
         expect(self.page.get_by_label("Speed")).to_have_value(str(NORMAL))
 
+    def crash_and_survive(self) -> None:
+        """Crash a peer after the end of a run, and wait until the others have recovered."""
+        self.button("Crash a peer").click()
+        expect(self.page.locator("[data-tolerance=survived]")).to_be_visible()
+        expect(self.page.get_by_text("paused", exact=True)).to_be_visible()
+
     def await_why(self) -> None:
         """Wait until an explanation has its steps and its pictures."""
         expect(self.page.locator("#why-steps li").first).to_be_attached()
@@ -177,27 +183,31 @@ def _around(part: Locator, margin: int) -> tuple[int, int, int, int]:
 
 
 def tour(studio: Studio) -> None:
-    """The README's animation: a run passes, is made to fail, and says why."""
+    """The README's animation: a run passes, survives one crash but not two, and says why."""
     film = Film(studio)
     studio.serve()
     studio.open_run(scenario="read", tick=147)
     film.play("1. Ten peers keep three copies of every key", range(148, 152))
     film.play("1. Ten peers keep three copies of every key", [152], 0.9)
-    repair = [175, 177, 186, 196, 198, 200]
+    repair = [175, 177, 186, 198, 200]
     film.play("2. A replica crashes, and the others replace its copy", repair, 0.45)
     studio.play_to(699)
-    film.hold("3. The run passes the course's test", 2, studio.button("Now make it fail"))
+    passed = studio.page.url
+    film.hold("3. The run passes the course's test", 2, studio.button("Crash a peer"))
+    studio.crash_and_survive()
+    film.hold("4. Crash a peer, and see whether the system survives", 3.5)
+    studio.page.goto(passed)
     studio.button("Now make it fail").click()
     crash = studio.button("Crash 2 of the 3 replicas of banut")
-    film.hold("4. Go back, and crash two replicas", 2, crash)
+    film.hold("5. Go back, and crash two replicas", 2, crash)
     studio.crash(crash, 10)
-    film.play("5. The read needs two answers, and gets one", range(148, 160))
+    film.play("6. The read needs two answers, and gets one", [150, 151, 152, 156], 0.5)
     studio.play_to(160)
     why = studio.page.get_by_role("region", name="Status").get_by_role("button", name="Why?")
-    film.hold("5. The read needs two answers, and gets one", 2, why.first)
+    film.hold("6. The read needs two answers, and gets one", 3, why.first)
     why.first.click()
     studio.await_why()
-    film.hold("6. Ask why, and see the same tick without the cause", 6)
+    film.hold("7. Ask why, and see the same tick without the cause", 6)
     film.save("tour")
 
 
@@ -208,6 +218,9 @@ def first_ten_minutes(studio: Studio) -> None:
     studio.open_run(scenario="read", tick=140)
     studio.save("workbench")
     studio.play_to(699)
+    studio.crash_and_survive()
+    studio.save("survived")
+    page.go_back()
     studio.button("Now make it fail").click()
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "144")
     for replica in 8, 10:
@@ -217,7 +230,7 @@ def first_ten_minutes(studio: Studio) -> None:
         studio.crash(studio.button("Crash"), replica)
     page.keyboard.press("Escape")
     studio.play_to(176)
-    expect(page.locator("[data-verdict=failed]", has_text="Read a key").first).to_be_visible()
+    expect(page.locator("[data-verdict=inapplicable]", has_text="Read a key").first).to_be_visible()
     page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()
     studio.await_why()
     studio.save("why")
