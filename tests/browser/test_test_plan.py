@@ -193,7 +193,7 @@ def test_marks_of_an_explanation_are_looked_up_by_touch(open_page, run_at):
     page.locator("[data-what-happened] [data-legend=client]").tap()
     expect(page.get_by_text("The client has sent its request to this peer")).to_be_visible()
     page.get_by_role("button", name="no answer").tap()
-    expect(page.get_by_role("tooltip")).to_contain_text("has not sent an answer")
+    expect(page.get_by_role("tooltip")).to_contain_text("has not replied")
 
 
 def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_at):
