@@ -302,9 +302,9 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
         | {
             "unchecked": report.unchecked,
             "unchanged": report.unchanged,
-            "tolerance": report.tolerance,
             "runs": runs,
             "verdict": verdict_of([report]),
+            "tolerance": report.tolerance,
         }
     ).decode()
 
