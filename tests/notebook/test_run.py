@@ -109,7 +109,7 @@ def test_an_explanation_is_drawn_as_a_headline_two_pictures_and_folded_steps() -
     assert f"<strong>{escape(why.headline)}</strong>" in shown
     happened, without = pictures_in(shown)
     assert re.search("read <b> timed out .* 1 of 3 replies arrived.* tick 42 2 crashed", happened)
-    assert re.search("read <b> <i> .* 3 of 3 replicas.* Without the cause · tick 42$", without)
+    assert re.search("read <b> <i> .* 3 of 3 replies.* Without the cause · tick 42$", without)
     assert escape(why.answer) in folded
     assert folded.count("<li>") == len(why.steps)
     assert not re.search("<b>|<i>|<script|<iframe", html)
