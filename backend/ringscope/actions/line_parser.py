@@ -69,6 +69,12 @@ class ScenarioError(ValueError):
 
     at = with_location  # This was its name in release 0.6.
 
+    def _render_traceback_(self) -> list[str]:
+        """Return the lines that IPython shows instead of a traceback."""
+        from ringscope.tracebacks import render_briefly
+
+        return render_briefly(self)
+
 
 class Token(NamedTuple):
     """One word of a timeline line. A quoted word is never treated as a keyword."""

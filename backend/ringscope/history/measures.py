@@ -68,11 +68,18 @@ class Measure:
 
     def on_event(self, event: AnyEvent) -> None:
         """Process the next event of the run. Subclasses must implement this."""
-        raise NotImplementedError
+        raise _missing_method(self, "on_event(self, event)")
 
     def result(self) -> Numbers:
         """Return the measured numbers by column name, with None if there was nothing to measure."""
-        raise NotImplementedError
+        raise _missing_method(self, "result(self)")
+
+
+def _missing_method(measure: Measure, signature: str) -> NotImplementedError:
+    from ringscope.tracebacks import brief
+
+    name = type(measure).__name__
+    return brief(NotImplementedError(f"the measure {name} needs a method {signature}"))
 
 
 link_method_names(Measure, old="see", new="on_event")
@@ -89,7 +96,9 @@ def _with_own_copies(cls: type[Measure], *_: object, **__: object) -> Measure:
     Raises `TypeError` if `__init__`, `on_event` or `result` uses `async` or `yield`.
     """
     if name := _find_deferred_method(cls):
-        raise TypeError(never_runs(f"{cls.__name__}.{name}"))
+        from ringscope.tracebacks import brief
+
+        raise brief(TypeError(never_runs(f"{cls.__name__}.{name}")))
     measure = object.__new__(cls)
     vars(measure).update(own_copies(own_members(cls, Measure)))
     return measure

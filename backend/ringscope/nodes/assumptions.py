@@ -44,7 +44,9 @@ class Assumptions:
     def __post_init__(self) -> None:
         for name, value in vars(self).items():
             if expected := _expected(name, value):
-                raise ValueError(f"the assumption {name} must be {expected}, not {value!r}")
+                from ringscope.tracebacks import brief
+
+                raise brief(ValueError(f"the assumption {name} must be {expected}, not {value!r}"))
         # Assumptions are used as cache keys, so the user's list has to become a tuple.
         object.__setattr__(self, "reliable", tuple(sorted({*self.reliable})))
 

@@ -35,14 +35,23 @@ class RingLayout:
 
     def __post_init__(self) -> None:
         if type(self.size) is not int or self.size < 1:
-            raise ValueError(
-                f"the size of a ring must be a positive whole number such as 64, not {self.size!r}"
+            from ringscope.tracebacks import brief
+
+            raise brief(
+                ValueError(
+                    "the size of a ring must be a positive whole number such as 64, not "
+                    f"{self.size!r}"
+                )
             )
         for name in "peer", "key":
             if not callable(given := getattr(self, name)):
-                raise TypeError(
-                    f"the argument {name}= must be a function that returns a position, not "
-                    f"{short_text(given)[:40]}"
+                from ringscope.tracebacks import brief
+
+                raise brief(
+                    TypeError(
+                        f"the argument {name}= must be a function that returns a position, not "
+                        f"{short_text(given)[:40]}"
+                    )
                 )
 
 

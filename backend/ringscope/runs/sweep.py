@@ -58,7 +58,18 @@ def measure_run(measures: Sequence[type[Measure]], run: RunInputs) -> Numbers:
         if before.get(name) != value:
             _warn_of_sharing(name)
     of_node = {"errors": len(errors.events)} if run.scenario.code else {}
-    return merge_columns([*(observer.result() for observer in observers), of_node])
+    return merge_columns([*map(_result_of, observers), of_node])
+
+
+def _result_of(measure: Measure) -> Numbers:
+    numbers = measure.result()
+    if not hasattr(numbers, "items"):
+        from ringscope.tracebacks import brief
+
+        name = type(measure).__name__
+        message = f"{name}.result() must return a dict such as {{'crashes': 3}}, found {numbers!r}"
+        raise brief(TypeError(message))
+    return numbers
 
 
 def _class_state(measures: Sequence[type[Measure]]) -> dict[str, str]:
@@ -93,8 +104,10 @@ def merge_columns(parts: Iterable[Mapping[str, T]]) -> dict[str, T]:
     for part in parts:
         for name, value in part.items():
             if name in row and row[name] != value:
-                raise ValueError(
-                    f"two columns are called {name}; rename the column in your measure"
+                from ringscope.tracebacks import brief
+
+                raise brief(
+                    ValueError(f"two columns are called {name}; rename the column in your measure")
                 )
             row[name] = value
     return row

@@ -138,7 +138,9 @@ class Scenario(ScenarioSettings):
                 advice = (
                     f"write {meant}" if meant in known else f"the settings are {', '.join(known)}"
                 )
-                raise TypeError(f"a scenario has no setting {field_name}; {advice}")
+                from ringscope.tracebacks import brief
+
+                raise brief(TypeError(f"a scenario has no setting {field_name}; {advice}"))
             text = with_value(text, known[field_name], None if value is None else word_of(value))
         if timeline is not None:
             text = with_timeline(text, map(str, timeline))
@@ -451,6 +453,15 @@ class Scenario(ScenarioSettings):
             # A formula in the class may give a fraction, which the setting rejects.
             with suppress(ScenarioError):
                 vars(self)[SETTINGS[name].field] = SETTINGS[name].read(word_of(changed[name]))
+
+
+def check_is_scenario(given: object) -> None:
+    """Raise `TypeError` if a user has passed something else, such as a name, for a `Scenario`."""
+    if not isinstance(given, Scenario):
+        from ringscope.tracebacks import brief
+
+        found = type(given).__name__
+        raise brief(TypeError(f"expected a Scenario, found {found}; pass the result of rs.load"))
 
 
 def _last_line_of(lines: Mapping[str, int], names: Iterable[str]) -> int:

@@ -44,6 +44,7 @@ from ringscope.protocol.store.node import KeyValueNode
 from ringscope.randomness import RandomStream
 from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import engine_name
+from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.active_faults import ActiveFaults
 from ringscope.simulation.hosts import host_class
 from ringscope.simulation.hosts.host import Host, HostedNode, Inbox, Ports
@@ -92,6 +93,7 @@ class Cluster:
         counted: Layer | None = None,
         is_lean: bool = False,
     ) -> None:
+        check_is_scenario(scenario)
         self.scenario = scenario
         self.seed = scenario.seed if seed is None else seed
         self.tick = 0

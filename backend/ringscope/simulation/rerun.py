@@ -35,6 +35,12 @@ _TRAFFIC = frozenset({MessagesSent, MessagesHeld, MessagesReleased})
 class QueryError(ValueError):
     """A question about a run cannot be answered. The message says why."""
 
+    def _render_traceback_(self) -> list[str]:
+        """Return the lines that IPython shows instead of a traceback."""
+        from ringscope.tracebacks import render_briefly
+
+        return render_briefly(self)
+
 
 class _TickFields(NamedTuple):
     cluster: Cluster

@@ -53,6 +53,7 @@ from ringscope.history.waits import Cure
 from ringscope.phrasing import were_checked, with_seconds
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.rules import rules_of
+from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, EventObserver, deferred_gc, play
@@ -543,6 +544,7 @@ def judge_run(
         drive: Advances the cluster to the end of the run. The failure search passes a function that
             adds faults on the way. The other arguments are as for `simulation.run.run`.
     """
+    check_is_scenario(scenario)
     monitor, needed = new_monitor(scenario)
     with deferred_gc(), closing(RunInputs.of(scenario, seed, actions).cluster()) as cluster:
         drive(cluster, EventDispatcher([*needed, *observers]))
