@@ -15,6 +15,9 @@ from ringscope.history.operations import OperationView
 from ringscope.history.run_history import History
 from ringscope.scenario import Scenario
 
+#: A notebook shows this many lines of a comparison. The others appear after a click.
+_UNFOLDED_LINES = 12
+
 
 class OperationDifference(msgspec.Struct, frozen=True):
     """An operation whose outcome or value differs between runs `a` and `b`.
@@ -107,7 +110,15 @@ class Comparison(msgspec.Struct, frozen=True):
         return "\n".join(lines)
 
     def _repr_html_(self) -> str:
-        return phrasing.pre_html(repr(self))
+        lines = repr(self).split("\n")
+        shown = phrasing.pre_html("\n".join(lines[:_UNFOLDED_LINES]))
+        if not (rest := lines[_UNFOLDED_LINES:]):
+            return shown
+        more, folded = (
+            phrasing.pluralize(len(rest), "more line"),
+            phrasing.pre_html("\n".join(rest)),
+        )
+        return f"{shown}<details><summary>{more}</summary>{folded}</details>"
 
 
 class ComparedRun(NamedTuple):

@@ -9,6 +9,7 @@ import msgspec
 from ringscope.actions.operations import ClientOperation
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.required_faults import Need, describe_needs
+from ringscope.phrasing import pre_html
 from ringscope.scenario import Scenario
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.run_id import run_id
@@ -52,6 +53,13 @@ class Finding(msgspec.Struct, frozen=True):
     advice: Sequence[str] = ()
     summary: str = ""
     is_repeatable: bool = True
+
+    def __repr__(self) -> str:
+        """Return the scenario, with the violation and its cause in the opening comment."""
+        return self.summary or self.conf
+
+    def _repr_html_(self) -> str:
+        return pre_html(repr(self))
 
 
 def make_finding(

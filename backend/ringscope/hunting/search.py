@@ -53,6 +53,7 @@ from ringscope.hunting.survey import failing_sizes
 from ringscope.hunting.swarm import Swarm
 from ringscope.nodes.branches.recorder import exclusively
 from ringscope.parallel.map import map_parallel
+from ringscope.phrasing import pluralize, pre_html
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.determinism import check_played, find_nondeterminism, needs_recheck
 from ringscope.simulation.play import deferred_gc
@@ -105,6 +106,22 @@ class Findings(Generator[Finding, None, None]):
     def __init__(self, searching: Generator[SearchProgress, None, None]) -> None:
         self._searching, self._progress, self._yielded = searching, SearchProgress(), 0
         self._has_warned = False
+
+    def __repr__(self) -> str:
+        """Describe what the search has found so far, without continuing it."""
+        tried, found = self._progress.schedules.total(), self._progress.findings
+        if not tried:
+            return "This search has not tried a schedule yet. To run it, use list() or a for loop."
+        violating = sum(map(len, self._progress.broken.values()))
+        headline = (
+            f"{pluralize(len(found), 'finding')}: {violating:,} of "
+            f"{pluralize(tried, 'schedule')} violated a guarantee."
+        )
+        lacking = "" if violating else self.coverage.lacking_text
+        return "\n".join(filter(None, [headline, lacking, *map(repr, found)]))
+
+    def _repr_html_(self) -> str:
+        return pre_html(repr(self))
 
     @property
     def coverage(self) -> Coverage:
