@@ -46,7 +46,7 @@ def test_a_scenario_is_a_name_a_path_or_a_text_and_can_be_varied(tmp_path: Path)
     assert rs.load("read").crud_test == "READ"
     with pytest.raises(rs.ScenarioError, match="FANOUT"):
         rs.load(TEXT, fanout=0)
-    with pytest.raises(rs.ScenarioError, match="line 7"):
+    with pytest.raises(rs.ScenarioError, match="timeline, line 1"):
         rs.load(TEXT, timeline="AT 40 FAIL 3")  # it is down already
 
 

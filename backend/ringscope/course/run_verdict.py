@@ -26,15 +26,17 @@ from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
 from ringscope.course.verdict import GradingVerdict, deciding_check, summary_of, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
+from ringscope.phrasing import capitalize
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventObserver
 from ringscope.tolerance.report import FaultTolerance, ToleranceReport
 
 if TYPE_CHECKING:
     from ringscope.history.properties import PropertySummary
+    from ringscope.summary import Summary
 
 
-class RunVerdict(msgspec.Struct, frozen=True):
+class RunVerdict(msgspec.Struct, frozen=True, dict=True):
     """The verdict on a finished run.
 
     Attributes:
@@ -80,6 +82,28 @@ class RunVerdict(msgspec.Struct, frozen=True):
             tolerance.result if tolerance else "unchecked",
             tolerance,
         )
+
+    def __repr__(self) -> str:
+        """Say whether the peers have survived, and give the points with the reason for a loss."""
+        return self._summarize().as_text()
+
+    def _repr_html_(self) -> str:
+        return self._summarize().as_html()
+
+    def _shown_as(self, summary: "Summary") -> "RunVerdict":
+        """Return a copy that is displayed as `summary`, which is not serialised or compared."""
+        shown = replace(self)
+        vars(shown)["_shown"] = summary
+        return shown
+
+    def _summarize(self) -> "Summary":
+        from ringscope.summary import Summary
+
+        shown: Summary | None = vars(self).get("_shown")
+        if self.tolerance is None:
+            return shown or Summary(self.summary)
+        evidence = capitalize(self.tolerance.evidence)
+        return shown or Summary(self.tolerance.headline, [evidence, self.summary])
 
 
 def counts_properties(run: RunInputs) -> bool:

@@ -1,19 +1,19 @@
 """`rs.hunt`, the library's interface to the failure search."""
 
 import logging
-from collections.abc import Sequence
+from collections.abc import Generator, Sequence
 from concurrent.futures import Executor
-from contextlib import nullcontext
-from os import PathLike
-from typing import Any
+from contextlib import closing, nullcontext
+from typing import Any, cast
 
-from ringscope import hunting
 from ringscope.hunting import Findings, RandomSchedules, SchedulePlan, quiet_scenario
 from ringscope.hunting.arguments import Names
 from ringscope.hunting.schedules import DEFAULT_CLASSES, allowing
-from ringscope.hunting.search import RunContext, preparing
+from ringscope.hunting.search import RunContext, SearchProgress, preparing, search
+from ringscope.notebook.errors import brief, briefly, check_executor
+from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import ScenarioSource, load
-from ringscope.scenario import Scenario
+from ringscope.phrasing import pluralize
 from ringscope.scenario.with_node import NodeSource
 from ringscope.simulation.run_name import refuse_empty_name
 
@@ -75,7 +75,8 @@ def hunt(
             deterministic.
         ValueError: If `plan` is a plan, and another argument conflicts with it.
     """
-    if plan is None or isinstance(plan, Scenario | PathLike | str | type):
+    check_executor(executor)
+    if isinstance(plan, type) or not hasattr(plan, "schedule"):
         refuse_empty_name(plan)
         if node == "":
             logging.getLogger("ringscope").warning("the argument node= is empty, so it is ignored")
@@ -88,26 +89,54 @@ def hunt(
             scenario = allowing(load(default_source if plan is None else plan, **given), allow)
         plan, seconds = RandomSchedules(scenario, seed, faults, operations), seconds_left()
     elif node is not None:
-        raise ValueError(
-            "the argument node= cannot be used with a plan; set the node in the plan's scenario, "
-            "or pass a scenario instead of a plan"
+        raise brief(
+            ValueError(
+                "the argument node= cannot be used with a plan; set the node in the plan's "
+                "scenario, or pass a scenario instead of a plan"
+            )
         )
     elif allow is not None:
-        raise ValueError(
-            "the argument allow= cannot be used with a plan; set ALLOW in the plan's scenario, or "
-            "pass a scenario instead of a plan"
+        raise brief(
+            ValueError(
+                "the argument allow= cannot be used with a plan; set ALLOW in the plan's "
+                "scenario, or pass a scenario instead of a plan"
+            )
         )
     elif rules is not None:
-        raise ValueError(
-            "the argument rules= cannot be used with a plan; set the rules in the plan's "
-            "scenario, or pass a scenario instead of a plan"
+        raise brief(
+            ValueError(
+                "the argument rules= cannot be used with a plan; set the rules in the plan's "
+                "scenario, or pass a scenario instead of a plan"
+            )
         )
     else:
+        plan = cast(SchedulePlan, plan)
         _check_ignored_arguments(plan, faults, operations, seed)
-    return hunting.hunt(
-        plan, findings=findings, schedules=schedules, seconds=seconds, first=first,
-        promise=promise, executor=executor, within=within,
-    )  # fmt: skip
+    with briefly(KeyboardInterrupt):
+        searching = search(plan, findings, schedules, seconds, first, promise, executor, within)
+    return Findings(_with_progress(searching))
+
+
+def _with_progress(
+    searching: Generator[SearchProgress, None, None],
+) -> Generator[SearchProgress, None, None]:
+    found = 0
+    with briefly(KeyboardInterrupt), closing(searching), ProgressLine() as line:
+        for progress in searching:
+            if len(progress.findings) > found:
+                # The caller now gets a finding, and may never continue the search.
+                found = len(progress.findings)
+                line.erase()
+            else:
+                line.show(_describe_progress(progress))
+            yield progress
+
+
+def _describe_progress(progress: SearchProgress) -> str:
+    tried = f"{pluralize(progress.schedules.total(), 'schedule')} tried"
+    if progress.shrinking:
+        return f"{tried}; simplifying a finding: {pluralize(progress.lines, 'line')} left"
+    return f"{tried}, {pluralize(len(progress.findings), 'finding')}"
 
 
 def _check_ignored_arguments(
@@ -129,9 +158,11 @@ def _check_ignored_arguments(
         # An exhaustive plan uses no random numbers and adds no operations.
         has_no_effect = name == "seed" or (name == "operations" and operations == 0)
         if isinstance(plan, RandomSchedules) or not has_no_effect:
-            raise ValueError(
-                "a plan has its own faults, operations and seed; set them in the plan instead of "
-                "passing them to hunt()"
+            raise brief(
+                ValueError(
+                    "a plan has its own faults, operations and seed; set them in the plan "
+                    "instead of passing them to hunt()"
+                )
             )
         logging.getLogger("ringscope").warning(
             "the argument %s= is ignored, because the plan generates the schedules", name

@@ -4,18 +4,20 @@ from __future__ import annotations
 
 import logging
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
 from functools import cached_property, partial
 from html import escape
 from operator import index
 from os import PathLike
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex, SupportsInt
 
 import msgspec
+from msgspec.structs import replace
 
-from ringscope.course.official import grade_run
+from ringscope.course.official import grade_run, sections_after
 from ringscope.course.report import Check
 from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.events import (
@@ -48,16 +50,15 @@ from ringscope.history.plots import PLOTS
 from ringscope.history.properties import PropertySummary, faults, summarize_properties
 from ringscope.history.run_history import History
 from ringscope.intake import NotedText
-from ringscope.notebook.iframe import iframe_html
-from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
-from ringscope.notebook.ring_svg import SvgPicture, ring
-from ringscope.notebook.tables import table, table_of
+from ringscope.notebook.errors import brief, briefly, check_types, wrong_type
+from ringscope.notebook.tables import table, table_of, with_summary
 from ringscope.output import check_output
 from ringscope.phrasing import quoted
 from ringscope.runs.engine import RunEngine, is_graded_live
-from ringscope.scenario import Scenario, parse_scenario
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import normalize_text as plain_text
 from ringscope.scenario.conf_syntax import with_final_newline
+from ringscope.scenario.scenario import check_is_scenario
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.determinism import check_determinism, check_played
 from ringscope.simulation.inputs import RunInputs
@@ -65,12 +66,14 @@ from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import Rerun
 from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
+from ringscope.testcases import Named
 
 if TYPE_CHECKING:
+    from ringscope.course.live_checks import LiveChecks
+    from ringscope.notebook.ring_svg import SvgPicture
+    from ringscope.summary import Summary
     from ringscope.why.explanation import Explanation
 
-#: The ways to specify a scenario. `load` describes them.
-ScenarioSource = Scenario | PathLike[str] | str | type
 #: Matches the text of a `.conf` but not a name: the text starts with a setting or has a newline.
 _TEXT = re.compile(r"\n|^\s*\w+\s*:\s|^\s*(?i:MAX_NNB)\s*[:=]\s*\d+(?![\w./])")
 #: The keyword arguments that are passed to `RunName`. The seed is not one of them, because a `Run`
@@ -87,7 +90,8 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
     Args:
         scenario: The name of a shipped scenario such as `"read"`, the path of a `.conf` file or of
             a recording (`events.jsonl`), the text of a `.conf` file, or a `Scenario`. You can also
-            pass a node, as a subclass of `Node` or the path of its `.py` file.
+            pass a node, as a subclass of `Node` or the path of its `.py` file. A `Run` stands for
+            its scenario.
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
         **values: Settings to change, with their names in lower case, as in
             `seed=7, peers=20, fanout=1`. None resets a setting to its default. `node` also accepts
@@ -96,9 +100,14 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic
             or shares state. Under rules before 8, such a node only causes a warning.
-        TypeError: If a keyword is neither the name of a setting nor `name`.
+        TypeError: If a keyword is neither the name of a setting nor `name`, or if an argument has
+            the wrong type.
     """
-    loaded, notes = load_quietly(scenario, timeline, values)
+    with briefly(KeyboardInterrupt):
+        return _checked(*load_quietly(scenario, timeline, values))
+
+
+def _checked(loaded: Scenario, notes: tuple[str, ...]) -> Scenario:
     NotedText(loaded.text, notes).log_notes(loaded.name)
     check_determinism(loaded)
     return loaded
@@ -112,6 +121,13 @@ def load_quietly(
     The determinism check is skipped. If `scenario` is already a `Scenario`, only new warnings are
     returned.
     """
+    if isinstance(scenario, Run):
+        scenario = scenario.scenario
+    _check_source("scenario", scenario, "a name, a path, a text, a Scenario, a Run or a node class")
+    if node := values.get("node"):
+        _check_source("node", node, "a subclass of rs.Node, a name or a path")
+    if timeline:
+        check_types(str, 'one text with lines such as "AT 150 FAIL 3"', timeline=timeline)
     known_notes, values = scenario.notes if isinstance(scenario, Scenario) else (), dict(values)
     is_text = isinstance(scenario, str) and _TEXT.search(scenario)
     name_values: dict[str, Any] = {}
@@ -122,18 +138,60 @@ def load_quietly(
     name = RunName.parse(source, name_values.pop("node", None), **name_values)
     for remark in filter(None, (file.remark for file in name.files)):
         logging.getLogger("ringscope.intake").warning("%s", remark)
-    scenario = original = name.scenario
-    if values:
-        scenario = scenario.with_(**values)  # type: ignore[arg-type]
+    # Errors in the user's own file or text keep their lines.
+    original = scenario if isinstance(scenario, Scenario) else name.scenario
+    try:
+        scenario = original = name.scenario
+        if values:
+            scenario = scenario.with_(**values)  # type: ignore[arg-type]
+    except ScenarioError as error:
+        from ringscope.notebook.added_lines import AddedLines
+
+        AddedLines(original).relocate_setting_error(error)
+        raise
+    last_notes = scenario.notes
     if timeline:
-        text = with_final_newline(plain_text(scenario.text)) + with_final_newline(timeline)
-        extended = parse_scenario(text, scenario.name, rules=scenario.rules)
-        scenario = extended._with_versions(scenario._versions, chooses=False)
+        scenario, last_notes = _with_lines(scenario, timeline, "timeline, line")
     # Only the first parse has notes about spelling, because it normalizes the text.
     notes = dict.fromkeys(
-        (*(note for note in original.notes if note not in original.idle_words), *scenario.notes)
+        (*(note for note in original.notes if note not in original.idle_words), *last_notes)
     )
     return scenario, tuple(note for note in notes if note not in known_notes)
+
+
+def _check_source(name: str, source: object, expected: str) -> None:
+    """Raise `TypeError` unless the argument `name` can stand for a scenario or a node."""
+    if isinstance(source, str | Scenario | type | PathLike | Named | ConfText):
+        return
+    from ringscope.nodes.loading.code import NodeCode
+    from ringscope.nodes.node import Node
+
+    if isinstance(source, NodeCode):
+        return
+    if isinstance(source, Node):
+        raise brief(TypeError(f"pass the class {type(source).__name__} itself, without ()"))
+    # The class of a dashboard cannot be imported here, because its module imports this one.
+    if isinstance(getattr(type(source), "run", None), property):
+        raise brief(TypeError("a live dashboard is not a scenario; use live.run"))
+    raise wrong_type(name, source, expected)
+
+
+def _with_lines(scenario: Scenario, lines: str, label: str) -> tuple[Scenario, tuple[str, ...]]:
+    """Return `scenario` with `lines` appended, and the parser's warnings.
+
+    Errors and warnings call an added line by `label` and its number in `lines`.
+    """
+    from ringscope.notebook.added_lines import AddedLines
+
+    added = AddedLines(scenario, label)
+    text = with_final_newline(plain_text(scenario.text)) + with_final_newline(lines)
+    try:
+        extended = parse_scenario(text, scenario.name, rules=scenario.rules)
+    except ScenarioError as error:
+        added.relocate_action_error(error)
+        raise
+    notes = tuple(map(added.relocate_note, extended.notes))
+    return extended._with_versions(scenario._versions, chooses=False), notes
 
 
 def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
@@ -159,6 +217,7 @@ class _Played(NamedTuple):
 
     history: History
     judge: RunJudge
+    checks: LiveChecks
     attributes: list[tuple[object, ...]]
 
 
@@ -189,6 +248,9 @@ class Run:
     """
 
     scenario: Scenario
+
+    def __post_init__(self) -> None:
+        check_is_scenario(self.scenario)
 
     def __reduce__(self) -> tuple[type[Run], tuple[Scenario]]:
         return Run, (self.scenario,)
@@ -224,14 +286,20 @@ class Run:
             + missed
         )
 
-    def _repr_html_(self) -> str:
+    def _repr_html_(self) -> str | None:
         """Return the run's dashboard in a sandboxed iframe, which cannot access the notebook."""
+        from ringscope.notebook.iframe import iframe_html
+
+        try:
+            summary = repr(self)
+        except ScenarioError:  # A notebook also calls `repr`, and would show the error twice.
+            return None
         try:
             page = self._page()
         except ValueError as error:
-            return f"<p>{escape(repr(self))}</p><p>{escape(str(error))}</p>"
+            return f"<p>{escape(summary)}</p><p>{escape(str(error))}</p>"
         return iframe_html(
-            srcdoc=page, title=repr(self), sandbox="allow-scripts allow-downloads allow-popups"
+            srcdoc=page, title=summary, sandbox="allow-scripts allow-downloads allow-popups"
         )
 
     @property
@@ -261,7 +329,27 @@ class Run:
 
         Its `fault_tolerance` is "survived", "beyond_limits", "broken" or "unchecked".
         """
-        return self._played.judge.verdict(summarize_properties(self.history.properties))
+        from ringscope.notebook.summaries import summarize_verdict
+
+        verdict = self._played.judge.verdict(summarize_properties(self.history.properties))
+        may_be_changed = self.scenario.timeline and verdict.outcome == "failed"
+        checks = self._annotated_checks if may_be_changed else []
+        return verdict._shown_as(summarize_verdict(self.scenario, verdict, checks))
+
+    @cached_property
+    def _annotated_checks(self) -> list[Check]:
+        """The course's checks as the dashboard has them, with their `changed_premise`."""
+        results, changes = self._played.judge.results(), self.history.properties
+        sections = sections_after(self.scenario, results, None)
+        mp1, mp2 = self._played.checks.annotate(sections, results, changes, self.scenario.ticks)
+        return [*mp1.checks, *mp2.checks]
+
+    def _with_premises(self, checks: Sequence[Check]) -> list[Check]:
+        """Return this run's `checks` with their `changed_premise`. This may simulate the run."""
+        if not self.scenario.timeline or all(check.points == check.max for check in checks):
+            return [*checks]
+        premises = {check.id: check.changed_premise for check in self._annotated_checks}
+        return [replace(check, changed_premise=premises.get(check.id, "")) for check in checks]
 
     @cached_property
     def _inputs(self) -> RunInputs:
@@ -269,13 +357,15 @@ class Run:
 
     @cached_property
     def _played(self) -> _Played:
+        from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
+
         # We do not keep the engine, because its cluster can take gigabytes of memory.
         engine = RunEngine(self._inputs, self.scenario.name, also=[changes := _AttributeChanges()])
-        with deferred_gc():
+        with briefly(KeyboardInterrupt), deferred_gc():
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
         warn_of_uninitialised_memory(self.scenario)
-        return _Played(engine.history(), engine.judge, changes.rows)
+        return _Played(engine.history(), engine.judge, engine.checks, changes.rows)
 
     @property
     def _is_played(self) -> bool:
@@ -364,7 +454,15 @@ class Run:
     @property
     def properties(self) -> Any:
         """A table of the checked properties, with the final status and first violation of each."""
-        return table_of(PropertySummary, summarize_properties(self.history.properties))
+        properties = summarize_properties(self.history.properties)
+        summarize = partial(self._summarize_properties, properties)
+        return with_summary(table_of(PropertySummary, properties), summarize)
+
+    def _summarize_properties(self, properties: Sequence[PropertySummary]) -> Summary:
+        from ringscope.notebook.summaries import summarize_property_results
+
+        tolerance = self.verdict.tolerance
+        return summarize_property_results(properties, tolerance.exempt if tolerance else ())
 
     @property
     def grade(self) -> Any:
@@ -372,7 +470,18 @@ class Run:
 
         The table is empty if the course has no test for this scenario.
         """
-        return table(CHECKS, map(check_row, self._checks()))
+        checks = self._checks()
+        summarize = partial(self._summarize_grade, checks)
+        return with_summary(table(CHECKS, map(check_row, checks)), summarize)
+
+    def _summarize_grade(self, checks: Sequence[Check]) -> Summary:
+        from ringscope.notebook.summaries import summarize_grade
+
+        verdict = None
+        if checks and (self.scenario.timeline or self.scenario.code):
+            with suppress(ScenarioError):  # A run that cannot be repeated has only its points.
+                checks, verdict = self._with_premises(checks), self.verdict
+        return summarize_grade(self.scenario, checks, verdict)
 
     def _table(self, rows: Rows) -> Any:
         batches = rows.rows(self._rerun, range(self.scenario.ticks))
@@ -382,6 +491,8 @@ class Run:
         return (event for tick in self._rerun.ticks() for event in tick.events)
 
     def _checks(self) -> list[Check]:
+        from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
+
         if self._is_played and is_graded_live(self.scenario):
             log = self._played.judge.log
         else:
@@ -402,8 +513,11 @@ class Run:
         Raises:
             ValueError: If `tick` is outside that range.
         """
+        check_types(SupportsIndex, "a whole number", tick=tick)
         if not 0 <= tick <= self.scenario.ticks:
-            raise ValueError(f"the tick must be from 0 to {self.scenario.ticks}, found {tick}")
+            raise brief(
+                ValueError(f"the tick must be from 0 to {self.scenario.ticks}, found {tick}")
+            )
         with deferred_gc(), self._rerun.cluster_at(index(tick)) as cluster:
             return RunSnapshot(self, cluster.snapshot())
 
@@ -463,10 +577,21 @@ class Run:
         ]
         needs_observer = (suspect, removed, listed) != (None, None, None)
         if len(asked) != 1 or needs_observer == (by is None):
-            raise TypeError(
-                "ask exactly one question, such as why(103), why('100m5') or why(suspect=3, by=5)"
+            raise brief(
+                TypeError(
+                    "ask exactly one question, such as why(103), why('100m5') or "
+                    "why(suspect=3, by=5)"
+                )
             )
-        if before is not None and not needs_observer and key is None:
+        peers = {"suspect": suspect, "removed": removed, "listed": listed, "by": by}
+        check_types(SupportsInt | None, "the number of a peer", **peers)
+        check_types(str | None, "a text", violated=violated, key=key, check=check)
+        check_types(
+            SupportsIndex | str | None, "an operation's number or a message's id", what=what
+        )
+        if needs_observer or key is not None:
+            check_types(SupportsInt | None, "the number of a tick", before=before)
+        elif before is not None:
             logging.getLogger("ringscope").warning(
                 "before=%s is ignored, so the answer is about the whole run; only questions with "
                 "by= or key= can be limited to earlier ticks",
@@ -515,7 +640,17 @@ class Run:
         Raises:
             ScenarioError: If an action is invalid.
         """
-        return run(self.scenario, "".join(f"AT {tick} {action}\n" for action in actions))
+        if not actions:
+            if isinstance(tick, str):
+                logging.getLogger("ringscope").warning(
+                    "the branch has no action, so it equals this run; pass a tick and then the "
+                    'actions, as in branch(150, "FAIL 3")'
+                )
+            return run(self)
+        lines = "".join(f"AT {tick} {action}\n" for action in actions)
+        branched, notes = _with_lines(self.scenario, lines, "action")
+        new_notes = tuple(note for note in notes if note not in self.scenario.notes)
+        return Run(_checked(branched, new_notes))
 
     def compare(self, other: Run) -> Comparison:
         """Compare this run with `other`, up to the last tick that both have.
@@ -523,6 +658,7 @@ class Run:
         The result lists the differences in settings, actions and results. Its `differ_at` is the
         number of ticks after which the states first differ, or None if they never do.
         """
+        check_types(Run, "a Run, such as the result of rs.run or live.run", other=other)
         until = min(self.scenario.ticks, other.scenario.ticks)
         settings = changed_settings(*((run.scenario, run.scenario.seed) for run in (self, other)))
         divergences = divergence_ticks(self.scenario.timeline, other.scenario.timeline)
@@ -554,8 +690,9 @@ class Run:
         """
         from plotly.graph_objects import Figure  # This import takes as long as all others together.
 
+        check_types(str, "the name of one plot", name=name)
         if name not in PLOTS:
-            raise ValueError(f"there is no plot {name}; choose from {', '.join(PLOTS)}")
+            raise brief(ValueError(f"there is no plot {name}; choose from {', '.join(PLOTS)}"))
         return Figure(PLOTS[name](self.history))
 
     def save(self, path: PathLike[str] | str) -> None:
@@ -572,7 +709,12 @@ class Run:
             FileExistsError: If saving would overwrite a file that Ringscope did not write in this
                 format.
         """
-        path, conf = Path(path), self._inputs.conf
+        check_types(str | PathLike, "the path of a file or folder", path=path)
+        with briefly(OSError):
+            self._save(Path(path))
+
+    def _save(self, path: Path) -> None:
+        conf = self._inputs.conf
         if path.suffix in (".conf", ".html", ".jsonl"):
             check_output(path, path.suffix[1:], conf if path.suffix == ".conf" else "")
         match path.suffix:
@@ -586,15 +728,22 @@ class Run:
             case "":
                 write_run(self.scenario, self.scenario.seed, path)
             case _:
-                raise ValueError(
-                    f"cannot save as {path.name}: the file name must end with .html, .conf or "
-                    ".jsonl"
+                raise brief(
+                    ValueError(
+                        f"cannot save as {path.name}: the file name must end with .html, .conf or "
+                        ".jsonl"
+                    )
                 )
 
     def _page(self) -> str:
-        from ringscope.runs.saved import whole_page
+        from ringscope.runs.saved import SaveError, whole_page
 
-        return whole_page(self._inputs)
+        with briefly(SaveError):
+            return whole_page(self._inputs)
+
+
+#: The ways to specify a scenario. `load` describes them.
+ScenarioSource = Scenario | Run | PathLike[str] | str | type
 
 
 class RunSnapshot:
@@ -641,6 +790,8 @@ class RunSnapshot:
 
     def ring(self) -> SvgPicture:
         """Return an SVG picture of the peers and keys on the hash ring."""
+        from ringscope.notebook.ring_svg import ring
+
         return ring(self.snapshot, f"{self.run.scenario.name} after {self.snapshot.tick} ticks")
 
 

@@ -2,7 +2,6 @@
 
 import json
 import logging
-import sys
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from concurrent.futures import Executor
 from contextlib import AbstractContextManager, closing, nullcontext, suppress
@@ -13,15 +12,16 @@ from os import PathLike
 from time import process_time
 from typing import Any, TypeVar, cast
 
-from ringscope.course.campaign import grade_seed, scenarios_to_grade
-from ringscope.course.verdict import all_checks
+from ringscope.course.campaign import scenarios_to_grade
 from ringscope.events import to_json_value
 from ringscope.history.measures import Measure, Numbers
 from ringscope.intake import NotedText
 from ringscope.intake.values import UnreadableError, read_choice, read_range, read_whole
+from ringscope.notebook.errors import brief, briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
+from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.run import CHECKS, ScenarioSource, check_row, load, load_quietly
-from ringscope.notebook.tables import table
+from ringscope.notebook.tables import table, with_summary
 from ringscope.output import check_output
 from ringscope.parallel.map import map_parallel
 from ringscope.runs.sweep import combinations, measure_run, merge_columns, note_empty, note_varied
@@ -87,12 +87,14 @@ def sweep(
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     if not measures:
-        raise TypeError("pass at least one measure, such as rs.measures.detection")
+        raise brief(TypeError("pass at least one measure, such as rs.measures.detection"))
     chosen = [*map(_read_measure, measures)]
+    check_executor(executor)
+    check_types(str | bytes | PathLike | None, "the path of a file", resume=resume)
     try:
-        return table(
-            *sweep_rows(scenario, chosen, seeds, values, _make_mapper(executor, chosen), resume)
-        )
+        with briefly(KeyboardInterrupt):
+            mapper = _make_mapper(executor, chosen)
+            return table(*sweep_rows(scenario, chosen, seeds, values, mapper, resume))
     except SweepStopped as stopped:
         raise _stopped_with(stopped.columns, stopped.rows) from None
 
@@ -104,7 +106,7 @@ def _stopped_with(columns: Sequence[str], rows: Sequence[Sequence[object]]) -> K
     """
     stop = KeyboardInterrupt(f"the {len(rows)} finished rows are in sys.last_value.table")
     vars(stop)["table"] = table(columns, rows)
-    return stop
+    return brief(stop)
 
 
 class SweepStopped(KeyboardInterrupt):
@@ -119,7 +121,7 @@ def _read_measure(given: object) -> type[Measure]:
     if callable(given) and hasattr(given, "__name__"):
         return cast(type[Measure], given)
     if not isinstance(given, str):
-        raise TypeError(f"a measure must be a subclass of rs.Measure, found {given!r}")
+        raise brief(TypeError(f"a measure must be a subclass of rs.Measure, found {given!r}"))
     known = {cls.__name__: cls for cls in Measure.__subclasses__() if _is_shipped(cls)}
     try:
         return known[read_choice(given, sorted(known))]
@@ -214,7 +216,9 @@ def sweep_rows(
             tried["node"] = labels[node]
         runs += [RunInputs.of(varied, seed) for seed in chosen]
         parameters += [tried | {"seed": seed} for seed in chosen]
-    with SweepResults(measures, resume) as results:
+    with briefly(OSError):
+        results = SweepResults(measures, resume)
+    with results:
 
         def finished() -> tuple[list[str], list[list[object]]]:
             pairs = zip(parameters, (run.run_id for run in runs), strict=True)
@@ -297,27 +301,24 @@ def grade(
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
-    refuse_empty_name(*scenarios)
+    from ringscope.notebook.grading import GradedRun, run_and_grade, summarize_runs
+
+    refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
+    check_executor(executor)
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
-    runs = [
-        RunInputs.of(scenario, n)
-        for scenario in scenarios_to_grade([*map(load, given)])
-        for n in chosen
-    ]
     columns, rows = ("scenario", "seed", *CHECKS), list[tuple[object, ...]]()
+    graded: list[GradedRun] = []
     try:
-        with closing(_map_on(executor, _grade_rows, runs)) as graded:
-            for run, checks in zip(runs, graded, strict=True):
-                rows += ((run.name, run.seed, *check) for check in checks)
+        loaded = scenarios_to_grade([*map(load, given)])
+        runs = [RunInputs.of(scenario, seed) for scenario in loaded for seed in chosen]
+        with closing(_map_on(executor, run_and_grade, runs)) as results:
+            for run, result in zip(runs, results, strict=True):
+                graded.append(result)
+                rows += [(run.name, run.seed, *check_row(check)) for check in result.checks]
     except KeyboardInterrupt:
         raise _stopped_with(columns, rows) from None
-    return table(columns, rows)
-
-
-def _grade_rows(run: RunInputs) -> list[tuple[object, ...]]:
-    report = grade_seed([run.scenario], run.seed)
-    return [check_row(check) for check in all_checks(report)]
+    return with_summary(table(columns, rows), partial(summarize_runs, loaded, graded))
 
 
 # --- sharing the work -----------------------------------------------------------------------------
@@ -327,14 +328,17 @@ def map_runs(
     work: Callable[[Item], Result], runs: Sequence[Item], workers: Workers
 ) -> Generator[Result, None, None]:
     """Yield `work(run)` for each run in order, computed by `workers`, and show the progress."""
-    show = _progress() if len(runs) > BATCH else str
     batch = min(BATCH, max(1, len(runs) // _MIN_BATCHES))
-    with workers as executor, closing(map_parallel(work, runs, executor, batch)) as results:
+    with (
+        ProgressLine() as line,
+        workers as executor,
+        closing(map_parallel(work, runs, executor, batch)) as results,
+    ):
         for done, result in enumerate(results, 1):
             yield result
-            if done % BATCH == 0:
-                show(f"{done:,} of {len(runs):,} runs")
-    show("")
+            # The results of a batch arrive together, and only its last count is up to date.
+            if done % batch == 0 and done < len(runs):
+                line.show(f"{done:,} of {len(runs):,} runs")
 
 
 def map_on_demand(
@@ -375,22 +379,6 @@ def _map_on(
     from ringscope.parallel.pool import reused_pool
 
     return map_runs(work, runs, reused_pool(code))
-
-
-def _progress() -> Callable[[str], object]:
-    """Return a function that shows a line of progress, replacing the previous line.
-
-    Outside a terminal or a notebook, the function shows nothing.
-    """
-    # A script may have imported ipykernel without running in one.
-    if "ipykernel" in sys.modules and sys.modules["IPython"].get_ipython() is not None:
-        from IPython.display import display
-
-        line = display({"text/plain": ""}, raw=True, display_id=True)
-        return lambda text: line.update({"text/plain": text}, raw=True)
-    if sys.stderr.isatty():
-        return lambda text: print(f"\r{text:<40}\r", end="", file=sys.stderr, flush=True)
-    return str
 
 
 class SweepResults(dict[str, Numbers]):

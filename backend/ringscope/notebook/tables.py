@@ -1,9 +1,15 @@
 """Build result tables, as pandas data frames or as plain dicts if pandas is not installed."""
 
-from collections.abc import Iterable, Sequence
-from typing import Any
+from collections.abc import Callable, Iterable, Sequence
+from functools import cache
+from typing import TYPE_CHECKING, Any
 
 import msgspec
+
+from ringscope.phrasing import join_words, pluralize
+
+if TYPE_CHECKING:
+    from ringscope.summary import Summary
 
 
 class Table(dict[str, list[object]]):
@@ -29,6 +35,42 @@ class Table(dict[str, list[object]]):
         rows = [*zip(*self.values(), strict=True)]
         lines = [", ".join(map(str, row)) for row in [self.keys(), *rows[:10]]]
         return "\n".join([f"{len(rows)} rows; install pandas to see them as a DataFrame", *lines])
+
+
+class _SummarizedTable(Table):
+    """A `Table` that is displayed as a summary for as long as it has its original content."""
+
+    def __init__(self, original: Table, summarize: "Callable[[], Summary]") -> None:
+        super().__init__({name: [*column] for name, column in original.items()})
+        self._original, self._summarize = original, summarize
+
+    def __reduce__(self) -> tuple[object, ...]:
+        return Table, (dict(self),)
+
+    def __repr__(self) -> str:
+        return self._summarize().as_text() if self == self._original else super().__repr__()
+
+    def _repr_html_(self) -> str | None:
+        return self._summarize().as_html() if self == self._original else None
+
+
+def with_summary(plain: Any, summarize: "Callable[[], Summary]") -> Any:
+    """Return a copy of the table `plain` that is displayed as a summary until it is changed.
+
+    `summarize` is called when the table is first displayed, so scripts do not pay for it.
+    """
+
+    @cache
+    def with_footnote() -> "Summary":
+        rows, columns = pluralize(len(plain), "row"), join_words(plain.columns)
+        footnote = f"As data: {rows} with the columns {columns}." if len(plain) else ""
+        return summarize()._replace(footnote=footnote)
+
+    if isinstance(plain, Table):
+        return _SummarizedTable(plain, with_footnote)
+    from ringscope.notebook.summarized_frame import summarize_frame
+
+    return summarize_frame(plain, with_footnote)
 
 
 def table(columns: Sequence[str], rows: Iterable[Sequence[object]]) -> Any:

@@ -74,6 +74,7 @@ class RunEngine:
 
     Attributes:
         judge: Collects the data for the run's verdict.
+        checks: Adds times and changed premises to the course's checks.
         log: The run's dbg.log. It omits joins and removals unless `is_graded_live` is true.
         node_failure: The first exception of a user's node so far, or None.
     """
@@ -100,9 +101,9 @@ class RunEngine:
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
         observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
-        self._checks = LiveChecks(inputs.scenario, self.log)
+        self.checks = LiveChecks(inputs.scenario, self.log)
         self.handlers = dict.fromkeys((NodeFailed,), self.on_event)
-        self._observers = EventDispatcher([*observers, *self._checks.observers, self])
+        self._observers = EventDispatcher([*observers, *self.checks.observers, self])
 
     def on_event(self, event: AnyEvent) -> None:
         """Record the first error of a node."""
@@ -178,7 +179,7 @@ class RunEngine:
             at_end = tolerance or judge.tolerance(properties, tick)
             verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, judge.errors, at_end)
         changes = self.history_builder.property_changes
-        mp1, mp2 = self._checks.annotate((mp1, mp2), results, changes, tick)
+        mp1, mp2 = self.checks.annotate((mp1, mp2), results, changes, tick)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()

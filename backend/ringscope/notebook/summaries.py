@@ -1,0 +1,178 @@
+"""Choose the words with which a notebook shows a verdict, a grade and the properties of a run.
+
+The course's checks expect one fixed script, so correct code can lose points after an added fault.
+Like the dashboard, these summaries then say whether the peers survived, and which checks do not
+apply.
+"""
+
+from collections import Counter
+from collections.abc import Sequence
+from typing import NamedTuple
+
+from ringscope.course.official import grading_note
+from ringscope.course.report import Check
+from ringscope.course.run_verdict import RunVerdict
+from ringscope.course.verdict import GradingVerdict
+from ringscope.faults.fault import Fault
+from ringscope.history.properties import PropertySummary
+from ringscope.phrasing import capitalize, join_words, pluralize, verb
+from ringscope.scenario import Scenario
+from ringscope.summary import Summary
+from ringscope.tolerance.report import ToleranceReport
+
+#: The word for each value of `Check.passed`. Capitals make a failure easy to find without colour.
+_RESULTS = {True: "passed", False: "FAILED", None: "undecided"}
+
+
+class ScenarioGrade(NamedTuple):
+    """The result of grading one scenario with one or more seeds.
+
+    Attributes:
+        outcomes: The outcome for each seed.
+        seed: The seed with the worst result. The remaining fields are about this seed.
+        checks: The checks that count for the outcome.
+        tolerance: Whether the peers survived, or None if the scenario adds no fault.
+    """
+
+    name: str
+    outcomes: Sequence[GradingVerdict]
+    seed: int
+    checks: Sequence[Check]
+    tolerance: ToleranceReport | None
+
+
+def summarize_verdict(scenario: Scenario, verdict: RunVerdict, checks: Sequence[Check]) -> Summary:
+    """Summarize `verdict`. `checks` are the course's checks, with their changed premises."""
+    tolerance, details = verdict.tolerance, [verdict.summary]
+    assert tolerance is not None
+    headline, _, reason = verdict.summary.partition(". ")
+    if any(check.changed_premise for check in checks):
+        failed = [check for check in checks if not (check.passed or check.changed_premise)]
+        details = [f"{_describe_total(checks)}. {_explain_premises(checks)}"]
+        details += map(_describe_loss, failed[:1])
+    elif verdict.check and verdict.check.reason.partition(". ")[0] in tolerance.evidence:
+        details = [f"{headline}."]  # The evidence already gives the reason.
+    # Without an added fault, "Survived" or "Not decided" must not hide the result of the test.
+    agrees = (verdict.outcome, tolerance.result) in (("passed", "survived"), ("failed", "broken"))
+    if agrees or _has_added_fault(scenario):
+        return Summary(tolerance.headline, [capitalize(tolerance.evidence), *details])
+    return Summary(headline.removesuffix("."), [reason, f"Fault tolerance: {tolerance.text}"])
+
+
+def summarize_grade(
+    scenario: Scenario, checks: Sequence[Check], verdict: RunVerdict | None
+) -> Summary:
+    """Summarize the course's `checks` of one run. `verdict` adds what the points do not show."""
+    if not checks:
+        advice = "See run.verdict and run.properties for the result of this run."
+        return Summary("No points to earn", [f"{grading_note(scenario)} {advice}"])
+    paragraphs = [_explain_premises(checks), grading_note(scenario)]
+    tolerance = verdict and verdict.tolerance
+    if tolerance and (_has_added_fault(scenario) or tolerance.result == "broken"):
+        paragraphs.insert(0, tolerance.text)
+    elif verdict and verdict.check and not verdict.check.max:  # For example, `make` has failed.
+        paragraphs.insert(0, _describe_loss(verdict.check))
+    rows = [
+        (
+            check.id,
+            f"{check.points} of {check.max}",
+            _result_of(check),
+            f"{check.title}: {_reason_of(check)}",
+        )
+        for check in checks
+    ]
+    columns = "Check", "Points", "Result", "Reason"
+    return Summary(_describe_total(checks), paragraphs, columns, rows)
+
+
+def summarize_grading(grades: Sequence[ScenarioGrade]) -> Summary:
+    """Summarize the result of `rs.grade`, with one row for each scenario."""
+    if not grades:
+        return Summary("Nothing was graded", ["The argument seeds= has no seeds."])
+    checks = [check for grade in grades for check in grade.checks]
+    paragraphs = [_explain_premises(checks)]
+    if not any(check.max for check in checks):
+        paragraphs.append("The course has no test here, so only the properties were checked.")
+    if (seeds := len(grades[0].outcomes)) > 1:
+        paragraphs.append(f"Each scenario counts with the worst of its {seeds:,} seeds.")
+    columns, rows = ("Scenario", "Points", "Result", "Reason"), [*map(_scenario_row, grades)]
+    return Summary(_describe_total(checks), paragraphs, columns, rows)
+
+
+def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
+    lost = [check for check in grade.checks if not check.passed]
+    results = sorted({*map(_result_of, lost)})
+    result = ", ".join(results) or "passed"
+    reasons = [*([grade.tolerance.text] if grade.tolerance else []), *map(_describe_loss, lost)]
+    if lost and (seeds := len(grade.outcomes)) > 1:
+        passed = grade.outcomes.count("passed")
+        reasons.insert(0, f"Passed with {passed:,} of {seeds:,} seeds. With seed {grade.seed}:")
+    return grade.name, _points_of(grade.checks) or "none", result, "\n".join(reasons)
+
+
+def summarize_property_results(
+    properties: Sequence[PropertySummary], exempt: Sequence[str]
+) -> Summary:
+    """Summarize `properties`. The peers are not to blame for violating those named in `exempt`."""
+    rows, others = [], Counter[str]()
+    for summary in properties:
+        status = "never exercised" if summary.is_unchecked and summary.unchanged else summary.status
+        reason = summary.text_with_count
+        if summary.violated_at is not None:
+            reason += f" It was first violated at tick {summary.violated_at}."
+        if status == "violated" and summary.name in exempt:
+            status = "violated but exempt"
+            reason += " This does not count as a bug; see run.verdict."
+        if status != "holds":
+            others[status] += 1
+        rows.append((summary.name, "VIOLATED" if status == "violated" else status, reason))
+    held = len(rows) - others.total()
+    noun = verb(len(rows), "property", "properties")
+    counts = [f"{held} of {len(rows)} {noun} {verb(held, 'holds', 'hold')}"]
+    counts += [f"{number} {status}" for status, number in others.items()]
+    return Summary(", ".join(counts), (), ("Property", "Status", "Reason"), rows)
+
+
+def _has_added_fault(scenario: Scenario) -> bool:
+    return any(isinstance(action, Fault) for action in scenario.timeline)
+
+
+def _points_of(checks: Sequence[Check]) -> str:
+    most = sum(check.max for check in checks)
+    return f"{sum(check.points for check in checks)} of {most}" if most else ""
+
+
+def _describe_total(checks: Sequence[Check]) -> str:
+    points, results = _points_of(checks), Counter(map(_result_of, checks))
+    parts = [f"{points} points" if points else f"{pluralize(results['passed'], 'check')} passed"]
+    for result in _RESULTS[False], _RESULTS[None]:
+        if results[result]:
+            parts.append(f"{pluralize(results[result], 'check')} {result.lower()}")
+    if changed := sum(bool(check.changed_premise) for check in checks):
+        parts.append(f"{pluralize(changed, 'check')} {verb(changed, 'does', 'do')} not apply")
+    return ", ".join(parts)
+
+
+def _explain_premises(checks: Sequence[Check]) -> str:
+    changed = [check for check in checks if check.changed_premise]
+    if not changed:
+        return ""
+    premises = join_words(dict.fromkeys(check.changed_premise for check in changed))
+    lost = pluralize(sum(check.max - check.points for check in changed), "point")
+    return (
+        f"The course's test {premises}. Your added actions have changed that, so losing {lost} "
+        "here does not show a bug."
+    )
+
+
+def _result_of(check: Check) -> str:
+    return "does not apply" if check.changed_premise else _RESULTS[check.passed]
+
+
+def _reason_of(check: Check) -> str:
+    premise = check.changed_premise and f"This check {check.changed_premise}. "
+    return premise + check.reason
+
+
+def _describe_loss(check: Check) -> str:
+    return f"{check.title}: {_reason_of(check)}"
