@@ -10,7 +10,7 @@ import ringscope as rs
 from ringscope.notebook import progress
 
 SMALL = "MAX_NNB: 3\nTICKS: 120\n"
-ERASED = {}
+ERASED = {"text/plain": ""}
 each_call = pytest.mark.parametrize(
     "call",
     [

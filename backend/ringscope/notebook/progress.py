@@ -41,7 +41,7 @@ class ProgressLine:
         width, self._text = len(self._text), text
         if self._display is not None:
             # `clear_output` would also remove what the user's cell has printed.
-            self._display.update({"text/plain": text} if text else {}, raw=True)
+            self._display.update({"text/plain": text}, raw=True)
         elif _is_in_notebook():
             display = import_module("IPython.display").display
             self._display = display({"text/plain": text}, raw=True, display_id=True)
