@@ -17,7 +17,13 @@ from typing import NamedTuple
 from ringscope.history.properties import properties_of
 from ringscope.nodes.cpp.folder import REPLACED
 from ringscope.nodes.loading.code import NodeCode, reference_of
-from ringscope.nodes.loading.files import has_node, load_node, offering, write_source
+from ringscope.nodes.loading.files import (
+    has_node,
+    load_node,
+    offering,
+    stored_text_of,
+    write_source,
+)
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.scenario import cached_scenario, read_conf
@@ -314,8 +320,7 @@ class ServedFiles:
         return name
 
     def _write(self, stem: str, code: NodeCode) -> None:
-        assert code.sources is not None
-        write_source(self.folder / f"{stem}.py", code.sources.text)
+        write_source(self.folder / f"{stem}.py", stored_text_of(code))
 
 
 def _tests(of_node: Scenario | None) -> list[str]:
