@@ -172,3 +172,13 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     if slow:
         terminalreporter.section("slow, but without @pytest.mark.slow", yellow=True)
         terminalreporter.line("\n".join(slow))
+
+
+@pytest.fixture(scope="module")
+def notebook_server():
+    """Stop the server that `rs.serve` starts, after the last test of a file."""
+    from ringscope.notebook.serving import process
+
+    yield
+    if process._server and process._server.is_running():
+        process._server.stop()

@@ -289,6 +289,19 @@ def serve(doors: Doors) -> None:
     assert doors.rest("runs", **sent)["run_id"] == doors.run.id
 
 
+def live(doors: Doors) -> None:
+    dashboard = rs.serve(doors.run, paused=True)
+    dashboard.step(130)
+    dashboard.inject("FAIL 5")
+    dashboard.finish()
+    url, _, served = dashboard.url.partition("/runs/")
+    page, expected = Doors(doors.peers, url), doors.run.branch(130, "FAIL 5")
+    assert dashboard.run.id == page.rest(f"runs/{served}")["run_id"] == expected.id
+    shown = page.rest(f"runs/{served}/grade")["verdict"]
+    assert shown["outcome"] == dashboard.run.verdict.outcome
+    assert shown["fault_tolerance"] == dashboard.run.verdict.fault_tolerance
+
+
 def debug(doors: Doors):
     place = "--tick", "75", "--peer", "2", "--debugger", "none"
     if (result := doors.shell("debug", "--seed", SEED, *place)).exit_code == 2:
@@ -359,6 +372,7 @@ FEATURES = [
     Feature(verify, "verify"),
     Feature(link),
     Feature(serve, "serve"),
+    Feature(live),
     Feature(debug, "debug", lambda offered: offered.writes_log),
     Feature(
         membership, is_offered=lambda offered: offered.may_borrow_lists or offered.needs_protocol
@@ -367,7 +381,7 @@ FEATURES = [
 
 
 @pytest.fixture(scope="module", params=each_host(HOSTS))
-def doors(request, tmp_path_factory):
+def doors(request, tmp_path_factory, notebook_server):
     peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
     if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")

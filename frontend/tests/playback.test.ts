@@ -41,6 +41,7 @@ const GUEST = { isGuest: true };
 
 // prettier-ignore
 const CASES: [PlaybackEvent, Where, before: Partial<Playback>, after: Partial<Playback>, Command[]][] = [
+  [{ type: "commanded" }, "paused", { held: "run", awaited: crash }, {}, ["followLive"]],
   [TOGGLE, "running", {}, {}, ["pause"]],
   [TOGGLE, "running", { awaited: crash }, {}, ["pause"]],
   [TOGGLE, "paused", { held: "run" }, {}, ["resume"]],

@@ -17,7 +17,7 @@ import ringscope as rs
 KERNEL = """
 import os, signal, sys
 import ringscope as rs
-from ringscope.notebook import dashboard
+from ringscope.notebook.serving import process
 
 os.environ.update(http_proxy="none:/", no_proxy="")  # any use of it is an error
 first = rs.serve("read", seed=7, timeline="AT 120 FAIL 3")
@@ -25,7 +25,7 @@ try:
     os.killpg(0, signal.SIGINT)
     signal.pause()
 except KeyboardInterrupt:
-    print(first.url, rs.serve().url, dashboard._server._process.pid, flush=True)
+    print(first.url, rs.serve().url, process._server._process.pid, flush=True)
 sys.stdin.read()
 os.kill(os.getpid(), signal.SIGKILL)
 """

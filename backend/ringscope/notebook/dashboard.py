@@ -1,41 +1,40 @@
-"""Show the live dashboard in a notebook, served by a child process.
+"""Show the live dashboard in a notebook, and drive its run from cells.
 
-The child process runs `python -m ringscope.notebook.dashboard`, and `_Server` controls it. In that
-process, eventlet must patch Python before the simulation is loaded. This module therefore imports
-the simulation only inside functions.
+The run lives in a server process (see `serving`). A `Dashboard` sends it the same commands as the
+page does.
 """
 
-import json
-import os
-import pickle
-import socket
-import subprocess
+from __future__ import annotations
+
 import sys
-import urllib.request
-from pathlib import Path
-from tempfile import TemporaryDirectory, TemporaryFile
-from typing import TYPE_CHECKING
-from urllib.error import HTTPError
+from contextlib import suppress
+from numbers import Integral
+from typing import Any
+from uuid import uuid4
 
-from ringscope.notebook.iframe import iframe_html
-from ringscope.parallel.start import python_command
-from ringscope.server.web import app
-from ringscope.system.processes import start_connected
-
-if TYPE_CHECKING:
-    from ringscope.nodes.loading.code import NodeCode
-    from ringscope.scenario import Scenario
+from ringscope.intake import clean_name
+from ringscope.nodes.loading.files import stored_text_of, write_source
+from ringscope.notebook.errors import brief
+from ringscope.notebook.iframe import live_iframe_html
+from ringscope.notebook.run import Run, ScenarioSource, load
+from ringscope.notebook.serving.client import Client, RefusedError
+from ringscope.notebook.serving.process import ServerProcess, get_server
+from ringscope.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.scenario.conf_syntax import with_final_newline, with_value
+from ringscope.scenario.rules import NEWEST_RULES
 
 
 def serve(
-    scenario: "Scenario | type | os.PathLike[str] | str | None" = None,
+    scenario: ScenarioSource | None = None,
     timeline: str = "",
     *,
     hub: str | None = None,
     port: int | None = None,
     public_url: str | None = None,
+    paused: bool | None = None,
+    height: int | None = None,
     **values: object,
-) -> "Dashboard":
+) -> Dashboard:
     """Open the live dashboard in the notebook, to watch a run and inject faults.
 
     All calls share one server process on 127.0.0.1. The server and its runs end when this Python
@@ -44,177 +43,232 @@ def serve(
     `port` or `public_url` stops the earlier server and starts a new one.
 
     Args:
-        scenario: The scenario to run, in any form that `load` accepts. With None, the dashboard
-            shows the list of all scenarios.
+        scenario: The scenario to run, in any form that `load` accepts, or a `Run`. With None, the
+            dashboard shows the list of all scenarios.
         timeline: `AT` lines to add to the scenario.
-        hub: The URL of the JupyterHub that the notebook runs on, such as `https://hub.example`. The
-            package jupyter-server-proxy must be installed there.
+        hub: The URL of the JupyterHub or the remote JupyterLab that the notebook runs on, such as
+            `https://hub.example`. The package jupyter-server-proxy must be installed there.
         port: The port to listen on, for example to match a tunnel that you have set up. None keeps
             the port of the running server, or picks any free port.
         public_url: The URL at which your browser reaches `port` through another kind of proxy. It
             requires `port` and cannot be combined with `hub`.
-        **values: Settings to change, as for `load`.
+        paused: If true, the run stays at its start until you step or resume it. Otherwise it plays
+            when the dashboard appears on the screen or, in a script, at once.
+        height: The height of the dashboard in pixels. None fits it to the browser's window.
+        **values: Settings to change, as for `load`. If the node has a constant `PAUSED` or
+            `HEIGHT`, the argument of that name changes the constant.
 
     Returns:
-        An object that the notebook displays as the dashboard. Its `url` is the page's address.
+        An object that controls the run, and that the notebook displays as the dashboard.
 
     Raises:
-        ValueError: If `port` cannot be used, or if the browser would not be able to reach the
-            server with these arguments, as in Colab without `public_url`.
+        ValueError: If `port` or `height` cannot be used, or if the browser would not be able to
+            reach the server with these arguments, as in Colab without `public_url`.
         ScenarioError: If the scenario or a setting is invalid.
         RuntimeError: If the server process fails to start.
     """
-    global _server
-    prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
-    if public_url and (hub or not port):
-        raise ValueError(
-            "if you pass public_url=, you must also pass port= (the port that this URL leads to), "
-            "and you must not pass hub="
-        )
-    if _server is not None and _server.is_running() and not (hub or port):
-        port, public_url = _server.port, _server.public_url
-    if "google.colab" in sys.modules and not public_url:
-        raise ValueError(
-            "in Colab, your browser can only reach the dashboard through a proxy: pass port=5000, "
-            'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); or '
-            "use rs.run, which shows a run without a server"
-        )
-    if prefix and not (hub or public_url):
-        raise ValueError(
-            "your browser can only reach the dashboard through JupyterHub: install "
-            "jupyter-server-proxy there, and pass the hub's address, as in "
-            "hub='https://hub.example'"
-        )
-    conf = None
-    if scenario is not None:
-        from ringscope.notebook.run import load
-
-        conf = load(scenario, timeline, **values)
-    port = port or (_server.port if _server and _server.is_running() else _free_port())
-    if hub:
-        public_url = f"{hub.rstrip('/')}{prefix or '/'}proxy/{port}"
-    public_url = public_url and public_url.rstrip("/")
-    if (
-        _server
-        and _server.is_running()
-        and (_server.port, _server.public_url) != (port, public_url)
-    ):
-        if port != _server.port:
-            # Check the new port first, so that an unusable port does not stop the running server.
-            _free_port(port)
-        _server.stop()
-    if _server is None or not _server.is_running():
-        _server = _Server(_free_port(port), public_url)
-    return Dashboard(_server.url + (_server.play(conf) if conf else "/"))
+    options = {"paused": paused, "height": height}
+    loaded = None if scenario is None else load(scenario, timeline, **values)
+    if loaded and (constants := _pop_constants(options, loaded)):
+        loaded = load(loaded, **constants)
+    if (height := options.get("height")) is not None:
+        height = _check_positive("height", height)
+    server = get_server(hub, port, public_url)
+    plays = not options.get("paused")
+    waits = plays and _is_in_notebook()
+    run = _start_run(server, loaded, paused=waits or not plays) if loaded else None
+    cell = _Cell(server, run, plays_when_seen=waits)
+    dashboard = Dashboard(cell.url_of(run))
+    dashboard._cell, dashboard._height = cell, height
+    return dashboard
 
 
-def _free_port(wanted: int = 0) -> int:
-    try:
-        with socket.create_server(("127.0.0.1", wanted)) as free:
-            return int(free.getsockname()[1])
-    except (OSError, OverflowError) as error:
-        raise ValueError(f"port {wanted} cannot be used ({error}); give another port") from None
+def _pop_constants(options: dict[str, Any], scenario: Scenario) -> dict[str, Any]:
+    """Remove and return the options that name a constant of the node, as they did until 0.12."""
+    names = [setting.field for setting in scenario.settings.values()]
+    return {name: options.pop(name) for name in names if options.get(name) is not None}
+
+
+def _check_positive(name: str, value: object) -> int:
+    if not isinstance(value, Integral) or int(value) < 1:
+        raise brief(ValueError(f"{name} must be a whole number of at least 1, found {value!r}"))
+    return int(value)
+
+
+def _is_in_notebook() -> bool:
+    ipython = sys.modules.get("IPython")
+    return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
+
+
+def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> str:
+    client, text = Client(server.port), with_final_newline(scenario.text)
+    if code := scenario.code:  # The server only loads code from files.
+        write_source(server.folder / f"{code.name}.py", stored_text_of(code))
+        if error := client.post(f"/notebook/nodes/{code.name}")["error"]:
+            raise ScenarioError(error)
+        text = with_value(text, "NODE", code.reference)
+    if scenario.rules != NEWEST_RULES:
+        text = with_value(text, "RULES", str(scenario.rules))
+    name = clean_name(scenario.name)
+    return str(client.post("/api/runs", text=text, name=name, paused=paused)["id"])
+
+
+class _Cell:
+    """The server's record of the run that a dashboard's page shows. See `serving.cells`."""
+
+    def __init__(self, server: ServerProcess, run: str | None, *, plays_when_seen: bool) -> None:
+        self.id, self.first_run = uuid4().hex, run
+        self.client, self._root = Client(server.port), server.url
+        self._path = f"/notebook/cells/{self.id}"
+        self.client.post(self._path, run=run, plays_when_seen=plays_when_seen)
+
+    def url_of(self, run: str | None) -> str:
+        return f"{self._root}/runs/{run}" if run else f"{self._root}/"
+
+    def find_run(self) -> str | None:
+        run: str | None = self.client.get(self._path)["run"]
+        return run
+
+    def get_info(self) -> Any:
+        return self.client.get(_path_of(self.find_run()))
+
+    def send(self, command: str, **arguments: object) -> Any:
+        """Send a REST command to the run on the page, and return the run's `RunInfo`."""
+        cell = self.client.post(f"{self._path}/command", controls_playback=command != "actions")
+        try:
+            return self.client.post(f"{_path_of(cell['run'])}/{command}", **arguments)
+        except RefusedError as error:
+            raise ScenarioError(_FINISHED if error.kind == "ended" else str(error)) from None
+
+    def advance(self, info: Any, tick: int) -> None:
+        """Compute the paused run `info` up to `tick`. An interrupt leaves it paused earlier."""
+        path = _path_of(info["id"])
+        try:
+            # The page ends a step early if it pauses the run to show the effect of a fault.
+            while info["tick"] < tick and info["state"] != "broken":
+                info = self.client.post(f"{path}/step", ticks=tick - info["tick"])
+        except KeyboardInterrupt:
+            self.client.post(f"{path}/pause")
+            raise
+        except RefusedError as error:
+            if error.kind != "ended":  # The page may have skipped to the end meanwhile.
+                raise
+        if info["state"] == "broken":
+            raise ScenarioError(f"the run stopped at tick {info['tick']}: {info['error']}")
+
+
+_FINISHED = (
+    "the run has finished; call rs.serve again, or go back in time on the page and inject a fault "
+    "there"
+)
+
+
+def _path_of(run: str | None) -> str:
+    if run is None:
+        raise ScenarioError(
+            "this dashboard has no run yet; choose a scenario on its page, or pass one to rs.serve"
+        )
+    return f"/api/runs/{run}"
 
 
 class Dashboard:
-    """The dashboard page at `url`, which a notebook displays in an iframe."""
+    """The result of `serve`: a live run, which a notebook displays as the dashboard.
+
+    All members refer to the run that the cell's page shows. If you create a branch or load another
+    scenario there, they follow. They raise `ScenarioError` if the run cannot do what you ask, and
+    `ConnectionError` if the server has stopped.
+    """
+
+    _cell: _Cell | None = None
+    _height: int | None = None
+    _last_run: Run | None = None
 
     def __init__(self, url: str) -> None:
-        self.url = url
+        self._url = url
 
     def __repr__(self) -> str:
         """Return a sentence with the dashboard's URL."""
         return f"Ringscope is at {self.url}"
 
     def _repr_html_(self) -> str:
-        return iframe_html(title=repr(self), src=self.url, allow="clipboard-write; fullscreen")
+        return live_iframe_html(self.url, self._cell.id if self._cell else None, self._height)
 
+    @property
+    def url(self) -> str:
+        """The address of the run's page."""
+        with suppress(ConnectionError, RefusedError):
+            if self._cell and (run := self._cell.find_run()) != self._cell.first_run:
+                return self._cell.url_of(run)
+        return self._url
 
-class _Server:
-    """A dashboard server in a child process, which exits when this process does.
+    @url.setter
+    def url(self, url: str) -> None:
+        self._url = url
 
-    The child watches a socket to this process, so it exits even if this process is killed.
-    Interrupting a notebook cell does not affect it. `public_url` is the server's URL behind a
-    proxy, or None if browsers connect directly.
-    """
+    @property
+    def tick(self) -> int:
+        """The number of ticks that have run. `inject` adds its actions at this tick."""
+        return int(self._get_cell().get_info()["tick"])
 
-    def __init__(self, port: int, public_url: str | None) -> None:
-        self.port, self.public_url = port, public_url
-        self._local = f"http://127.0.0.1:{port}"
-        self.url = public_url or self._local
-        command = python_command(__name__, str(port), public_url or "")
-        with TemporaryFile() as stderr_file:
-            self._process, self._held = start_connected(
-                command, stdout=subprocess.PIPE, stderr=stderr_file
-            )
-            assert self._process.stdout is not None
-            folder = self._process.stdout.readline()
-            if not self._process.stdout.readline():
-                self.stop()
-                stderr_file.seek(0)
-                raise RuntimeError(stderr_file.read().decode(errors="replace").strip())
-        self._folder = json.loads(folder)
+    @property
+    def run(self) -> Run:
+        """The whole run as a `Run`, with all actions from cells and from the page.
 
-    def is_running(self) -> bool:
-        return self._process.poll() is None
-
-    def stop(self) -> None:
-        """Stop the server process and wait until it has exited, so that its port is free."""
-        self._held.close()
-        self._process.communicate()
-
-    def play(self, scenario: "Scenario") -> str:
-        """Start a run on the server and return the URL path of its page.
-
-        Raises `ScenarioError` if the server rejects the scenario or its node.
+        If the live run has not finished, this is how it will end without further actions. The
+        result does not change afterwards, and it needs no server.
         """
-        from ringscope.nodes.loading.code import reference_of
-        from ringscope.nodes.loading.files import write_source
-        from ringscope.scenario import ScenarioError
-        from ringscope.scenario.conf_syntax import with_value
+        info = self._get_cell().get_info()
+        if info["origin"] == "log":
+            raise ScenarioError(
+                "the page shows the replay of a log, which cannot be simulated; open a run there"
+            )
+        scenario, last = parse_scenario(info["conf"], info["name"]), self._last_run
+        # A `Run` caches its results, so we keep it for as long as nothing changes.
+        if not last or (last.scenario.name, last.scenario.text) != (scenario.name, scenario.text):
+            last = self._last_run = Run(scenario)
+        return last
 
-        text = scenario.text
-        if code := scenario.code:  # The server only loads code from files.
-            source = code.sources.text if code.sources else _source_of_class(code)
-            write_source(Path(self._folder, f"{code.name}.py"), source)
-            text = with_value(text, "NODE", reference_of(code.name, source))
-        run = {"text": text, "name": scenario.name, "seed": scenario.seed}
-        headers = {"Content-Type": "application/json"}
-        request = urllib.request.Request(
-            f"{self._local}/api/runs", json.dumps(run).encode(), headers
-        )
-        # By default, urllib uses the proxy in `http_proxy`, even for 127.0.0.1.
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            with opener.open(request) as answer:
-                return f"/runs/{json.load(answer)['id']}"
-        except HTTPError as refusal:
-            with refusal, opener.open(f"{self._local}/api/files") as answer:
-                errors = {file["name"]: file["error"] for file in json.load(answer)["files"]}
-                reason = (code and errors.get(code.name)) or json.load(refusal)["detail"]
-            raise ScenarioError(reason) from None
+    def pause(self) -> None:
+        """Stop playing the run."""
+        self._get_cell().send("pause")
 
+    def resume(self) -> None:
+        """Let the run play in the background, and return at once."""
+        self._get_cell().send("resume")
 
-def _source_of_class(code: "NodeCode") -> str:
-    """Return module source that recreates a node class which was defined in a notebook.
+    def step(self, ticks: int = 1) -> None:
+        """Advance the run, and leave it paused.
 
-    Such a class has no source file, so the module unpickles it.
-    """
-    return (
-        "import pickle\nfrom ringscope import Node\n"
-        f"Base = pickle.loads({pickle.dumps(code)!r}).cls\n"
-        "class Served(Base, Node):\n    __doc__ = Base.__doc__\n"
-    )
+        Args:
+            ticks: The number of ticks to compute. The run stops earlier if it reaches its end.
+        """
+        ticks, cell = _check_positive("ticks", ticks), self._get_cell()
+        info = cell.send("pause")
+        if info["state"] == "finished":
+            raise ScenarioError(_FINISHED)
+        cell.advance(info, min(info["tick"] + ticks, info["ticks"]))
 
+    def finish(self) -> None:
+        """Compute the rest of the run as fast as possible."""
+        cell = self._get_cell()
+        info = cell.send("pause")
+        cell.advance(info, info["ticks"])
 
-_server: _Server | None = None
+    def inject(self, *actions: str) -> None:
+        """Add faults or client operations to the next tick of the run.
 
+        A paused run stays paused, and its page shows the actions as planned.
 
-if __name__ == "__main__":
-    with TemporaryDirectory(prefix="ringscope-") as name:
-        print(json.dumps(name), flush=True)  # The notebook writes its nodes to this folder.
-        folder = Path(name)
-        app.serve(
-            port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[2:]) or None,
-            embed_from=["*"], node_folders=[folder], exit_with_parent=True,
-        )  # fmt: skip
+        Args:
+            *actions: Lines of a timeline without `AT` and the tick, such as `"FAIL 3"`. If any of
+                them is invalid, none is added.
+        """
+        if not all(isinstance(action, str) for action in actions) or not "".join(actions).strip():
+            raise brief(TypeError('pass each action as a string, as in inject("FAIL 3")'))
+        lines = [line for action in actions for line in action.split("\n") if line.strip()]
+        self._get_cell().send("actions", line=lines)
+
+    def _get_cell(self) -> _Cell:
+        if self._cell is None:
+            raise ScenarioError("only a dashboard that rs.serve has returned can control its run")
+        return self._cell

@@ -1,15 +1,53 @@
-"""Embed a page in a notebook as an iframe that follows the notebook's light or dark theme."""
+"""Embed a page in a notebook, as an iframe that fits the window and follows the notebook's theme.
+
+A paragraph of advice follows each iframe, and a script hides it once the page works. So the advice
+remains if Jupyter removes the iframe and the script, as it does in an untrusted notebook.
+"""
 
 from html import escape
 
-#: The height of the iframe, in pixels.
-_HEIGHT = 780
-#: The text that remains when Jupyter removes the iframe from an untrusted notebook.
+#: JupyterLab's menus and bars take about 125 pixels of the window. The bounds also help in editors
+#: that put outputs into a frame of their own, whose height is not that of the window.
+_FITTING_HEIGHT = "clamp(520px, 100vh - 128px, 780px)"
 _UNTRUSTED = "Trust this notebook, or run this cell again, to see the dashboard."
-#: A script that reports the theme to the embedded page. Light text means a dark notebook.
-_THEME = (
-    "const [, green] = getComputedStyle(this).color.match(/\\d+/g); "
-    "this.contentWindow.postMessage({ dark: green > 127 }, '*')"
+#: Reports the theme to the page. Light text means a dark notebook. Hosts have no common event for a
+#: change of theme, so we poll. `signal` aborts when the iframe is removed or loaded again.
+_FOLLOW_THEME = """
+this.loaded?.abort();
+const { signal } = this.loaded = new AbortController();
+let wasDark;
+const poll = () => {
+  if (!this.isConnected) this.loaded.abort();
+  if (signal.aborted) return;
+  const dark = getComputedStyle(this).color.match(/\\d+/g)?.[1] > 127;
+  if (dark !== wasDark) this.contentWindow.postMessage({ dark: wasDark = dark }, '*');
+  setTimeout(poll, 500);
+};
+poll();
+"""
+_HIDE_ADVICE = "this.nextSibling.style.display = 'none';"
+#: Shows the iframe only while its page reports a connection. The `load` event proves nothing,
+#: because the browser's error page fires it too.
+_SHOW_IF_CONNECTED = """
+const show = (isConnected) => {
+  this.style.maxHeight = isConnected ? 'none' : '0';
+  this.style.visibility = isConnected ? 'inherit' : 'hidden';
+  this.nextSibling.style.display = isConnected ? 'none' : '';
+  if (isConnected) this.nextSibling.firstChild.textContent = 'The dashboard has lost its server.';
+};
+show(false);
+window.addEventListener('message', ({ source, data }) => {
+  if (source === this.contentWindow && typeof data?.connected === 'boolean') show(data.connected);
+}, { signal });
+"""
+_NOT_CONNECTED = (
+    "<div><p style='font-weight: bold'>Waiting for the dashboard. If it does not appear:</p><ul>"
+    "<li>Run the cell with <code>rs.serve</code> again. The dashboard ends when the kernel stops "
+    "or restarts.</li>"
+    '<li>If the kernel is on another machine, your browser may not reach <a href="{url}" '
+    'target="_blank">the dashboard</a>. Install jupyter-server-proxy there, and pass the start of '
+    'Jupyter\'s address, as in <code>rs.serve(..., hub="http://localhost:8888")</code>.</li>'
+    "<li>Or use <code>rs.run</code>, which shows a run without a server.</li></ul></div>"
 )
 
 
@@ -20,10 +58,34 @@ def iframe_html(**attributes: str) -> str:
     converters would change the whitespace, and browsers would reject the page's scripts because
     their hashes no longer match.
     """
+    return _iframe(attributes, _HIDE_ADVICE, f"height: {_FITTING_HEIGHT}") + f"<p>{_UNTRUSTED}</p>"
+
+
+def live_iframe_html(url: str, cell: str | None, height: int | None) -> str:
+    """Return the HTML of the dashboard at `url`, which gives way to advice without its server.
+
+    Args:
+        cell: The id of the cell that the page joins (see `serving.cells`). Without a cell, the page
+            does not report its connection, so it is always shown.
+        height: The height in pixels, or None to fit the window.
+    """
+    attributes = {"title": "Ringscope", "src": url, "allow": "clipboard-write; fullscreen"}
+    if cell is None:
+        return iframe_html(**attributes)
+    # Unlike a part of the URL, the name of a frame stays when the user opens another page in it.
+    attributes["name"] = f"ringscope-cell-{cell}"
+    size = f"{height}px" if height else _FITTING_HEIGHT
+    style = f"height: {size}; max-height: 0; visibility: hidden"
+    return _iframe(attributes, _SHOW_IF_CONNECTED, style) + _NOT_CONNECTED.format(url=escape(url))
+
+
+def _iframe(attributes: dict[str, str], script: str, style: str) -> str:
+    attributes = attributes | {
+        "onload": " ".join((_FOLLOW_THEME + script).split()),
+        "style": f"display: block; width: 100%; border: 0; {style}",
+    }
     given = "".join(f' {name}="{_escape_attribute(value)}"' for name, value in attributes.items())
-    style = f"display: block; width: 100%; height: {_HEIGHT}px; border: 0"
-    onload = escape(f"this.nextSibling.style.display = 'none'; {_THEME}")
-    return f'<iframe{given} onload="{onload}" style="{style}"></iframe><p>{_UNTRUSTED}</p>'
+    return f"<iframe{given}></iframe>"
 
 
 def _escape_attribute(value: str) -> str:

@@ -3,8 +3,11 @@ import "../ui/storage";
 import { mount } from "svelte";
 import "../ui/tokens.css";
 import "../ui/base.css";
+import { notebookCell } from "../run/notebookCell.svelte";
 import { takeToken } from "../run/TokenDialog.svelte";
 import App from "./App.svelte";
 
 takeToken();
-mount(App, { target: document.getElementById("app")! });
+const start = () => mount(App, { target: document.getElementById("app")! });
+if (notebookCell) void notebookCell.joined.then(start);
+else start();

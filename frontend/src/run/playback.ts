@@ -58,6 +58,8 @@ export type PlaybackEvent =
   | { readonly type: "hold" | "release" }
   /** The user moved the cursor. */
   | { readonly type: "moved" }
+  /** A notebook's cell is about to send a command to this run. */
+  | { readonly type: "commanded" }
   /** The page is leaving this run. */
   | { readonly type: "left" }
   /** The page sent a playback command, or the server refused that command because the run is someone else's. */
@@ -118,6 +120,8 @@ export function transition(playback: Playback, event: PlaybackEvent, situation: 
     case "moved":
       // Ending the hold keeps the cursor where the user put it. A run paused on the server must still be resumed later.
       return [{ ...playback, held: playback.held === "run" ? "run" : null }];
+    case "commanded":
+      return [{ ...INITIAL_PLAYBACK, isGuest: playback.isGuest }, "followLive"];
     case "left":
       return [{ ...playback, held: null }];
     case "sent":

@@ -554,6 +554,12 @@ export class Run extends Cursor {
     this.update({ type: "live" });
   }
 
+  /** Prepare for a command from a notebook's cell: show the tick where it applies, and leave playback to the cell. */
+  showNewestTick(): void {
+    this.focus.story = null;
+    void this.handle({ type: "commanded" });
+  }
+
   override skipToEnd(): void {
     void this.handle({ type: "skip" });
   }

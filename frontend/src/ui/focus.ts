@@ -5,6 +5,8 @@ export async function takeFocus(): Promise<void> {
   await tick();
   const main = document.querySelector("main");
   if (!main || document.activeElement !== document.body) return;
+  // A frame must not take the focus from the page around it, where the user may be typing in a notebook's cell.
+  if (parent !== window && !document.hasFocus()) return;
   main.tabIndex = -1;
   main.focus({ preventScroll: true });
 }

@@ -6,6 +6,7 @@
   import { draftOf } from "../editor/draft.svelte";
   import { followBranches } from "../run/followBranches";
   import type { Headline } from "../run/headline";
+  import { notebookCell } from "../run/notebookCell.svelte";
   import { openRun } from "../run/socketSource";
   import type { Run } from "../run/run.svelte";
   import { handleRunKey, rememberClickedButton } from "./shortcuts";
@@ -35,6 +36,7 @@
   untrack(() => applyFocus(route));
   untrack(() => card && run.beGuest());
   followBranches(run);
+  notebookCell?.follow(run);
   onDestroy(() => run.close());
 
   /** Apply the selection, tab and filters of a route to the run. */

@@ -4,7 +4,7 @@ import errno
 import signal
 import socket
 import sys
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing, redirect_stdout
 from functools import partial
 from ipaddress import ip_network
@@ -19,6 +19,8 @@ from ringscope.system.signals import KEY_SIGNALS
 from ringscope.testcases import is_node_file
 
 if TYPE_CHECKING:
+    from flask import Flask
+
     from ringscope.server.log_format import LogFormat, LogLevel
     from ringscope.server.services import Services
     from ringscope.server.web.eventlet_server import EventletServer
@@ -50,6 +52,7 @@ def serve(
     secrets: Sequence[Path] = (),
     trusted_proxies: Sequence[str] = (),
     membership: str | None = None,
+    extend: "Callable[[Flask], object] | None" = None,
 ) -> None:
     """Run the server until Ctrl-C or SIGTERM.
 
@@ -78,6 +81,7 @@ def serve(
         trusted_proxies: Addresses or networks of reverse proxies whose X-Forwarded-For header is
             trusted. A proxy on this machine is always trusted.
         membership: A built-in membership protocol to use for `files` instead of their own.
+        extend: Called with the Flask application before it serves, to add routes and events.
     """
     if (grade_programs or guest_programs) and (refusal := missing_posix("grading programs")):
         _exit(refusal)
@@ -140,6 +144,8 @@ def serve(
         _exit(str(error))
     except CannotOpenError as error:
         _exit(f"{error} or add --instance FOLDER")
+    if extend:
+        extend(app)
     services = app.extensions["ringscope"]
     if public and not token:
         print(

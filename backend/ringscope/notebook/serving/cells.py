@@ -1,0 +1,107 @@
+"""Keep a notebook's `Dashboard` object and its page on the same run.
+
+Both sides drive a run with the usual commands. But the page can open another run, such as a branch,
+and the kernel cannot see that. So the server keeps a *cell* for each call of `rs.serve`:
+
+- The page joins its cell in the Socket.IO namespace `/cell`, and reports each run that it opens.
+- The kernel reads the cell's run over HTTP before each command.
+
+Only a notebook's server has these routes and events. They are not part of the public API. The
+page's side is frontend/src/run/notebookCell.svelte.ts.
+"""
+
+from contextlib import suppress
+from dataclasses import dataclass
+
+from flask import Blueprint, Flask, request
+from flask_socketio import SocketIO, join_room
+
+from ringscope.server.problems import ProblemError, not_found
+from ringscope.server.services import Services
+
+_NAMESPACE = "/cell"
+_POLL_SECONDS = 0.05
+
+Answer = dict[str, str | None]
+
+
+@dataclass
+class _Cell:
+    """The state that a `Dashboard` shares with its pages.
+
+    Attributes:
+        run: The id of the run that a page opened last, or None before the first run.
+        plays_when_seen: Whether the run waits at its start until a page is on the screen.
+    """
+
+    run: str | None
+    plays_when_seen: bool
+
+
+class Cells:
+    """The cells of one kernel, with the routes and events that read and change them."""
+
+    def __init__(self, server: Services, socketio: SocketIO) -> None:
+        self._server, self._socketio = server, socketio
+        self._cells: dict[str, _Cell] = {}
+
+    def register(self, app: Flask) -> None:
+        """Add the routes for the kernel and the events for the pages."""
+        routes = Blueprint("notebook", __name__, url_prefix="/notebook")
+        routes.post("/nodes/<name>")(self._load_node)
+        routes.post("/cells/<cell>")(self._create)
+        routes.get("/cells/<cell>")(self._read)
+        routes.post("/cells/<cell>/command")(self._prepare_command)
+        app.register_blueprint(routes)
+        for event, handler in ("join", self._join), ("opened", self._open), ("seen", self._play):
+            self._socketio.on_event(event, handler, _NAMESPACE)
+
+    # --- the kernel -------------------------------------------------------------------------------
+
+    def _load_node(self, name: str) -> Answer:
+        """Wait until the file that the kernel has written is loaded, and return its error."""
+        files = self._server.files
+        while files.is_loading(name):  # The server's file watcher may have found it first.
+            self._server.runtime.sleep(_POLL_SECONDS)
+        files.refresh()
+        errors = (file.error for file in files.all().files if file.file == f"{name}.py")
+        return {"error": next(errors, None)}
+
+    def _create(self, cell: str) -> Answer:
+        self._cells[cell] = _Cell(**request.get_json())
+        return self._read(cell)
+
+    def _read(self, cell: str) -> Answer:
+        if cell not in self._cells:
+            raise not_found("this dashboard belongs to an earlier server; call rs.serve again")
+        return {"run": self._cells[cell].run}
+
+    def _prepare_command(self, cell: str) -> Answer:
+        """Return the cell's run, and move its pages to the newest tick, where commands apply."""
+        answer = self._read(cell)
+        if request.get_json()["controls_playback"]:
+            self._cells[cell].plays_when_seen = False
+        self._socketio.emit("commanded", to=cell, namespace=_NAMESPACE)
+        return answer
+
+    # --- the pages --------------------------------------------------------------------------------
+
+    def _join(self, cell: str) -> Answer | None:
+        """Return None to the saved output of an earlier kernel, which used the same port."""
+        if cell not in self._cells:
+            return None
+        join_room(cell)
+        return self._read(cell)
+
+    def _open(self, cell: str, run: str) -> None:
+        if cell in self._cells and self._cells[cell].run != run:
+            self._cells[cell] = _Cell(run, plays_when_seen=False)
+            # A notebook may display the same object in several cells.
+            self._socketio.emit("opened", run, to=cell, namespace=_NAMESPACE, include_self=False)
+
+    def _play(self, cell: str) -> None:
+        found = self._cells.get(cell)
+        if found and found.run and found.plays_when_seen:
+            found.plays_when_seen = False
+            with suppress(ProblemError):  # Another client may have finished or deleted the run.
+                self._server.runs.resume(self._server.runs.find(found.run))

@@ -1,0 +1,125 @@
+"""Start the one dashboard server of this process, at an address that the browser can reach."""
+
+import json
+import os
+import socket
+import subprocess
+import sys
+from pathlib import Path
+from tempfile import TemporaryFile
+
+from ringscope.notebook.errors import brief, briefly
+from ringscope.parallel.start import python_command
+from ringscope.server.web.auth import parse_site
+from ringscope.system.processes import kill_group, start_connected
+
+#: A server that is still running this long after it was told to stop is killed.
+_STOP_SECONDS = 10
+
+
+class ServerProcess:
+    """A dashboard server in a child process, which exits when this process does.
+
+    The child watches a socket to this process, so it exits even if this process is killed.
+    Once it has started, interrupting a notebook cell does not affect it.
+
+    Attributes:
+        public_url: The server's URL behind a proxy, or None if browsers connect directly.
+        url: The URL at which a browser reaches the server.
+        folder: The server offers the nodes that are written to this folder.
+    """
+
+    def __init__(self, port: int, public_url: str | None) -> None:
+        self.port, self.public_url = port, public_url
+        self.url = public_url or f"http://127.0.0.1:{port}"
+        command = python_command("ringscope.notebook.serving", str(port), public_url or "")
+        with TemporaryFile() as stderr_file:
+            self._process, self._held = start_connected(
+                command, stdout=subprocess.PIPE, stderr=stderr_file
+            )
+            assert self._process.stdout is not None
+            try:
+                folder = self._process.stdout.readline()
+                if not self._process.stdout.readline():
+                    stderr_file.seek(0)
+                    raise brief(RuntimeError(stderr_file.read().decode(errors="replace").strip()))
+            # After an interrupt, the notebook keeps the traceback, and with it the open socket.
+            except BaseException:
+                self.stop()
+                raise
+        self.folder = Path(json.loads(folder))
+
+    def is_running(self) -> bool:
+        """Return whether the server has neither exited nor been told to stop."""
+        return self._process.poll() is None and self._held.fileno() != -1
+
+    def stop(self) -> None:
+        """Stop the server process and wait until it has exited, so that its port is free."""
+        self._held.close()
+        try:
+            self._process.communicate(timeout=_STOP_SECONDS)
+        except subprocess.TimeoutExpired:
+            kill_group(self._process)
+            self._process.communicate()
+
+
+_server: ServerProcess | None = None
+
+
+def get_server(hub: str | None, port: int | None, public_url: str | None) -> ServerProcess:
+    """Return the server for these arguments of `rs.serve`, and start it if necessary.
+
+    A running server with another address is stopped. Invalid arguments raise `ValueError`, and
+    leave that server running.
+    """
+    global _server
+    running = _server if _server and _server.is_running() else None
+    with briefly(ValueError):
+        port, public_url = _choose_address(hub, port, public_url, running)
+    if running and (running.port, running.public_url) == (port, public_url):
+        return running
+    with briefly(KeyboardInterrupt):
+        if running:
+            running.stop()
+        _server = ServerProcess(port, public_url)
+    return _server
+
+
+def _choose_address(
+    hub: str | None, port: int | None, public_url: str | None, running: ServerProcess | None
+) -> tuple[int, str | None]:
+    prefix = os.environ.get("JUPYTERHUB_SERVICE_PREFIX")
+    if public_url and (hub or not port):
+        raise ValueError(
+            "if you pass public_url=, you must also pass port= (the port that this URL leads to), "
+            "and you must not pass hub="
+        )
+    if running and not (hub or port):
+        port, public_url = running.port, running.public_url
+    if "google.colab" in sys.modules and not public_url:
+        raise ValueError(
+            "in Colab, your browser can only reach the dashboard through a proxy: pass port=5000, "
+            'public_url=google.colab.output.eval_js("google.colab.kernel.proxyPort(5000)"); or '
+            "use rs.run, which shows a run without a server"
+        )
+    if prefix and not (hub or public_url):
+        raise ValueError(
+            "your browser can only reach the dashboard through JupyterHub: install "
+            "jupyter-server-proxy there, and pass the hub's address, as in "
+            "hub='https://hub.example'"
+        )
+    port = running.port if running and port in (None, 0, running.port) else _free_port(port or 0)
+    if hub:
+        parse_site(hub.rstrip("/"))
+        return port, f"{hub.rstrip('/')}{prefix or '/'}proxy/{port}"
+    if public_url:
+        parse_site(public_url := public_url.rstrip("/"))
+    return port, public_url or None
+
+
+def _free_port(wanted: int) -> int:
+    try:
+        with socket.create_server(("127.0.0.1", wanted)) as free:
+            return int(free.getsockname()[1])
+    except (OSError, OverflowError, TypeError) as error:
+        raise ValueError(f"port {wanted!r} cannot be used ({error}); give another port") from None
