@@ -1,5 +1,6 @@
 # Ringscope.  `make run` plays a scenario at http://127.0.0.1:5000; `make test` runs the tests.
-# Both begin with `make setup`, which does nothing when nothing has changed.
+# `make notebook` opens the tour in JupyterLab.
+# All begin with `make setup`, which does nothing when nothing has changed.
 # What has to work without make, on Windows, is in make.py. PLAY, PORT, HOST and PYTEST reach it
 # through the environment.
 
@@ -10,7 +11,7 @@ PYTHON ?= $(if $(and $(wildcard .venv/installed),$(realpath $(BIN)/python)),$(BI
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 unexport PYTHONDONTWRITEBYTECODE
 
-IN_MAKE_PY := run setup test test-slow test-all release coverage test-types test-page
+IN_MAKE_PY := run notebook setup test test-slow test-all release coverage test-types test-page
 STEPS := .venv/installed .venv/compiled .venv/test-installed
 .PHONY: $(IN_MAKE_PY) $(STEPS) quick types manual pictures notebooks docs site site-page lock clean
 
@@ -30,6 +31,7 @@ manual:
 
 # The same, and also the screenshots and the animation.  Commit those only if they show something new.
 pictures: setup manual
+	@$(PYTHON) make.py notebook-installed
 	@RINGSCOPE_CHROMIUM="$$($(BIN)/python tests/browser/chromium.py)" $(BIN)/python docs/tools/pictures.py
 
 # The outputs that are saved in docs/notebooks, where a test has found them stale.
@@ -64,6 +66,8 @@ lock: .venv/test-installed
 	@$(LOCK) pyproject.toml --output-file requirements.txt
 	@$(LOCK) pyproject.toml --extra test --output-file tests/requirements.txt
 	@$(LOCK) pyproject.toml --extra docs --output-file docs/requirements.txt
+	@echo jupyter-server-proxy | $(LOCK) pyproject.toml - --extra notebook \
+		--constraint tests/requirements.txt --output-file docs/notebooks/requirements.txt
 
 clean:
 	@rm -rf .venv build frontend/node_modules backend/ringscope/server/static backend/ringscope/kernel/_built_*

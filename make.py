@@ -1,9 +1,10 @@
 """Install, start and test Ringscope. The Makefile calls this script, but it also works alone:
 
     py make.py run [PLAY=read] [PORT=5000] [HOST=127.0.0.1]
+    py make.py notebook [PORT=8888]
     py make.py test [PYTEST=ARGUMENTS]
 
-Both commands first install and build anything that is missing or out of date.
+These commands first install and build anything that is missing or out of date.
 """
 
 # This file uses only Python 3.6 syntax, so that an old Python can reach `check_python`.
@@ -236,6 +237,15 @@ def test_installed() -> None:
         (VENV / "test-installed").touch()
 
 
+def notebook_installed() -> None:
+    """Install JupyterLab and pandas into `.venv`, unless they are up to date."""
+    pins = "docs/notebooks/requirements.txt"
+    if is_stale(VENV / "notebook-installed", VENV / "installed", ROOT / pins):
+        print("Installing JupyterLab ...", flush=True)
+        install_pins(VENV, pins)
+        (VENV / "notebook-installed").touch()
+
+
 def docs_installed() -> None:
     """Create or update the virtual environment that builds the documentation."""
     environment, pins = ROOT / "build/docs-env", "docs/requirements.txt"
@@ -278,6 +288,19 @@ def run() -> None:
     setup()
     port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
     call("ringscope", "serve", "--host", SETTINGS["HOST"], *port, "--demo", SETTINGS["PLAY"])
+
+
+def notebook() -> None:
+    """Open the user's copy of the tour in JupyterLab, and serve until Ctrl-C."""
+    together(compiled, page, notebook_installed)
+    tour = ROOT / "notebooks/tour.ipynb"
+    if not tour.exists():  # An existing copy holds the user's work.
+        tour.parent.mkdir(exist_ok=True)
+        shutil.copyfile(ROOT / "docs/notebooks/tour.ipynb", tour)
+    port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
+    # With `default_url`, the printed address opens the tour too. Containers often have only root.
+    options = "-y", "--allow-root", f"--LabApp.default_url=/lab/tree/{tour.name}"
+    call("jupyter-lab", *options, f"--ServerApp.root_dir={tour.parent}", *port)
 
 
 # --- Tests ----------------------------------------------------------------------------------------
@@ -367,6 +390,7 @@ def test_all() -> None:
 def release() -> None:
     """Run the release tests: Wine, fresh installations, other compilers, the site and notebooks."""
     together(compiled, page, test_installed)
+    notebook_installed()
     pytest(LANES["release"])
 
 
@@ -382,8 +406,8 @@ def coverage() -> None:
 TARGETS = {
     step.__name__.replace("_", "-"): step
     for step in (
-        run, setup, test, test_slow, test_all, release, coverage, test_types, test_page,
-        installed, test_installed, docs_installed, compiled,
+        run, notebook, setup, test, test_slow, test_all, release, coverage, test_types, test_page,
+        installed, test_installed, notebook_installed, docs_installed, compiled,
     )
 }  # fmt: skip
 

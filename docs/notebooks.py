@@ -14,6 +14,7 @@ import sys
 from hashlib import sha256
 from html import escape
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from typing import Any
 
 import pandas as pd
@@ -70,7 +71,9 @@ def executed(path: Path) -> Any:
     notebook = nbformat.read(path, as_version=4)
     metadata = {**notebook.metadata}  # without the versions of this machine
     quiet = ["--IPKernelApp.log_level=ERROR"]  # it warns of unencrypted local sockets
-    NotebookClient(notebook, timeout=None, extra_arguments=quiet, record_timing=False).execute()
+    client = NotebookClient(notebook, timeout=None, extra_arguments=quiet, record_timing=False)
+    with TemporaryDirectory() as folder:  # The tour writes a file.
+        client.execute(cwd=folder)
     notebook.metadata = nbformat.from_dict(metadata)
     for cell in notebook.cells:
         if cell.cell_type == "code":  # such as the notice that kernels are being compiled
@@ -114,6 +117,8 @@ def show(output: Any, place: str) -> str:
         figure = json.dumps({**forms[PLOTLY], "config": {"responsive": True}})
         script = f'Plotly.newPlot("{place}", {figure})'.replace("</", "<\\/")
         return f'<div id="{place}"></div><script>{script}</script>'
+    if 'name="ringscope-cell-' in forms.get("text/html", ""):  # Its server ends with the build.
+        return '<img src="../images/jupyter.png" alt="The live dashboard in JupyterLab">'
     if "text/html" in forms:  # without pandas' own border
         return forms["text/html"].replace('<table border="1" class="dataframe">', "<table>")
     text = forms["text/plain"]

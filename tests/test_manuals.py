@@ -83,7 +83,10 @@ def test_dask_examples_of_the_manual_run() -> None:
 
 @pytest.mark.release
 @pytest.mark.parametrize("path", sorted(DOCS.glob("notebooks/*.ipynb")), ids=lambda path: path.stem)
-def test_notebooks_run_and_their_saved_outputs_are_current(path: Path) -> None:
+def test_notebooks_run_and_their_saved_outputs_are_current(
+    path, tmp_path, monkeypatch, notebook_server
+):
+    monkeypatch.chdir(tmp_path)  # The tour writes a file.
     is_stale = runpy.run_path(str(DOCS / "notebooks.py"))["is_stale"]
     assert not is_stale(path), "a cell or the engine gives something else: make notebooks"
 

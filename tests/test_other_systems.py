@@ -83,7 +83,9 @@ def test_the_makefile_names_the_tools_of_the_environment_by_their_path() -> None
     assert tools.intersection(recipes) == set()
 
 
-@pytest.mark.parametrize("pins", ["requirements.txt", "tests/requirements.txt"])
+@pytest.mark.parametrize(
+    "pins", ["requirements.txt", "tests/requirements.txt", "docs/notebooks/requirements.txt"]
+)
 def test_an_intel_mac_gets_the_last_numba_that_was_built_for_it(pins: str) -> None:
     mac = {"sys_platform": "darwin", "platform_machine": "x86_64"}
     lines = re.findall(r"(?m)^(numba==.*) \\$", (ROOT / pins).read_text())
