@@ -52,6 +52,7 @@ nav:
       - docs/how-to/autograder.md
       - docs/how-to/teach.md
       - docs/how-to/share.md
+      - docs/how-to/jupyter.md
       - docs/how-to/rest.md
       - docs/how-to/server.md
       - docs/how-to/static-site.md

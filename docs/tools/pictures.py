@@ -361,9 +361,25 @@ def grade_book(studio: Studio) -> None:
     studio.save("grade-book")
 
 
+def jupyter(studio: Studio) -> None:
+    """The tour's dashboard in JupyterLab, after a cell has crashed a peer."""
+    sys.path.insert(0, str(ROOT))
+    from tests.browser.jupyter import SMALL_LAPTOP, jupyterlab
+
+    with jupyterlab(studio.folder) as lab:
+        shutil.copy(ROOT / "docs/notebooks/tour.ipynb", lab.folder)
+        studio.page.set_viewport_size(SMALL_LAPTOP)
+        notebook = lab.open(studio.page, "tour.ipynb")
+        notebook.run(1)
+        notebook.run(3)
+        notebook.evaluate("live.step(29)")
+        expect(notebook.dashboard(1).locator("[data-tolerance=survived]")).to_be_visible()
+        studio.save("jupyter")
+
+
 TUTORIALS = first_ten_minutes, template, own_mp2, split, detector, store, lock, program, experiment
 SCENES: dict[str, Callable[[Studio], None]] = {
-    scene.__name__: scene for scene in (tour, *TUTORIALS, views, chord, grade_book)
+    scene.__name__: scene for scene in (tour, *TUTORIALS, views, chord, grade_book, jupyter)
 }
 
 if __name__ == "__main__":
