@@ -85,7 +85,7 @@ def test_in_a_script_the_run_plays_at_once_and_can_be_paused_and_resumed():
 
 
 def test_in_a_notebook_the_run_plays_when_seen_unless_a_cell_controls_it(monkeypatch):
-    monkeypatch.setattr(dashboard, "_is_in_notebook", lambda: True)
+    monkeypatch.setattr(dashboard, "is_in_notebook", lambda: True)
     plain, stepped, paused = rs.serve(LONG), rs.serve(LONG), rs.serve(LONG, paused=True)
     stepped.step(5)
     assert (plain.tick, read(plain)["state"]) == (0, "paused")
@@ -171,4 +171,7 @@ def test_without_its_server_a_dashboard_keeps_its_url_and_refuses_commands():
     process._server.stop()
     assert url in live._repr_html_()
     with pytest.raises(ConnectionError, match=r"rs\.serve"):
+        live.step()
+    rs.serve(port=process._server.port)
+    with pytest.raises(rs.ScenarioError, match="earlier server"):
         live.step()

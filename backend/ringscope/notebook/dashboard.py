@@ -6,7 +6,6 @@ page does.
 
 from __future__ import annotations
 
-import sys
 from contextlib import suppress
 from numbers import Integral
 from typing import Any
@@ -16,6 +15,7 @@ from ringscope.intake import clean_name
 from ringscope.nodes.loading.files import stored_text_of, write_source
 from ringscope.notebook.errors import brief
 from ringscope.notebook.iframe import live_iframe_html
+from ringscope.notebook.progress import is_in_notebook
 from ringscope.notebook.run import Run, ScenarioSource, load
 from ringscope.notebook.serving.client import Client, RefusedError
 from ringscope.notebook.serving.process import ServerProcess, get_server
@@ -75,7 +75,7 @@ def serve(
         height = _check_positive("height", height)
     server = get_server(hub, port, public_url)
     plays = not options.get("paused")
-    waits = plays and _is_in_notebook()
+    waits = plays and is_in_notebook()
     run = _start_run(server, loaded, paused=waits or not plays) if loaded else None
     cell = _Cell(server, run, plays_when_seen=waits)
     dashboard = Dashboard(cell.url_of(run))
@@ -93,11 +93,6 @@ def _check_positive(name: str, value: object) -> int:
     if not isinstance(value, Integral) or int(value) < 1:
         raise brief(ValueError(f"{name} must be a whole number of at least 1, found {value!r}"))
     return int(value)
-
-
-def _is_in_notebook() -> bool:
-    ipython = sys.modules.get("IPython")
-    return ipython is not None and hasattr(ipython.get_ipython(), "kernel")
 
 
 def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> str:

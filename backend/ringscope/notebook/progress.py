@@ -42,13 +42,14 @@ class ProgressLine:
         if self._display is not None:
             # `clear_output` would also remove what the user's cell has printed.
             self._display.update({"text/plain": text}, raw=True)
-        elif _is_in_notebook():
+        elif is_in_notebook():
             display = import_module("IPython.display").display
             self._display = display({"text/plain": text}, raw=True, display_id=True)
         elif sys.stderr and sys.stderr.isatty():
             print(f"\r{text:<{width}}\r", end="", file=sys.stderr, flush=True)
 
 
-def _is_in_notebook() -> bool:
+def is_in_notebook() -> bool:
+    """Return whether this process is the kernel of a notebook."""
     # A script or IPython in a terminal may have imported ipykernel without running in a kernel.
     return "ipykernel" in sys.modules and hasattr(sys.modules["IPython"].get_ipython(), "kernel")

@@ -73,7 +73,9 @@ class Cells:
 
     def _read(self, cell: str) -> Answer:
         if cell not in self._cells:
-            raise not_found("this dashboard belongs to an earlier server; call rs.serve again")
+            raise not_found(
+                "this dashboard belongs to an earlier server; call rs.serve again", "unknown-run"
+            )
         return {"run": self._cells[cell].run}
 
     def _prepare_command(self, cell: str) -> Answer:
