@@ -67,7 +67,7 @@ lock: .venv/test-installed
 	@$(LOCK) pyproject.toml --extra test --output-file tests/requirements.txt
 	@$(LOCK) pyproject.toml --extra docs --output-file docs/requirements.txt
 	@echo jupyter-server-proxy | $(LOCK) pyproject.toml - --extra notebook \
-		--constraint tests/requirements.txt --output-file docs/notebooks/requirements.txt
+		--constraint requirements.txt --output-file docs/notebooks/requirements.txt
 
 clean:
 	@rm -rf .venv build frontend/node_modules backend/ringscope/server/static backend/ringscope/kernel/_built_*

@@ -31,6 +31,9 @@ if TYPE_CHECKING:
 # We avoid `resolve`, which turns a mapped drive into a network path, where npm cannot run scripts.
 ROOT = Path(__file__).absolute().parent
 VENV = ROOT / ".venv"
+#: In `.venv`, Jupyter would slow down every start of the server: Socket.IO imports tornado and
+#: aiohttp if they are installed.
+NOTEBOOK_VENV = ROOT / "build/notebook-env"
 FRONTEND = ROOT / "frontend"
 PAGE = ROOT / "backend/ringscope/server/static/index.html"
 
@@ -237,23 +240,23 @@ def test_installed() -> None:
         (VENV / "test-installed").touch()
 
 
+def keep_installed(environment: Path, pins: str, purpose: str) -> None:
+    """Create or update an additional virtual environment, unless it is up to date."""
+    check_venv_location(environment)
+    if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
+        print(f"Installing {purpose} ...", flush=True)
+        create(environment, pins)
+        (environment / "installed").touch()
+
+
 def notebook_installed() -> None:
-    """Install JupyterLab and pandas into `.venv`, unless they are up to date."""
-    pins = "docs/notebooks/requirements.txt"
-    if is_stale(VENV / "notebook-installed", VENV / "installed", ROOT / pins):
-        print("Installing JupyterLab ...", flush=True)
-        install_pins(VENV, pins)
-        (VENV / "notebook-installed").touch()
+    """Create or update the virtual environment with JupyterLab."""
+    keep_installed(NOTEBOOK_VENV, "docs/notebooks/requirements.txt", "JupyterLab")
 
 
 def docs_installed() -> None:
     """Create or update the virtual environment that builds the documentation."""
-    environment, pins = ROOT / "build/docs-env", "docs/requirements.txt"
-    check_venv_location(environment)
-    if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
-        print("Installing what the documentation needs ...", flush=True)
-        create(environment, pins)
-        (environment / "installed").touch()
+    keep_installed(ROOT / "build/docs-env", "docs/requirements.txt", "what the documentation needs")
 
 
 # --- Building and running -------------------------------------------------------------------------
@@ -292,7 +295,7 @@ def run() -> None:
 
 def notebook() -> None:
     """Open the user's copy of the tour in JupyterLab, and serve until Ctrl-C."""
-    together(compiled, page, notebook_installed)
+    together(notebook_installed, compiled, page)
     tour = ROOT / "notebooks/tour.ipynb"
     if not tour.exists():  # An existing copy holds the user's work.
         tour.parent.mkdir(exist_ok=True)
@@ -300,6 +303,9 @@ def notebook() -> None:
     port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
     # With `default_url`, the printed address opens the tour too. Containers often have only root.
     options = "-y", "--allow-root", f"--LabApp.default_url=/lab/tree/{tour.name}"
+    # Commands in cells, such as `!pip install`, must use the kernel's environment.
+    scripts = folder_of(NOTEBOOK_VENV, "scripts")
+    os.environ["PATH"] = os.pathsep.join([str(scripts), *os.get_exec_path()])
     call("jupyter-lab", *options, f"--ServerApp.root_dir={tour.parent}", *port)
 
 
@@ -389,8 +395,7 @@ def test_all() -> None:
 
 def release() -> None:
     """Run the release tests: Wine, fresh installations, other compilers, the site and notebooks."""
-    together(compiled, page, test_installed)
-    notebook_installed()
+    together(compiled, page, test_installed, notebook_installed)
     pytest(LANES["release"])
 
 

@@ -50,7 +50,7 @@ class Checkout:
         for name in *sources, PAGE, *stamps, ".venv/page-tested":
             self.write(name, "")
         self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
-        for tool in "python", "ringscope", "npm", "ruff", "mypy", "pytest", "jupyter-lab":
+        for tool in "python", "ringscope", "npm", "ruff", "mypy", "pytest":
             self.write(f".venv/bin/{tool}", TOOL).chmod(0o755)
         for path in folder.rglob("*"):
             os.utime(path, (0, 0))
@@ -115,7 +115,11 @@ def test_the_format_of_the_page_is_checked_after_an_edit_and_in_ci(checkout, is_
 @with_sh
 def test_make_notebook_installs_jupyterlab_once_and_keeps_the_users_copy_of_the_tour(checkout):
     checkout.write("docs/notebooks/tour.ipynb", "shipped")
-    install, start = checkout.make("notebook").calls
+    for tool in "python", "jupyter-lab":
+        checkout.write(f"build/notebook-env/bin/{tool}", TOOL).chmod(0o755)
+    os.utime(checkout.write("build/notebook-env/installed", ""), (0, 0))
+    checkout.write("docs/notebooks/requirements.txt", "")
+    install, _, start = checkout.make("notebook").calls
     assert install.endswith("--require-hashes -r docs/notebooks/requirements.txt")
     assert (checkout.folder / "notebooks/tour.ipynb").read_text() == "shipped"
     copy = checkout.write("notebooks/tour.ipynb", "edited")
@@ -123,13 +127,13 @@ def test_make_notebook_installs_jupyterlab_once_and_keeps_the_users_copy_of_the_
     assert copy.read_text() == "edited"
 
 
-def test_jupyterlab_is_pinned_to_the_same_packages_as_the_tests_that_share_its_environment():
-    tests, notebook = (
+def test_jupyterlab_is_pinned_to_the_same_packages_as_the_environment_that_compiles_the_kernels():
+    main, notebook = (
         {*re.findall(r"(?m)^(\S+)==(\S+)", (ROOT / folder / "requirements.txt").read_text())}
-        for folder in ("tests", "docs/notebooks")
+        for folder in (".", "docs/notebooks")
     )
     assert "jupyterlab" in dict(notebook)
-    assert {pin for pin in notebook if pin[0] in dict(tests)} <= tests
+    assert main <= notebook
 
 
 @pytest.mark.slow

@@ -4,7 +4,7 @@ import json
 import os
 import secrets
 import subprocess
-import sys
+import sysconfig
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -14,6 +14,8 @@ from playwright.sync_api import FrameLocator, Locator, Page, expect
 from tests.waiting import PATIENCE, wait_until
 
 SMALL_LAPTOP = {"width": 1366, "height": 768}
+_ENVIRONMENT = Path(__file__).parents[2] / "build/notebook-env"
+_SCRIPTS = Path(sysconfig.get_path("scripts", "venv", {"base": str(_ENVIRONMENT)}))
 
 
 class Lab:
@@ -38,8 +40,9 @@ class Lab:
 
 
 @contextmanager
-def jupyterlab(home: Path, python: str = sys.executable) -> Iterator[Lab]:
+def jupyterlab(home: Path) -> Iterator[Lab]:
     """Start a JupyterLab that keeps all its files in `home`, and contacts no other machine."""
+    assert _SCRIPTS.is_dir(), "JupyterLab is missing; run `python make.py notebook-installed`"
     (folder := home / "notebooks").mkdir(parents=True)
     names = "JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR"
     token = secrets.token_hex()
@@ -48,13 +51,13 @@ def jupyterlab(home: Path, python: str = sys.executable) -> Iterator[Lab]:
     settings.mkdir(parents=True)
     (settings / "notification.jupyterlab-settings").write_text('{"fetchNews": "false"}')
     command = [
-        python, "-m", "jupyterlab", "--no-browser", "--allow-root", "--expose-app-in-browser",
+        _SCRIPTS / "jupyter-lab", "--no-browser", "--allow-root", "--expose-app-in-browser",
         "--LabApp.extension_manager=readonly", "--log-level=ERROR",
         f"--port={20_000 + os.getpid() % 10_000}",  # If it is in use, Jupyter takes another.
     ]  # fmt: skip
 
     def find_url() -> str | None:
-        assert process.poll() is None, "JupyterLab did not start; `make release` installs it"
+        assert process.poll() is None, "JupyterLab did not start"
         for file in home.glob("JUPYTER_RUNTIME_DIR/jpserver-*.json"):
             with suppress(ValueError, requests.ConnectionError):
                 url = json.loads(file.read_text())["url"].rstrip("/")
