@@ -160,8 +160,8 @@ def _explain_premises(checks: Sequence[Check]) -> str:
     premises = join_words(dict.fromkeys(check.changed_premise for check in changed))
     lost = pluralize(sum(check.max - check.points for check in changed), "point")
     return (
-        f"The course's test {premises}. Your added actions have changed that, so losing {lost} "
-        "here does not show a bug."
+        f"The course's test {premises}. Your added actions have changed that. To see whether the "
+        f"code earns the missing {lost}, grade it without your actions."
     )
 
 
