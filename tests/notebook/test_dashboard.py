@@ -12,6 +12,7 @@ import requests
 from tests.server.conftest import PATIENCE
 
 import ringscope as rs
+from ringscope.notebook.serving.process import _base_url
 
 #: What a kernel does, which is interrupted, and then killed.
 KERNEL = """
@@ -61,6 +62,23 @@ def test_serve_behind_jupyterhub_suggests_jupyter_server_proxy(
     monkeypatch.setenv("JUPYTERHUB_SERVICE_PREFIX", "/user/ann/")
     with pytest.raises(ValueError, match="install jupyter-server-proxy"):
         rs.serve()
+
+
+@pytest.mark.parametrize(
+    ("path", "hub_prefix", "base"),
+    [
+        ("", None, "/"),
+        ("/lab?token=abc", None, "/"),
+        ("/lab/tree/notebooks/my%20tour.ipynb#Plot", None, "/"),
+        ("/my/base/lab/workspaces/auto-x/tree/a.ipynb", None, "/my/base/"),
+        ("/my/base/", None, "/my/base/"),
+        ("/notebooks/a.ipynb", None, "/"),
+        ("/", "/user/ann/", "/user/ann/"),
+        ("/user/ann/lab/tree/a.ipynb", "/user/ann/", "/user/ann/"),
+    ],
+)
+def test_hub_may_be_any_address_that_the_browser_shows(path, hub_prefix, base):
+    assert _base_url(f"https://hub.example{path}", hub_prefix) == f"https://hub.example{base}"
 
 
 #: A cell that defines a node, which prints more than a pipe holds.

@@ -45,8 +45,8 @@ _NOT_CONNECTED = (
     "<li>Run the cell with <code>rs.serve</code> again. The dashboard ends when the kernel stops "
     "or restarts.</li>"
     '<li>If the kernel is on another machine, your browser may not reach <a href="{url}" '
-    'target="_blank">the dashboard</a>. Install jupyter-server-proxy there, and pass the start of '
-    'Jupyter\'s address, as in <code>rs.serve(..., hub="http://localhost:8888")</code>.</li>'
+    'target="_blank">the dashboard</a>. Install jupyter-server-proxy there, and pass the address '
+    'in your browser, as in <code>rs.serve(..., hub="http://localhost:8888/lab")</code>.</li>'
     "<li>Or use <code>rs.run</code>, which shows a run without a server.</li></ul></div>"
 )
 

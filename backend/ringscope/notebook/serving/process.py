@@ -2,11 +2,13 @@
 
 import json
 import os
+import re
 import socket
 import subprocess
 import sys
 from pathlib import Path
 from tempfile import TemporaryFile
+from urllib.parse import urlsplit
 
 from ringscope.notebook.errors import brief, briefly
 from ringscope.parallel.start import python_command
@@ -15,6 +17,10 @@ from ringscope.system.processes import kill_group, start_connected
 
 #: A server that is still running this long after it was told to stop is killed.
 _STOP_SECONDS = 10
+#: Matches the part of a URL's path that follows Jupyter's base URL.
+_JUPYTER_PAGE = re.compile(
+    r"/((lab|tree)/?|(lab|doc)/(tree|workspaces)/.*|(nbclassic/)?notebooks/(?!lab/).*\.ipynb)$"
+)
 
 
 class ServerProcess:
@@ -110,11 +116,18 @@ def _choose_address(
         )
     port = running.port if running and port in (None, 0, running.port) else _free_port(port or 0)
     if hub:
-        parse_site(hub.rstrip("/"))
-        return port, f"{hub.rstrip('/')}{prefix or '/'}proxy/{port}"
+        return port, f"{_base_url(hub, prefix)}proxy/{port}"
     if public_url:
         parse_site(public_url := public_url.rstrip("/"))
     return port, public_url or None
+
+
+def _base_url(address: str, hub_prefix: str | None) -> str:
+    """Return Jupyter's base URL with a final slash. `address` may be that of any of its pages."""
+    url = urlsplit(address.strip())
+    parse_site(origin := f"{url.scheme}://{url.netloc}" if url.netloc else address)
+    path = hub_prefix or _JUPYTER_PAGE.sub("", url.path)
+    return f"{origin}{path.rstrip('/')}/"
 
 
 def _free_port(wanted: int) -> int:
