@@ -60,7 +60,7 @@ def has_exited(process):
 
 @pytest.mark.parametrize("is_proxied", [False, True], ids=["direct", "jupyter-server-proxy"])
 def test_cells_and_page_drive_the_run_that_the_shell_computes(new_notebook, lab, is_proxied):
-    hub = lab.url if is_proxied else None
+    hub = f"{lab.url}/lab" if is_proxied else None
     notebook = new_notebook(
         f"live = rs.serve('read.conf', paused=True, hub={hub!r})\nlive",
         "live.step(140)\nlive.inject('FAIL 8')",
@@ -129,6 +129,32 @@ def test_a_command_from_a_cell_brings_a_rewound_page_to_the_newest_tick(new_note
     expect_tick(page, 48)
     notebook.evaluate("live.step(10)")
     expect_tick(page, 59)
+    page.get_by_role("link", name="Ringscope").click()
+    expect(page.get_by_role("link", name="Back to the run of this cell")).to_be_visible()
+    notebook.evaluate("live.step(10)")
+    expect_tick(page, 69)
+
+
+def test_shift_enter_does_not_press_a_button_of_the_page(new_notebook):
+    notebook = new_notebook("live = rs.serve('read.conf')\nlive.step(50)\nlive")
+    notebook.run(0)
+    expect_tick(page := notebook.dashboard(0), 49)
+    page.get_by_role("button", name="Crash a peer").press("Shift+Enter")
+    expect(page.get_by_text("To run a cell, click it first")).to_be_visible()
+    assert notebook.evaluate(ACTIONS) == []
+
+
+def test_a_cell_keeps_its_version_of_a_class_until_the_user_takes_the_new_version(new_notebook):
+    cell = "class Mine(rs.Node):\n    word = '{0}'\n{0} = rs.serve(Mine, paused=True)\n{0}"
+    notebook = new_notebook(cell.format("old"), cell.format("new"))
+    for number in 0, 1:
+        notebook.run(number)
+        expect(notebook.dashboard(number).locator("[data-peer]")).to_have_count(10)
+    renew = notebook.dashboard(0).get_by_role("button", name="Run with the current version")
+    expect(renew).to_be_visible()
+    assert notebook.evaluate("old.run.id != new.run.id")
+    renew.click()
+    wait_until(lambda: notebook.evaluate("old.run.id == new.run.id"), "the cell has the new code")
 
 
 def test_the_run_waits_for_a_frame_that_fits_the_window_and_follows_the_theme(new_notebook):

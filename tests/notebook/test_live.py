@@ -121,6 +121,13 @@ def test_a_class_from_a_cell_has_the_same_run_on_the_page(peers):
     assert read(live, "/determinism") == {"difference": None}
 
 
+def test_serving_an_old_run_does_not_make_its_code_the_current_version():
+    old, new = (rs.run(LONG, node=type("Mine", (rs.Node,), {"word": word})) for word in "ab")
+    current = rs.serve(new.scenario, paused=True)
+    assert read(rs.serve(old, paused=True))["run_id"] == old.id != new.id
+    assert post(current, "renew")["run_id"] == new.id
+
+
 @pytest.mark.parametrize(
     ("mistake", "kind", "cause"),
     [
@@ -131,6 +138,7 @@ def test_a_class_from_a_cell_has_the_same_run_on_the_page(peers):
         (lambda live: live.step(1.5), ValueError, "1.5"),
         (lambda live: (live.finish(), live.step()), rs.ScenarioError, "finished"),
         (lambda live: (live.finish(), live.inject("FAIL 2")), rs.ScenarioError, "finished"),
+        (lambda live: live.verdict, AttributeError, "live.run.verdict"),
         (lambda live: rs.serve().step(), rs.ScenarioError, "no run"),
         (lambda live: rs.serve("read", height="tall"), ValueError, "tall"),
         (lambda live: rs.serve("read", hub="localhost"), ValueError, "localhost"),

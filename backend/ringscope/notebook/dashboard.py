@@ -8,10 +8,11 @@ from __future__ import annotations
 
 from contextlib import suppress
 from numbers import Integral
-from typing import Any
+from typing import Any, NoReturn
 from uuid import uuid4
 
 from ringscope.intake import clean_name
+from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import stored_text_of, write_source
 from ringscope.notebook.errors import brief
 from ringscope.notebook.iframe import live_iframe_html
@@ -39,8 +40,8 @@ def serve(
 
     All calls share one server process on 127.0.0.1. The server and its runs end when this Python
     process ends, so save anything that you want to keep. After changing a node, call `serve` again.
-    Dashboards that are already open then switch to the new code. A call with a different `hub`,
-    `port` or `public_url` stops the earlier server and starts a new one.
+    The dashboards in other cells keep their runs, and offer the new code. A call with a different
+    `hub`, `port` or `public_url` stops the earlier server and starts a new one.
 
     Args:
         scenario: The scenario to run, in any form that `load` accepts, or a `Run`. With None, the
@@ -74,6 +75,8 @@ def serve(
     if (height := options.get("height")) is not None:
         height = _check_positive("height", height)
     server = get_server(hub, port, public_url)
+    if loaded and loaded.code:
+        _send_code(server, loaded.code, may_be_old=isinstance(scenario, Run))
     plays = not options.get("paused")
     waits = plays and is_in_notebook()
     run = _start_run(server, loaded, paused=waits or not plays) if loaded else None
@@ -95,17 +98,29 @@ def _check_positive(name: str, value: object) -> int:
     return int(value)
 
 
+def _send_code(server: ServerProcess, code: NodeCode, *, may_be_old: bool) -> None:
+    """Give `code` to the server, which loads code only from files."""
+    path = server.folder / f"{code.name}.py"
+    if may_be_old and path.exists():  # The server must not take this for the current version.
+        path = server.folder / "legacy" / f"{code.reference}.py"
+    write_source(path, stored_text_of(code))
+    error = Client(server.port).post(f"/notebook/nodes/{code.name}")["error"]
+    if error and path.parent == server.folder:
+        raise ScenarioError(error)
+
+
 def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> str:
     client, text = Client(server.port), with_final_newline(scenario.text)
-    if code := scenario.code:  # The server only loads code from files.
-        write_source(server.folder / f"{code.name}.py", stored_text_of(code))
-        if error := client.post(f"/notebook/nodes/{code.name}")["error"]:
-            raise ScenarioError(error)
-        text = with_value(text, "NODE", code.reference)
+    if scenario.code:
+        text = with_value(text, "NODE", scenario.code.reference)
     if scenario.rules != NEWEST_RULES:
         text = with_value(text, "RULES", str(scenario.rules))
     name = clean_name(scenario.name)
-    return str(client.post("/api/runs", text=text, name=name, paused=paused)["id"])
+    try:
+        return str(client.post("/api/runs", text=text, name=name, paused=paused)["id"])
+    except RefusedError as error:
+        advice = " To close a dashboard, clear the output of its cell."
+        raise ScenarioError(f"{error}{advice if error.kind == 'busy' else ''}") from None
 
 
 class _Cell:
@@ -184,6 +199,10 @@ class Dashboard:
     def __repr__(self) -> str:
         """Return a sentence with the dashboard's URL."""
         return f"Ringscope is at {self.url}"
+
+    def __getattr__(self, name: str) -> NoReturn:
+        advice = f"; use live.run.{name}" if hasattr(Run, name) else ""
+        raise brief(AttributeError(f"a live dashboard has no attribute {name}{advice}"))
 
     def _repr_html_(self) -> str:
         return live_iframe_html(self.url, self._cell.id if self._cell else None, self._height)

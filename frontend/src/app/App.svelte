@@ -1,11 +1,12 @@
 <script lang="ts">
   /** The root component. It shows the page for the current route, and the dialogs and toasts that all pages share. */
   import type { Snippet } from "svelte";
-  import { START } from "../routing/routes";
+  import { runRoute, START } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import FaultyFile from "../editor/FaultyFile.svelte";
   import RejectedScenario from "../editor/RejectedScenario.svelte";
   import UploadDialog from "../grade/UploadDialog.svelte";
+  import { notebookCell } from "../run/notebookCell.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import TokenDialog from "../run/TokenDialog.svelte";
   import { takeFocus } from "../ui/focus";
@@ -30,6 +31,10 @@
   });
 </script>
 
+<!-- A frame has no back button. -->
+{#if notebookCell?.current && route?.name !== "run"}
+  <p class="banner small"><a {...link(runRoute(notebookCell.current))}>Back to the run of this cell</a></p>
+{/if}
 {#if page}
   {@render page()}
 {:else if route?.name === "start"}

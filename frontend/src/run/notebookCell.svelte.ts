@@ -4,13 +4,23 @@
  * The server's side is notebook/serving/cells.py, and the notebook's side is notebook/iframe.py.
  */
 import { io, type Socket } from "socket.io-client";
+import { onMount } from "svelte";
 import { router } from "../routing/router.svelte";
 import { runRoute } from "../routing/routes";
+import { showToast } from "../ui/toasts.svelte";
 import type { Run } from "./run.svelte";
 import { SOCKET_OPTIONS } from "./transport";
 
 /** A run that waits for its viewer starts when this many pixels of the page's height are on the screen. */
 const MIN_SEEN_PX = 200;
+
+/** Shift+Enter is meant to run a cell. Here it would press the last clicked button again, and so repeat a fault. */
+function ignoreRunCellKey(event: KeyboardEvent): void {
+  if (event.key !== "Enter" || !event.shiftKey || (event.target as HTMLElement).isContentEditable) return;
+  event.preventDefault();
+  event.stopPropagation();
+  showToast("To run a cell, click it first.", "You are in the dashboard");
+}
 
 class NotebookCell {
   /** Resolves when the page has joined its cell, and the route leads to the cell's run. */
@@ -19,7 +29,9 @@ class NotebookCell {
   private isConnected = false;
   private isOnScreen = $state(false);
   /** The id of the run that the server has stored for this cell. */
-  private current: string | null = null;
+  current: string | null = $state(null);
+  /** The run on the screen, or null on another page, such as the start page. */
+  private shown: Run | null = null;
 
   constructor(private readonly id: string) {
     this.joined = new Promise((resolve) =>
@@ -35,21 +47,28 @@ class NotebookCell {
     );
     this.socket.on("disconnect", () => this.report(false));
     this.socket.on("opened", (run: string) => this.open(run));
+    this.socket.on("commanded", () => {
+      if (this.shown) this.shown.showNewestTick();
+      else if (this.current) router.go(runRoute(this.current));
+    });
     // The notebook sends its theme when it begins to listen, which may be after our first report.
     addEventListener("message", ({ source }) => source === parent && this.report(this.isConnected));
+    addEventListener("keydown", ignoreRunCellKey, { capture: true });
     this.watchScreen();
   }
 
   /** Make `run` the run that the notebook's cells control. Call this while a component is being created. */
   follow(run: Run): void {
-    if (run.id !== this.current) this.socket.emit("opened", this.id, (this.current = run.id));
+    onMount(() => {
+      if (run.id !== this.current) this.socket.emit("opened", this.id, run.id);
+      this.current = run.id;
+      this.shown = run;
+      return () => {
+        if (this.shown === run) this.shown = null;
+      };
+    });
     const isSeen = $derived(this.isOnScreen && run.shown !== null);
     $effect(() => void (isSeen && this.socket.emit("seen", this.id)));
-    $effect(() => {
-      const showNewestTick = () => run.showNewestTick();
-      this.socket.on("commanded", showNewestTick);
-      return () => this.socket.off("commanded", showNewestTick);
-    });
   }
 
   private open(run: string | null): void {

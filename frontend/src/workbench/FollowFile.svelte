@@ -18,6 +18,7 @@
   import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
+  import { notebookCell } from "../run/notebookCell.svelte";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
@@ -49,7 +50,8 @@
   onDestroy(() => requests++);
 
   $effect(() => {
-    if (!versions) return;
+    // Later cells read the results of a cell's run, so it must not change because another cell serves new code.
+    if (!versions || notebookCell) return;
     // Skip visitors of a public server who have no token, because the request would prompt them for one.
     if (seenVersions && seenVersions !== versions && (IS_LOCALHOST || IS_SITE || token())) untrack(() => void renew());
     seenVersions = versions;
@@ -81,12 +83,12 @@
 </script>
 
 <NodeWarnings {run} />
-{#if gradedNode}<NextStep node={gradedNode} />{/if}
+{#if gradedNode && !(notebookCell && newerFile)}<NextStep node={gradedNode} />{/if}
 {#if refusal}
   <p class="banner" role="alert"><strong>This scenario cannot be run again.</strong> {refusal}</p>
 {:else if newerFile && !isBusy}
   <p class="banner">
-    <span>This run uses an earlier version of {newerFile.file}.</span>
+    <span>This run uses an earlier version of {notebookCell ? newerFile.name : newerFile.file}.</span>
     <button class="link" onclick={renew}>Run with the current version</button>
   </p>
 {/if}
