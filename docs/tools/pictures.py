@@ -372,7 +372,6 @@ def jupyter(studio: Studio) -> None:
         notebook = lab.open(studio.page, "tour.ipynb")
         notebook.run(1)
         notebook.run(3)
-        notebook.evaluate("live.step(29)")
         expect(notebook.dashboard(1).locator("[data-tolerance=survived]")).to_be_visible()
         studio.save("jupyter")
 
