@@ -1894,7 +1894,8 @@ export interface PlatformTable {
 /**
  * The points of a class and the staff's decisions, from which final grades are computed.
  *
- * `maxima` holds the full marks of each assignment for which the class is graded.
+ * `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
+ * those that the grading began with. Releases up to 0.12 did not store them.
  */
 export interface MarkSheet {
   marks: readonly PersonMark[];
@@ -1902,6 +1903,7 @@ export interface MarkSheet {
   roster: Roster | null;
   choices: StaffChoices;
   inventory: Inventory;
+  settings: AssignmentSettings | null;
 }
 
 /**
@@ -3669,6 +3671,7 @@ export interface ExerciseStep {
  *     inventory: The files and people that could not be matched, or None for a single submission.
  *     has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
  *     maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
+ *     settings: The assignment's settings. Releases up to 0.12 did not store them.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -3681,6 +3684,7 @@ export interface GradeBook {
   choices: StaffChoices;
   has_staff_mp1: boolean;
   maxima: Readonly<Record<string, number>>;
+  settings: AssignmentSettings | null;
 }
 
 /**
@@ -4005,6 +4009,28 @@ export interface Inventory {
 }
 
 /**
+ * What the students of a class must submit, and how it is graded.
+ *
+ * Attributes:
+ *     work: Whether programs are run, or submitted logs are graded.
+ *     kinds: The graded assignments. It is empty if they are not known yet.
+ *     maxima: The full marks of each of `kinds`. They follow from the edition and the tests.
+ *     skeleton: The name of the folder or archive with the starter code, or "" if there is none.
+ *     tests: The name of the file with the course's own tests, or "" if there is none.
+ *     logs: Whether logs count in place of a program. None means that staff have not decided.
+ */
+export interface AssignmentSettings {
+  work: "logs" | "programs";
+  kinds: readonly ("mp1" | "mp2")[];
+  maxima: Readonly<Record<string, number>>;
+  skeleton: string;
+  tests: string;
+  attempt: "best" | "last";
+  language: "any" | "auto" | "cpp" | "python";
+  logs: boolean | null;
+}
+
+/**
  * A violation of a property in a run.
  *
  * Attributes:
@@ -4270,6 +4296,7 @@ export interface StepTest {
  *     is_superseded: Whether another submission of the same student counts instead.
  *     unread: A description of other submitted files that could not be graded, or "".
  *     is_excused: Whether the student is excused or has dropped out, so `points` do not count.
+ *     files: Each submitted file, with its role or the reason why it was not used.
  */
 export interface ProgramGrade {
   path: string;
@@ -4305,6 +4332,7 @@ export interface ProgramGrade {
   is_superseded: boolean;
   unread: string;
   is_excused: boolean;
+  files: readonly FileUse[];
 }
 
 /**
@@ -4522,6 +4550,22 @@ export interface GradedPerson {
   name: string;
   id: string;
   platform: string;
+}
+
+/**
+ * What the grader did with one submitted file.
+ *
+ * Attributes:
+ *     path: The path in the student's folder. Archives are shown like folders.
+ *     reason: The role of a used file, or why the file was not used.
+ *     is_own_work: Whether an unused file is a source or a log that might change the points. A
+ *         copy of a used file or of the skeleton's file is not.
+ */
+export interface FileUse {
+  path: string;
+  is_used: boolean;
+  reason: string;
+  is_own_work?: boolean;
 }
 
 /** A possible answer in a lesson file. It is right if the prediction `when` comes true. */

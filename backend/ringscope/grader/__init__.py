@@ -16,6 +16,7 @@ from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.lazy import lazy_names
 
 if TYPE_CHECKING:
+    from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
     from ringscope.grader.confirming.grading import (
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
         folders_of,
     )
     from ringscope.grader.confirming.result import Confirmation
+    from ringscope.grader.file_use import FileUse
     from ringscope.grader.inventory import Inventory
     from ringscope.grader.logs.grade import (
         KIND_TITLES,
@@ -115,14 +117,17 @@ __all__ = [
     "KIND_TITLES",
     "PLATFORMS",
     "RUBRICS",
+    "AssignmentSettings",
     "Batch",
     "BatchOptions",
     "BookFolder",
     "CheckRate",
     "Confirmation",
     "Correction",
+    "CountedAttempt",
     "CountedRun",
     "CountedWork",
+    "FileUse",
     "FoundClass",
     "GradeBook",
     "GradedLogSet",
@@ -205,7 +210,7 @@ _MODULES = (
     "standing", "parallel_grading", "confirming.grading",
     "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
     "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor",
-    "programs.machine_failures",
+    "programs.machine_failures", "assignment", "file_use",
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",

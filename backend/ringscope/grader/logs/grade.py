@@ -16,6 +16,7 @@ from ringscope.course.report import Check, LogEvidence, LostPoints, Section
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_cause
+from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF
@@ -51,6 +52,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         maximum: The maximum points of the whole assignment, or 0 if that is unknown.
         verdict: A pass or fail that overrules the checks, for example after staff changed points.
         counted: The log that was graded, for each scenario that had several.
+        files: Each submitted file, with its role or the reason why it was not used.
 
     Bytes that are not valid UTF-8 are escaped in the notes and in quoted log lines.
     """
@@ -65,6 +67,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     maximum: int = 0
     verdict: Check | None = None
     counted: Mapping[str, UserFile] = {}
+    files: Sequence[FileUse] = ()
 
     @property
     def section(self) -> Section:

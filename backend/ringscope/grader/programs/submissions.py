@@ -10,9 +10,10 @@ from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from posixpath import basename
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
+from ringscope.grader.assignment import Language as Language
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.node_files import NodeFiles
 from ringscope.intake import (
@@ -38,9 +39,6 @@ Files = Mapping[str, UserFile]
 #: The original files that a course gives to students, by assignment. The key is None if the
 #: assignment cannot be determined from the files.
 Skeleton = Mapping[Assignment | None, Files]
-#: The submissions that a course accepts: programs built by make, Python nodes, or both. "auto"
-#: means "cpp" if there is a skeleton, and "any" otherwise.
-Language = Literal["auto", "cpp", "python", "any"]
 
 #: The file that contains the student's solution for each assignment.
 SOLUTION: Mapping[Assignment, str] = {"mp1": "MP1Node.cpp", "mp2": "MP2Node.cpp"}

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from ringscope.course.editions import EditionName
 from ringscope.course.official import Assignment
 from ringscope.course.report import Check, Section
+from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
@@ -94,6 +95,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         inventory: The files and people that could not be matched, or None for a single submission.
         has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
         maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
+        settings: The assignment's settings. Releases up to 0.12 did not store them.
     """
 
     edition: EditionName
@@ -106,6 +108,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     choices: StaffChoices = StaffChoices()
     has_staff_mp1: bool = False
     maxima: Mapping[Assignment, int] = {}
+    settings: AssignmentSettings | None = None
 
     @classmethod
     def of(
@@ -113,10 +116,13 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         grades: Sequence[ProgramGrade],
         submissions: Sequence[Submission],
         options: BatchOptions,
+        settings: AssignmentSettings | None = None,
     ) -> "GradeBook":
         """Create the book for a graded batch, and compare the submissions for similar code."""
         similar = [*_find_similar_pairs(submissions, options)] if len(submissions) > 1 else []
-        book = cls(options.edition, options.runs, options.counted, grades, similar)
+        book = cls(
+            options.edition, options.runs, options.counted, grades, similar, settings=settings
+        )
         return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
@@ -171,7 +177,9 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         )
         stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
         maxima = self.maxima or {**compute_maxima(self.edition), **stored}
-        return MarkSheet.of_logs(graded, self.roster, self.choices, self.inventory, maxima)
+        return MarkSheet.of_logs(
+            graded, self.roster, self.choices, self.inventory, maxima, self.settings
+        )
 
     @property
     def rules(self) -> str:
@@ -282,6 +290,7 @@ def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
         problem=grade.doubt or (None if grade.built else grade.error or grade.reason),
         maximum=grade.max,
         verdict=verdict if grade.built else None,
+        files=grade.files,
     )
 
 

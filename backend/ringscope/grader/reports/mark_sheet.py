@@ -14,6 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
+from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
@@ -146,7 +147,8 @@ class Decisions(NamedTuple):
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     """The points of a class and the staff's decisions, from which final grades are computed.
 
-    `maxima` holds the full marks of each assignment for which the class is graded.
+    `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
+    those that the grading began with. Releases up to 0.12 did not store them.
     """
 
     marks: Sequence[PersonMark]
@@ -154,6 +156,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     roster: Roster | None = None
     choices: StaffChoices = StaffChoices()
     inventory: Inventory = Inventory()
+    settings: AssignmentSettings | None = None
 
     @classmethod
     def of_logs(
@@ -163,6 +166,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         choices: StaffChoices | None = None,
         inventory: Inventory | None = None,
         maxima: Mapping[Assignment, int] | None = None,
+        settings: AssignmentSettings | None = None,
     ) -> "MarkSheet":
         """Create a sheet from pairs of a student and the grade of one of their submissions.
 
@@ -179,7 +183,13 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         maxima = {
             kind: full_marks for kind, full_marks in maxima.items() if kind in kinds and full_marks
         }
-        return cls(marks, maxima, roster, choices, inventory or Inventory())
+        return cls(marks, maxima, roster, choices, inventory or Inventory(), settings)
+
+    @property
+    def assignment(self) -> AssignmentSettings | None:
+        """The `settings`, completed with the graded assignments and their full marks."""
+        maxima = {kind: self.maxima[kind] for kind in self.assignments}
+        return self.settings and replace(self.settings, kinds=self.assignments, maxima=maxima)
 
     @cached_property
     def assignments(self) -> list[Assignment]:
