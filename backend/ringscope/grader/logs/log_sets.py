@@ -20,6 +20,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from ringscope.course.official import course_test
+from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.evidence import LogSet as LogSet
@@ -136,6 +137,7 @@ def find_log_class(
     scenario: Scenario | None = None,
     roster: Path | None = None,
     corrections: Path | None = None,
+    settings: AssignmentSettings | None = None,
 ) -> LogClass:
     """Find the logs at `paths`, and group them into sets by student and assignment.
 
@@ -147,6 +149,7 @@ def find_log_class(
         scenario: The scenario to assume for a single log, or for logs whose names give none.
         roster: The table of the enrolled students.
         corrections: The staff's table of corrections, so that it is not taken for a submission.
+        settings: The assignment that the logs are for, and which attempt counts.
     """
     finder = _Finder(scenario, read_roster(roster) if roster else None)
     tables = [*filter(None, (roster, corrections))]
@@ -177,6 +180,7 @@ def uploaded_log_class(
     scenario: Scenario | None = None,
     limits: ZipLimits | None = None,
     roster: Roster | None = None,
+    settings: AssignmentSettings | None = None,
 ) -> LogClass:
     """Find the logs in uploaded files and archives, and group them by student and assignment.
 

@@ -13,6 +13,7 @@ from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
+from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.assignment import Language as Language
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.node_files import NodeFiles
@@ -112,6 +113,7 @@ def find_class(
     student: str | None = None,
     language: Language = "auto",
     roster: Path | None = None,
+    settings: AssignmentSettings | None = None,
 ) -> FoundClass:
     """Find the submissions in `folders`, and the student who submitted each.
 
@@ -221,6 +223,7 @@ def class_in(
     student: str | None = None,
     language: Language = "auto",
     roster: Roster | None = None,
+    settings: AssignmentSettings | None = None,
 ) -> FoundClass:
     """Find all submissions in `tree`, and the student who submitted each.
 
