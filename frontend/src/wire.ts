@@ -265,6 +265,19 @@ export interface Done {
 }
 
 /**
+ * The stored classes that a client may see, newest first.
+ *
+ * Attributes:
+ *     is_staff: Whether the client is known to be staff. If not, only its own uploads are listed.
+ *     needs_token: Whether the server has a token with which the client would be staff.
+ */
+export interface ClassList {
+  classes: readonly StoredClass[];
+  is_staff: boolean;
+  needs_token: boolean;
+}
+
+/**
  * The health and version of the server.
  *
  * `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
@@ -553,7 +566,7 @@ export interface Grading {
 }
 
 /**
- * The grades of an upload. They are stored until the space is needed for newer uploads.
+ * The grades of an upload. Unless they are of a class, newer uploads may replace them.
  *
  * Attributes:
  *     rules: If programs were uploaded, a description of which run counts for the grade.
@@ -1588,6 +1601,25 @@ export interface ServedFile {
   source: string;
   tests: readonly string[];
   line: number | null;
+}
+
+/**
+ * A class whose grades the server keeps until they are deleted.
+ *
+ * Attributes:
+ *     id: The id of its `LogGrading`. Anyone who knows it can read all the grades.
+ *     name: The name of the uploaded file or folder, or "" if it is not known.
+ *     students: The number of students who submitted work.
+ *     bytes: The space that its grades and logs take on the server.
+ */
+export interface StoredClass {
+  id: string;
+  created: string;
+  name: string;
+  assignments: readonly ("mp1" | "mp2")[];
+  students: number;
+  corrections: number;
+  bytes: number;
 }
 
 /** An error in a `.conf`. `line` counts from 1, and is null if the whole file is affected. */

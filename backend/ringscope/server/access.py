@@ -25,6 +25,8 @@ class Caller(NamedTuple):
         is_connected: Returns whether the client is still waiting for the response.
         key: A hash of its guest key, or an empty string if it sent no key.
         is_guest: Whether it sent a guest key and the server admits guests.
+        is_staff: Whether it sent the token, or is the local user of a private server. On a shared
+            server without a token, students are `trusted` too, so nobody is known to be staff.
     """
 
     client: str = ""
@@ -33,6 +35,7 @@ class Caller(NamedTuple):
     is_connected: Callable[[], bool] = lambda: True
     key: str = ""
     is_guest: bool = False
+    is_staff: bool = False
 
     @property
     def owner(self) -> str:

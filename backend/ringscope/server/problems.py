@@ -11,6 +11,7 @@ from ringscope.server.wire import Problem
 ProblemKind = Literal[
     "broken-run",
     "busy",
+    "classes-full",
     "disconnected",
     "disk-full",
     "ended",

@@ -284,7 +284,7 @@ class LogSetGrade(msgspec.Struct, frozen=True):
 
 
 class LogGrading(msgspec.Struct, frozen=True):
-    """The grades of an upload. They are stored until the space is needed for newer uploads.
+    """The grades of an upload. Unless they are of a class, newer uploads may replace them.
 
     Attributes:
         rules: If programs were uploaded, a description of which run counts for the grade.
@@ -304,6 +304,38 @@ class LogGrading(msgspec.Struct, frozen=True):
     tables: Sequence[str] = ()
     exports: Sequence[PlatformTable] = ()
     sheet: MarkSheet | None = None
+
+
+class StoredClass(msgspec.Struct, frozen=True):
+    """A class whose grades the server keeps until they are deleted.
+
+    Attributes:
+        id: The id of its `LogGrading`. Anyone who knows it can read all the grades.
+        name: The name of the uploaded file or folder, or "" if it is not known.
+        students: The number of students who submitted work.
+        bytes: The space that its grades and logs take on the server.
+    """
+
+    id: str
+    created: str
+    name: str
+    assignments: Sequence[Assignment]
+    students: int
+    corrections: int
+    bytes: int
+
+
+class ClassList(msgspec.Struct, frozen=True):
+    """The stored classes that a client may see, newest first.
+
+    Attributes:
+        is_staff: Whether the client is known to be staff. If not, only its own uploads are listed.
+        needs_token: Whether the server has a token with which the client would be staff.
+    """
+
+    classes: Sequence[StoredClass]
+    is_staff: bool
+    needs_token: bool
 
 
 class ProgramGrading(msgspec.Struct, frozen=True):

@@ -6,6 +6,7 @@ and then with `runs`.
 """
 
 from ringscope.server.commands import (
+    classes,
     classroom,
     cpp,
     experiments,
@@ -25,6 +26,7 @@ __all__ = [
     "ROUTES",
     "Command",
     "Route",
+    "classes",
     "classroom",
     "cpp",
     "execute",

@@ -237,7 +237,9 @@ def grade_logs(
     kinds = [assignment for assignment in TESTS if kind in (assignment, "both")]
     choices = StaffChoices(kinds, [column] if column else [])
     owner = server.caller.owner
-    return server.log_gradings.grade(log, conf or None, rubric, owner, edition, tables, choices)
+    return server.log_gradings.grade(
+        log, conf or None, rubric, owner, edition, tables, choices, uploader=server.caller.key
+    )
 
 
 @reports("POST /api/grade-log", BOOK_REPORTS, upload=LOGS)

@@ -65,7 +65,7 @@ def grade_programs(
     """Start a job that builds, runs and grades one submission or those of a whole class."""
     jobs, caller = server.program_gradings, server.caller
     rules = ProgramRules(kind, runs, count, edition, student, language, logs, column)
-    grading = jobs.start(file, rules, caller.owner)
+    grading = jobs.start(file, rules, caller.owner, caller.key)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
 

@@ -41,6 +41,7 @@ from ringscope.server.jobs.staff_choices import to_store, uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid
+from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
     GradedUpload,
@@ -65,6 +66,7 @@ class LogUpload(msgspec.Struct, frozen=True):
         files: For each uploaded file name, the path at which the file was saved.
         conf: The name and text of the logs' scenario, or None to infer it from the file names.
         tables: For the form fields `roster` and `corrections`, the saved paths by file name.
+        can_add_class: Whether there is space for a class. If not, it is refused before grading.
     """
 
     id: str
@@ -75,6 +77,7 @@ class LogUpload(msgspec.Struct, frozen=True):
     edition: EditionName = EDITION_OF_LOGS
     tables: Mapping[str, Mapping[str, str]] = {}
     choices: StaffChoices = StaffChoices()
+    can_add_class: bool = True
 
 
 @task("logs")
@@ -99,6 +102,8 @@ def grade_logs(
     except IntakeError as error:
         raise invalid(str(error)) from None
     log_class = _log_class(upload, limits, roster)
+    if (log_class.inventory or choices.corrections) and not upload.can_add_class:
+        raise no_class_capacity()
     grades = [*map(grade, log_class.sets)]
     owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")

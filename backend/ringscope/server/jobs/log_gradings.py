@@ -15,6 +15,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid, not_found
+from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
@@ -58,6 +59,7 @@ class LogGradings:
         edition: EditionName = EDITION_OF_LOGS,
         tables: Mapping[str, Sequence[UploadedFile]] | None = None,
         choices: StaffChoices | None = None,
+        uploader: str = "",
     ) -> GzippedGrading:
         """Grade uploaded logs in a worker process, then store and return the grades.
 
@@ -67,11 +69,13 @@ class LogGradings:
             conf: The name of the scenario, for logs whose file names do not identify it.
             owner: The uploader's guest key, or an empty string for a client with the token.
             tables: The files of the form fields `roster` and `corrections`.
+            uploader: The client's key, even if it is not a guest.
         """
         scenario = None
         if conf is not None:
             stored = self._library.find(conf.removesuffix(".conf"))
             scenario = stored.name, stored.text
+        can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         grading = new_id()
         folder = self._folder / grading
         worker = self._workers.start("logs", for_guest=bool(owner))
@@ -82,20 +86,32 @@ class LogGradings:
                 (folder / field).mkdir()
                 saved[field] = save_files(uploads, folder / field)
             staff = saved, choices or StaffChoices()
-            upload = LogUpload(grading, now(), logs, scenario, rubric, edition, *staff)
+            upload = LogUpload(
+                grading, now(), logs, scenario, rubric, edition, *staff, can_add_class=can_add_class
+            )
             results = list(worker.results(grade_logs(upload, self._limits)))
         except WorkerDiedError as error:
             raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
         finally:
             worker.close()
             shutil.rmtree(folder, ignore_errors=True)
-        return self.store(results, owner)
+        return self.store(results, owner, ClassOrigin.of(logs, uploader))
 
-    def store(self, results: Sequence[ArchivedLog | GradedUpload], owner: str) -> GzippedGrading:
-        """Store the logs and grades that a grading task has yielded, and return the grades."""
+    def store(
+        self,
+        results: Sequence[ArchivedLog | GradedUpload],
+        owner: str,
+        origin: ClassOrigin | None = None,
+    ) -> GzippedGrading:
+        """Store the logs and grades that a grading task has yielded, and return the grades.
+
+        Raises `ProblemError` if they are of a class, and there is no space for another class.
+        """
         [graded] = [result for result in results if isinstance(result, GradedUpload)]
         logs = [result for result in results if isinstance(result, ArchivedLog)]
-        self._storage.save(graded, logs, self._limits.log_gradings, self._limits.log_room, owner)
+        limits = self._limits.log_gradings, self._limits.log_room
+        can_add_class = self._storage.classes.has_capacity(owner, self._limits)
+        self._storage.save(graded, logs, *limits, owner, origin, can_add_class=can_add_class)
         return GzippedGrading(graded.id, graded.content)
 
     def find(self, grading: str) -> GzippedGrading:
@@ -161,7 +177,7 @@ def save_files(files: Sequence[UploadedFile], folder: Path) -> dict[str, str]:
 
 def _no_grading(grading: str) -> ProblemError:
     return not_found(
-        f"there is no grading {grading[:64]!r}; it may have been deleted to make space for newer "
-        "gradings",
+        f"there is no grading {grading[:64]!r}; it may have been deleted. A class stays until "
+        "staff delete it, but other uploads are deleted when newer ones need the space",
         "unknown-grading",
     )

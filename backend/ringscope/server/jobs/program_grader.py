@@ -43,6 +43,7 @@ from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, invalid
+from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
 
 
@@ -67,6 +68,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
         files: For each form field, the saved paths by uploaded file name.
         most: The maximum number of submissions that the upload may contain.
         secrets: Files and folders of the server that the programs must not be able to read.
+        can_add_class: Whether there is space for a class. If not, it is refused before grading.
     """
 
     id: str
@@ -76,6 +78,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
     rules: ProgramRules
     most: int
     secrets: Sequence[str] = ()
+    can_add_class: bool = True
 
 
 class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
@@ -116,6 +119,9 @@ def _graded(
     found_class, options, choices = _read(upload, limits)
     options = options._replace(logs=logs)
     submissions = found_class.submissions
+    is_class = found_class.students > 1 or found_class.roster or choices.corrections
+    if is_class and not upload.can_add_class:
+        raise no_class_capacity()
     # The parent folder is hidden too, because it contains the other uploads.
     secrets = Path(upload.folder).parent, *map(Path, upload.secrets)
     batch = Batch(submissions, options._replace(secrets=secrets), limits.program_cores)

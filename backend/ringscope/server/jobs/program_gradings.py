@@ -29,6 +29,7 @@ from ringscope.server.problems import (
     unauthorized,
 )
 from ringscope.server.runtime import Runtime
+from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
 from ringscope.server.wire import ProgramGrading
 
@@ -62,12 +63,18 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                     remove(leftover)
 
     def start(
-        self, files: Mapping[str, Sequence[UploadedFile]], rules: ProgramRules, owner: str
+        self,
+        files: Mapping[str, Sequence[UploadedFile]],
+        rules: ProgramRules,
+        owner: str,
+        uploader: str = "",
     ) -> ProgramGrading:
         """Save the uploaded files, start grading them, and return the job's initial state.
 
         `files` holds the files of each form field. `owner` is the uploader's guest key, or empty
-        for a client with the token. Raises `ProblemError` if the upload is invalid or not allowed.
+        for a client with the token. `uploader` is the client's key in both cases.
+
+        Raises `ProblemError` if the upload is invalid or not allowed.
         """
         job, limits = new_id(), self._limits
         if owner and not limits.grades_guests:
@@ -89,15 +96,17 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 for field, uploads in files.items()
             }
             max_programs = limits.guest_programs if owner else limits.programs
+            can_add_class = self._storage.classes.has_capacity(owner, limits)
             upload = ProgramUpload(
-                job, now(), str(folder), saved, rules, max_programs, self._secrets
+                job, now(), str(folder), saved, rules, max_programs, self._secrets, can_add_class
             )
             results = worker.results(grade_programs(upload, limits))
             first = next(results)
             assert isinstance(first, GradedSoFar)
             release = cleanup.pop_all().close
         grading = ProgramGrading(job, "running", 0, first.total)
-        return self._launch(grading, self._states(grading, results, owner), release)
+        origin = ClassOrigin.of(saved["file"], uploader)
+        return self._launch(grading, self._states(grading, results, owner, origin), release)
 
     def book(self, job: str) -> bytes:
         """Return the `GradeBook` of a finished job, as gzipped JSON.
@@ -110,13 +119,13 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         if stored := self._storage.book(job):
             return stored
         raise not_found(
-            f"there is no grading {job[:64]!r}; the server may have stopped, or deleted the "
-            "grading to free space",
+            f"there is no grading {job[:64]!r}; the server may have stopped, or the grading may "
+            "have been deleted",
             "unknown-grading",
         )
 
     def _states(
-        self, grading: ProgramGrading, results: _Results, owner: str
+        self, grading: ProgramGrading, results: _Results, owner: str, origin: ClassOrigin
     ) -> Iterator[ProgramGrading]:
         """Yield `grading` with updated progress, and at the end store the worker's `results`.
 
@@ -128,7 +137,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 yield replace(grading, done=result.done)
             else:
                 graded.append(result)
-        self._logs.store(graded, owner)
+        self._logs.store(graded, owner, origin)
 
     def _store(self, ended: ProgramGrading) -> bool:
         return ended.state == "done"  # `_states` has already stored a successful job.

@@ -22,6 +22,7 @@ from ringscope.grader import (
 from ringscope.intake import Roster, read_roster
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
+from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
 from ringscope.server.wire import LogGrading, LogSetGrade
 
@@ -130,7 +131,8 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         page: _compress(LogGrading(page, grading.created, grades, grading.rules))
         for page, grades in pages.items()
     }
-    return GradedUpload(grading.id, _compress(grading), stored, _compress(book) if book else b"")
+    content, stored_book = _compress(grading), _compress(book) if book else b""
+    return GradedUpload(grading.id, content, stored, stored_book, summarize_class(content))
 
 
 def graded_set(grade: LogSetGrade) -> GradedLogSet:

@@ -1,6 +1,7 @@
 """Store graded logs: their grades, their lines, and the data to replay them in the dashboard.
 
 All data is stored compressed, as the worker process delivered it, and is unpacked on demand.
+Classes stay until they are deleted. Other uploads are deleted when newer ones need the space.
 """
 
 import zlib
@@ -11,6 +12,8 @@ import msgspec
 
 from ringscope.grader import LoggedRun
 from ringscope.runs.engine import RunGrade
+from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
+from ringscope.server.storage.class_summary import ClassSummary
 from ringscope.server.storage.database import Database
 
 _PREFIX = "log-"
@@ -68,12 +71,14 @@ class GradedUpload(msgspec.Struct, frozen=True, tag=True):
         content: The `LogGrading` of the whole upload.
         pages: If a whole class was graded, each student's own `LogGrading`, by result page id.
         book: The `GradeBook` if programs were graded, and otherwise empty.
+        summary: Its entry in the list of classes, or None if it is not a class.
     """
 
     id: str
     content: bytes
     pages: Mapping[str, bytes] = {}
     book: bytes = b""
+    summary: ClassSummary | None = None
 
 
 class GzippedGrading(NamedTuple):
@@ -92,6 +97,7 @@ class LogStorage:
 
     def __init__(self, database: Database) -> None:
         self._database = database
+        self.classes = ClassStorage(database)
 
     def save(
         self,
@@ -100,17 +106,23 @@ class LogStorage:
         max_gradings: int,
         room: int,
         owner: str = "",
+        origin: ClassOrigin | None = None,
+        *,
+        can_add_class: bool = True,
     ) -> None:
         """Store a grading with its logs, and delete the oldest gradings if a limit is exceeded.
 
         Guests' gradings and other gradings are counted separately. The new grading is kept even if
-        it is larger than `room`.
+        it is larger than `room`. Classes are neither counted nor deleted.
 
         Args:
             max_gradings: The maximum number of gradings to keep.
             room: Their maximum total size in bytes.
             owner: The hashed key of the guest who uploaded it, or "" if it is not from a guest.
+            can_add_class: If it is false, a class is refused with a `ProblemError`.
         """
+        if grading.summary and not can_add_class:
+            raise no_class_capacity()
         size = _size_without_logs(grading) + sum(len(log.replay) for log in logs)
         size += sum(len(chunk.data) for log in logs for chunk in log.chunks)
         write = self._database.write
@@ -126,12 +138,21 @@ class LogStorage:
                 for chunk in log.chunks:
                     row = log.id, chunk.first, chunk.lines, chunk.data
                     write("INSERT INTO log_pieces VALUES (?, ?, ?, ?)", *row)
-            self._make_room(max_gradings, room, bool(owner))
+            if grading.summary:
+                self.classes.save(
+                    grading.id, grading.summary, origin or ClassOrigin(uploader=owner)
+                )
+            else:
+                self._make_room(max_gradings, room, bool(owner))
 
     def replace(self, grading: GradedUpload) -> None:
         """Replace the grades, grade book and student pages of a grading, but keep its logs."""
         write = self._database.write
         with self._database.transaction():
+            if self.owner(grading.id) is None:  # It was deleted while the grades were computed.
+                return
+            if grading.summary:
+                self.classes.save(grading.id, grading.summary)
             # We count everything again, because earlier releases may have stored a wrong size.
             size = _size_without_logs(grading) + self._size_of_logs(grading.id)
             write(
@@ -148,7 +169,10 @@ class LogStorage:
         return int(self._database.value(query, grading))
 
     def _make_room(self, max_gradings: int, room: int, of_guests: bool) -> None:
-        same_group = "FROM log_gradings WHERE (owner != '') = ?"
+        same_group = (
+            "FROM log_gradings INDEXED BY sizes_of_gradings "
+            "WHERE (owner != '') = ? AND id NOT IN (SELECT id FROM classes)"
+        )
         sizes = self._database.rows(
             f"SELECT number, size {same_group} ORDER BY number DESC", of_guests
         )

@@ -5,12 +5,16 @@ version 0 or 1, and the tables in `_TABLES`. To change the schema, add a migrati
 remove an existing migration.
 """
 
+import zlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
+import msgspec
+
 from ringscope.scenario import ScenarioError
 from ringscope.scenario.stored_text import as_stored, stored_line
+from ringscope.server.storage.class_summary import ClassSummary, summarize_class
 from ringscope.server.storage.database import Database
 
 _TABLES = """
@@ -66,6 +70,16 @@ CREATE TABLE IF NOT EXISTS student_pages (
     page BLOB NOT NULL
 );
 CREATE INDEX IF NOT EXISTS pages_of_grading ON student_pages (grading);
+"""
+_CLASSES_AND_ORIGINS = """
+CREATE TABLE IF NOT EXISTS classes (
+    id TEXT PRIMARY KEY REFERENCES log_gradings (id) ON DELETE CASCADE, summary BLOB NOT NULL,
+    name TEXT NOT NULL, uploader TEXT NOT NULL
+);
+CREATE INDEX IF NOT EXISTS sizes_of_gradings ON log_gradings (id, owner, size);
+CREATE TABLE IF NOT EXISTS origins (
+    name TEXT PRIMARY KEY, file TEXT NOT NULL
+);
 """
 #: Columns of `runs` that the first releases did not have.
 _COLUMNS_OF_0_6 = {
@@ -126,6 +140,25 @@ def _mark_lesson_runs(database: Database) -> None:
     database.write("UPDATE runs SET of_lesson = 1 WHERE label GLOB 'Lesson: *'")
 
 
+def _keep_classes(database: Database) -> None:
+    """Mark the gradings of classes, add the table `origins`, and add the column `lessons.node`."""
+    _execute(database, _CLASSES_AND_ORIGINS)
+    for grading, owner in database.rows("SELECT id, owner FROM log_gradings"):
+        content = database.value("SELECT grading FROM log_gradings WHERE id = ?", grading)
+        try:
+            summary = summarize_class(content)
+        except (ValueError, TypeError, OSError, EOFError, zlib.error):
+            summary = ClassSummary()  # It may be a class whose students' pages still work.
+        if summary:
+            row = grading, msgspec.json.encode(summary), owner
+            database.write("INSERT OR IGNORE INTO classes VALUES (?, ?, '', ?)", *row)
+    _add_columns(database, "lessons", {"node": "TEXT"})
+    for code, stored in database.rows("SELECT code, text FROM lessons WHERE node IS NULL"):
+        text, mark, node = stored.rpartition("\n# ringscope:shared-with ")
+        if mark and "\n" not in node:
+            database.write("UPDATE lessons SET text = ?, node = ? WHERE code = ?", text, node, code)
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -149,6 +182,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     4: _rewrite_old_syntax,
     5: _add_grade_books,
     6: _mark_lesson_runs,
+    7: _keep_classes,
 }
 
 

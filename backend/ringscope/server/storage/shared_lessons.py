@@ -4,9 +4,6 @@ from ringscope.server.ids import new_code
 from ringscope.server.problems import too_many
 from ringscope.server.storage.database import Database
 
-#: This separates a stored text from the reference of its node. Older releases see a TOML comment.
-_NODE_MARK = "\n# ringscope:shared-with "
-
 
 class SharedLessons:
     """Reads and writes shared lessons in the database.
@@ -24,23 +21,18 @@ class SharedLessons:
 
         Raises `ProblemError` if the lesson is new and `max_lessons` lessons are already stored.
         """
-        stored = f"{text}{_NODE_MARK}{node}" if node else text
-        for known, other in self._database.rows(
-            "SELECT code, text FROM lessons WHERE name = ?", name
-        ):
-            if text in (other, _split(other)[0]):
-                if other != stored:
-                    self._database.write(
-                        "UPDATE lessons SET text = ? WHERE code = ?", stored, known
-                    )
-                return str(known)
+        query = "SELECT code, node FROM lessons WHERE name = ? AND text = ?"
+        for known, known_node in self._database.rows(query, name, text):
+            if known_node != node:
+                self._database.write("UPDATE lessons SET node = ? WHERE code = ?", node, known)
+            return str(known)
         if len(self.names()) >= max_lessons:
             raise too_many(
                 f"{max_lessons} lessons are already shared, which is this server's limit; delete "
                 "one first"
             )
         code = new_code(self.find)
-        self._database.write("INSERT INTO lessons VALUES (?, ?, ?)", code, name, stored)
+        self._database.write("INSERT INTO lessons VALUES (?, ?, ?, ?)", code, name, text, node)
         return code
 
     def names(self) -> dict[str, str]:
@@ -50,18 +42,14 @@ class SharedLessons:
     def find(self, code: str) -> tuple[str, str] | None:
         """Return the text and name of the lesson with this code, or None if there is none."""
         rows = self._database.rows("SELECT text, name FROM lessons WHERE code = ?", code.lower())
-        return (_split(rows[0][0])[0], rows[0][1]) if rows else None
+        return (rows[0][0], rows[0][1]) if rows else None
 
     def find_node(self, code: str) -> str | None:
         """Return the reference of the node that a lesson was shared with, if it was stored."""
-        stored = self._database.value("SELECT text FROM lessons WHERE code = ?", code.lower())
-        return _split(stored or "")[1]
+        query = "SELECT node FROM lessons WHERE code = ?"
+        node: str | None = self._database.value(query, code.lower())
+        return node
 
     def delete(self, code: str) -> bool:
         """Delete the lesson with this code, and return whether it existed."""
         return self._database.write("DELETE FROM lessons WHERE code = ?", code.lower()) > 0
-
-
-def _split(stored: str) -> tuple[str, str | None]:
-    text, mark, node = stored.rpartition(_NODE_MARK)
-    return (text, node) if mark and "\n" not in node else (stored, None)

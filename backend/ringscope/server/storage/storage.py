@@ -102,8 +102,6 @@ class Storage:
         """
         write = self._database.write
         with self._database.transaction():
-            # This table has no migration, so that earlier releases can still open the database.
-            write("CREATE TABLE IF NOT EXISTS origins (name TEXT PRIMARY KEY, file TEXT NOT NULL)")
             write(
                 "INSERT OR REPLACE INTO origins VALUES (?, ?)", name, name if file is None else file
             )
@@ -111,15 +109,13 @@ class Storage:
 
     def find_origin(self, name: str) -> str | None:
         """Return the name under which a scenario was sent. Releases up to 0.12 did not store it."""
-        if not self._database.value("SELECT 1 FROM sqlite_master WHERE name = 'origins'"):
-            return None
         file: str | None = self._database.value("SELECT file FROM origins WHERE name = ?", name)
         return file
 
     def delete_scenario(self, name: str) -> None:
         """Delete a scenario."""
-        self._database.write("DELETE FROM scenarios WHERE name = ?", name)
-        if self.find_origin(name) is not None:
+        with self._database.transaction():
+            self._database.write("DELETE FROM scenarios WHERE name = ?", name)
             self._database.write("DELETE FROM origins WHERE name = ?", name)
 
     # --- runs ------------------------------------------------------------------------------------

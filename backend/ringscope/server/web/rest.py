@@ -25,6 +25,7 @@ from ringscope.server.storage.database import DISK_FULL_ERRNOS, StorageFullError
 from ringscope.server.storage.log_storage import GzippedGrading
 from ringscope.server.web.auth import (
     IS_CONNECTED,
+    IS_STAFF,
     IS_TRUSTED,
     AuthMiddleware,
     address_of,
@@ -99,6 +100,7 @@ def _caller(guests: bool) -> Caller:
         is_connected=environ.get(IS_CONNECTED, INTERNAL_CALLER.is_connected),
         key=(key := guest_key_digest(environ)),
         is_guest=guests and bool(key),
+        is_staff=environ.get(IS_STAFF, False),
     )
 
 

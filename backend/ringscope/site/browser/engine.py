@@ -24,7 +24,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError
 from ringscope.server.runtime import Runtime
 from ringscope.server.services import create_services
-from ringscope.server.web.auth import IS_CONNECTED, IS_TRUSTED, AuthMiddleware
+from ringscope.server.web.auth import IS_CONNECTED, IS_STAFF, IS_TRUSTED, AuthMiddleware
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload
 from ringscope.server.web.rest import serve_rest
@@ -37,7 +37,9 @@ _log = logging.getLogger(__name__)
 
 #: These limits differ from a server's, because the whole database is loaded into memory at each
 #: visit, and Python is slower in a browser.
-_LIMITS = ServerLimits(peers=1000, stored_runs=200, log_room=64_000_000, check_seconds=300.0)
+_LIMITS = ServerLimits(
+    peers=1000, stored_runs=200, log_room=64_000_000, class_room=128_000_000, check_seconds=300.0
+)
 _EVENTS = EVENTS | {
     function.__name__: Command(function, "anyone")
     for function in (commands.save_node, commands.read_node, commands.open_demo)
@@ -97,7 +99,11 @@ class BrowserEngine:
         self._connected.add(client)
         stream = BytesIO(body.to_bytes())
         environ = create_environ(path, method=method, content_type=media, input_stream=stream)
-        environ |= {IS_TRUSTED: True, IS_CONNECTED: lambda: client in self._connected}
+        environ |= {
+            IS_TRUSTED: True,
+            IS_STAFF: True,
+            IS_CONNECTED: lambda: client in self._connected,
+        }
         try:
             with closing(self._app.response_class.from_app(self._app, environ)) as response:
                 _post("status", client, str(response.status_code))
