@@ -42,7 +42,7 @@ _OUTPUT_PATTERNS: dict[str, bytes] = {
     "jsonl": rb'\A\{"event":"\w+","tick":\d',
     "junit": rb'<testsuites name="ringscope ',
     "markdown": (
-        rb"\A# \d+ log sets\n\n\| submission \|"
+        rb"\A# \d+ log sets\n\n(\| submission \||Assignment: )"
         rb"|\A## .*\n\n(Not graded: |.*, (official|strict) rubric: \*\*\d)"
     ),
     "moodle": rb"\A([^,\n]+,){3}[^,\n]+(\)|\xef\xbc\x89)\n([^,\d\n]+\d+,|\Z)",  # in any language

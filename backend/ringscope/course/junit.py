@@ -3,6 +3,7 @@
 Lost points and violated properties are failures.  A grade that could not be computed is an error.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from typing import NamedTuple
@@ -37,14 +38,20 @@ def grading_as_junit(reports: Sequence[Report]) -> str:
     return junit("ringscope", suites, verdict)
 
 
-def junit(name: str, suites: Iterable[Suite], verdict: str = "") -> str:
-    """Return a JUnit XML document for `suites`, with `name` and `verdict` on its root element."""
+def junit(name: str, suites: Iterable[Suite], verdict: str = "", heading: str = "") -> str:
+    """Return a JUnit XML document for `suites`, with `name` and `verdict` on its root element.
+
+    `heading` becomes a comment at the top, because strict readers reject unknown elements.
+    """
     root = ElementTree.Element("testsuites", name=name)
     root.extend(map(_element, suites))
     for count in ("tests", "failures", "errors"):
         root.set(count, str(sum(int(suite.get(count, 0)) for suite in root)))
     if verdict:
         root.set("verdict", verdict)
+    if heading:  # A comment must not contain two hyphens in a row.
+        comment = re.sub("-(?=-)", "- ", escape_unprintable(heading))
+        root.insert(0, ElementTree.Comment(f" {comment} "))
     ElementTree.indent(root)
     text = ElementTree.tostring(root, encoding="unicode")
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'

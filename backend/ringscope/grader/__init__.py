@@ -75,6 +75,7 @@ if TYPE_CHECKING:
     from ringscope.grader.programs.visible import is_readable_by_programs
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
+    from ringscope.grader.reports.earlier_grading import EarlierGrading
     from ringscope.grader.reports.formats import (
         for_excel,
         kind_title,
@@ -127,6 +128,7 @@ __all__ = [
     "CountedAttempt",
     "CountedRun",
     "CountedWork",
+    "EarlierGrading",
     "FileUse",
     "FoundClass",
     "GradeBook",
@@ -214,7 +216,7 @@ _MODULES = (
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
-    "reports.platform_tables", "reports.platforms", "autograder",
+    "reports.platform_tables", "reports.platforms", "reports.earlier_grading", "autograder",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

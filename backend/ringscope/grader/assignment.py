@@ -51,6 +51,17 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         """Return the settings as a paragraph for the top of a report."""
         return blank_unprintable(" ".join(self._list_sentences()))
 
+    @property
+    def warnings(self) -> list[str]:
+        """Sentences about settings that let students choose their own points."""
+        if self.work == "logs" or self.skeleton or self.language == "python":
+            return []
+        return [
+            "Warning: there is no skeleton, so students who submit C++ control the driver "
+            "(Application.cpp) and the Makefile. An edited driver can earn full marks. To prevent "
+            "this, grade with your starter code as the skeleton (--skeleton)."
+        ]
+
     def _list_sentences(self) -> Iterator[str]:
         titles = [
             f"{kind.upper()} ({self.maxima[kind]} points)" if kind in self.maxima else kind.upper()

@@ -12,7 +12,12 @@ from typing import TextIO
 
 from ringscope.grader.programs.submissions import BOOK_STATE, unique_name
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, NO_CORRECTIONS
-from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook, write_book_page
+from ringscope.grader.reports.grade_book import (
+    BOOK_FORMATS,
+    GradeBook,
+    write_book_page,
+    write_files_table,
+)
 from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
 from ringscope.intake import IntakeError
@@ -110,6 +115,7 @@ def _files(book: GradeBook) -> Iterator[tuple[str, Callable[[TextIO], None]]]:
     students = (f"{row.first.student} {row.first.student_id}".strip() for row in book.rows)
     names = [unique_name(folder_name(student), taken) for student in students]
     yield _INDEX, partial(write_book_page, book, pages=[*map(_PAGE.format, names)])
+    yield "files.csv", partial(write_files_table, book)
     tables = (table.form for table in platform_tables(book.sheet) if not table.problem)
     for path, form in (*_STAFF_FORMATS.items(), *((f"{form}.csv", form) for form in tables)):
         yield path, partial(BOOK_FORMATS[form], book)

@@ -32,6 +32,9 @@ _ASSIGNMENTS: dict[str, Assignment | None] = {"": None, "mp1": "mp1", "mp2": "mp
 #: A number of points. A sign is not allowed, because a spreadsheet saves +5 as 5, so a bonus would
 #: look like a grade. 1,000 is not allowed either, because it can mean one or a thousand.
 _POINTS = re.compile(r"(?![1-9][.,]000$)(\d{1,4}([.,]\d*)?|[.,]\d+)")
+_DECIMAL_COMMA = r"\d+,\d\d?( of \d+)?"
+#: Points with their maximum. A slash is not allowed, because a spreadsheet turns 3/90 into a date.
+_WITH_MAXIMUM = re.compile(r"(?i)([\d.,]+)\s*(?:out )?of\s*([1-9]\d{0,6})")
 _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=1000)]
 
 
@@ -44,12 +47,14 @@ class Correction(msgspec.Struct, frozen=True):
             out of 90, whatever the maximum on the learning platform is.
         assignment: If this is None, new points apply to the class's only assignment, and "excused"
             or "dropped" applies to all assignments.
+        max: The full marks that `points` refer to, or None if that is not recorded yet.
     """
 
     student: _Text
     points: Annotated[float, msgspec.Meta(ge=0, le=10_000)] | Literal["excused", "dropped"]
     reason: _Text
     assignment: Assignment | None = None
+    max: Annotated[int, msgspec.Meta(ge=1)] | None = None
 
     def __post_init__(self) -> None:
         if self.given is not None:
@@ -59,6 +64,18 @@ class Correction(msgspec.Struct, frozen=True):
     def given(self) -> float | None:
         """The new points, or None if the student is excused or has dropped the course."""
         return None if isinstance(self.points, str) else self.points
+
+    def bind(self, maxima: Mapping[Assignment, int]) -> "Correction":
+        """Return a copy with the assignment and maximum filled in, where they are missing.
+
+        `maxima` has the full marks of the assignments for which the correction was entered. The
+        assignment stays open if there are several, or if the student has dropped the course.
+        """
+        kind = self.assignment
+        if kind is None and len(maxima) == 1 and self.points != "dropped":
+            [kind] = maxima
+        full_marks = maxima.get(kind) if kind and self.given is not None else None
+        return msgspec.structs.replace(self, assignment=kind, max=self.max or full_marks or None)
 
     def note(self, graded: float | None, most: int) -> str:
         """Return a sentence that explains this correction to the student.
@@ -92,7 +109,7 @@ def read_corrections(path: Path) -> list[Correction]:
     for line, cells in rows[1:]:
         start = columns["points"][0]
         is_split = len(cells) > len(headings) or start + 1 in columns["reason"]
-        if is_split and re.fullmatch(r"\d+,\d\d?", joined := ",".join(cells[start : start + 2])):
+        if is_split and re.fullmatch(_DECIMAL_COMMA, joined := ",".join(cells[start : start + 2])):
             if _is_valid_as_written(cells, columns):
                 logging.getLogger("ringscope.intake").warning(
                     "%s, line %d: %s is read as two columns: %s points, and the reason %s. If you "
@@ -135,6 +152,9 @@ def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
 def _parse_correction(student: str, points: str, reason: str, assignment: str) -> Correction:
     if plain_key(assignment) not in _ASSIGNMENTS:
         raise IntakeError(f"the assignment must be mp1, mp2 or empty, not {assignment[:40]!r}")
+    full_marks = None
+    if with_maximum := _WITH_MAXIMUM.fullmatch(points):
+        points, full_marks = with_maximum[1], int(with_maximum[2])
     is_number = _POINTS.fullmatch(points)
     if not is_number and points.casefold() not in _STATUS_WORDS:
         raise IntakeError(
@@ -148,5 +168,5 @@ def _parse_correction(student: str, points: str, reason: str, assignment: str) -
         )
     new_points = float(points.replace(",", ".")) if is_number else _STATUS_WORDS[points.casefold()]
     return Correction(
-        student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)]
+        student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)], full_marks
     )

@@ -371,6 +371,20 @@ def _write_csv(book: GradeBook, out: TextIO) -> None:
         ])  # fmt: skip
 
 
+def write_files_table(book: GradeBook, out: TextIO) -> None:
+    """Write a CSV table of all submitted files, with each file's role or why it was not used."""
+    counted = {final.source for row in book.rows for final in row.finals.values()}
+    table = csv.writer(out, lineterminator="\n")
+    table.writerow(["student", "id", "submission", "assignment", "file", "used", "reason"])
+    for grade in book.grades:
+        for file in grade.files:
+            use = "yes" if file.is_used else "no", file.reason
+            if file.is_used and (grade.name, grade.kind) not in counted:
+                use = "no", "another submission of this student counts"
+            row = grade.student, grade.student_id, grade.name, grade.kind or "", file.path, *use
+            table.writerow(map(escape_csv_cell, row))
+
+
 def _write_json(book: GradeBook, out: TextIO) -> None:
     out.writelines(msgspec.json.encode(grade).decode() + "\n" for grade in book.lines)
 
@@ -401,8 +415,10 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "canvas": lambda book, out: write_platform_table(book.sheet, "canvas", out),
     "moodle": lambda book, out: write_platform_table(book.sheet, "moodle", out),
     "html": write_book_page,
-    "junit": lambda book, out: write_junit(book.sets, out, "grade-program", book.problems),
-    "markdown": lambda book, out: write_markdown(book.sets, out),
+    "junit": lambda book, out: write_junit(
+        book.sets, out, "grade-program", book.problems, book.inventory and book.sheet
+    ),
+    "markdown": lambda book, out: write_markdown(book.sets, out, book.inventory and book.sheet),
     "gradescope": lambda book, out: book.write_gradescope(book.rows[0], out),
     "prairielearn": _write_prairielearn,
     "github": lambda book, out: write_github(book.list_scored_sets(book.rows[0]), out),

@@ -4,7 +4,7 @@ A `MarkSheet` stores the points that each person has earned, and the decisions o
 `MarkSheet.final_grades` combines the two. Reports should use its result, so that they agree.
 """
 
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from functools import cached_property
 from posixpath import basename
@@ -14,7 +14,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
@@ -22,7 +22,10 @@ from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
+from ringscope.phrasing import join_words
 
+#: The maximum number of files that a remark lists.
+_MAX_FILES_LISTED = 8
 _UNCLEAR_CORRECTION = (
     "a correction by staff was not applied, because it is not clear which student or assignment "
     "it is for"
@@ -64,12 +67,14 @@ class CountedWork(msgspec.Struct, frozen=True):
         max: The full marks of the tests that it was graded with, or 0 if unknown.
         doubt: The reason why one of the person's submissions could not be graded, or "".
         submissions: The number of the person's submissions for this assignment.
+        unused: The person's own sources or logs that were not used for the grade.
     """
 
     path: str = ""
     max: int = 0
     doubt: str = ""
     submissions: int = 1
+    unused: Sequence[str] = ()
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -109,7 +114,8 @@ class PersonMark(msgspec.Struct, frozen=True):
             worst = of_kind[-1] if best.sections else best
             doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
             doubt = "" if worst.sections else doubt
-            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(of_kind))
+            unused = [file.path for file in best.files if file.is_own_work and not file.is_used]
+            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(of_kind), unused)
             if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)
         is_certain = all(grade.sections for grade in grades)
@@ -128,6 +134,14 @@ class PersonMark(msgspec.Struct, frozen=True):
 def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
     is_graded = bool(grade.sections)
     return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
+
+
+def _describe_old_scale(correction: Correction, full_marks: int) -> str:
+    return (
+        f"the correction to {correction.points} points was entered for a maximum of "
+        f"{correction.max}, but the maximum is now {full_marks}; enter its points again, in the "
+        f"form `{correction.points} of {full_marks}`"
+    )
 
 
 class Decisions(NamedTuple):
@@ -201,9 +215,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         if self.choices.assignments:
             return sorted(self.maxima.keys() & self.choices.assignments)
-        counts = Counter(kind for mark in self.marks for kind in mark.points)
-        students = sum(bool(mark.points) for mark in self.marks)
-        common = [kind for kind, count in counts.items() if 2 * count > students] or [*self.maxima]
+        common = list_common_kinds(mark.points for mark in self.marks) or [*self.maxima]
         return sorted({*common, *(kind for kind in self.maxima if kind in self.choices.titles)})
 
     @cached_property
@@ -242,6 +254,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         for correction in self.choices.corrections:
             found = (index.find_by_name(correction.student) for index in self._indexes)
             marks = [self._people[index][0] for index in next(filter(None, found), ())]
+            is_group = bool(group := self._list_members(correction.student))
+            marks = group or marks
             people = {mark.who for mark in marks}
             kinds = [correction.assignment] if correction.assignment else [*TESTS]
             if not correction.assignment and correction.given is not None:
@@ -257,7 +271,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                     if kind in candidates or not self.choices.assignments
                 ]
             prefix = f"The correction for {correction.student} is not applied"
-            if len(people) != 1:
+            if len(people) != 1 and not is_group:
                 matches = "; ".join(sorted(map(label_of, people))) or "no student"
                 problems.append(
                     f"{prefix}, because it matches {matches}. Use the student's id instead."
@@ -267,10 +281,30 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 problems.append(f"{prefix}. Specify its assignment, mp1 or mp2.")
                 unclear |= people
             elif correction.assignment and correction.assignment not in self.maxima:
-                problems.append(f"{prefix}, because nobody has submitted {kinds[0].upper()}.")
+                problems.append(
+                    f"{prefix}, because it was entered for {kinds[0].upper()}, and nobody has "
+                    f"submitted {kinds[0].upper()}. Write the right assignment in its row, or "
+                    "delete the row."
+                )
             else:
-                decided.setdefault(people.pop(), {}).update(dict.fromkeys(kinds, correction))
+                for mark in marks:
+                    decided.setdefault(mark.who, {}).update(dict.fromkeys(kinds, correction))
         return Decisions(decided, problems, unclear)
+
+    def _list_members(self, name: str) -> list[PersonMark]:
+        """Return the members of the roster's group `name`, or [] if a student has that name."""
+        index = self._indexes[0]
+        return [] if index.find_by_name(name) else [self._people[n][0] for n in index.group(name)]
+
+    @property
+    def bound_corrections(self) -> list[Correction]:
+        """The corrections in the form to store: each has its assignment and its maximum."""
+        exported = {kind: self.maxima[kind] for kind in self.assignments}
+        applied = {row for rows in self.decisions.of.values() for row in rows.values()}
+        return [
+            row.bind(exported if row in applied and not row.assignment else self.maxima)
+            for row in self.choices.corrections
+        ]
 
     @cached_property
     def _indexes(self) -> list[RosterIndex]:
@@ -281,7 +315,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         people, folders = [], []
         for mark, enrolled in self._people:
             aliases = [mark.id, label_of(mark.who), label_of(enrolled), *enrolled.aliases]
-            people.append(Enrolled(enrolled.name or mark.name, aliases=aliases))
+            people.append(
+                Enrolled(enrolled.name or mark.name, aliases=aliases, group=enrolled.group)
+            )
             folders.append(
                 Enrolled("", aliases=[*map(basename, (mark.name, *mark.folders, *mark.paths))])
             )
@@ -335,6 +371,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 doubt = ""  # An ungraded submission cannot be better than full marks.
             earned = None if doubt else 0 if work is unknown_work and not earned else earned
             correction = corrections.get(kind) if kind else None
+            # Zero points mean the same on every scale.
+            scales = None, full_marks, kind and self.maxima.get(kind)
+            if correction and correction.given and correction.max not in scales:
+                earned, correction, doubt = None, None, _describe_old_scale(correction, full_marks)
             if mark.who in self.decisions.unclear:
                 earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
             source = work.path, kind if kind in works else None
@@ -395,8 +435,31 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return [*self.inventory.without(settled).problems, *self.decisions.problems, *doubts]
 
     @property
+    def warnings(self) -> list[str]:
+        """Sentences about the assignment's settings, to show at the top of a class report."""
+        return self.settings.warnings if self.settings else []
+
+    @property
+    def heading(self) -> list[str]:
+        """The first lines of a class report: the assignment's settings, and any `warnings`."""
+        return [self.assignment.describe(), *self.warnings] if self.assignment else []
+
+    def _describe_unused_work(self) -> Iterator[str]:
+        for mark in self.marks:
+            for final in self.final_grades.get(mark.who, {}).values():
+                work = mark.counted.get(final.source[1] or "", CountedWork())
+                has_lost = final.earned is not None and final.earned < final.max
+                if has_lost and work.unused and not final.correction:
+                    yield (
+                        f"Warning: {label_of(mark.who)} has {final.earned} of {final.max} points, "
+                        "and some of this student's own work was not used: "
+                        f"{join_words(work.unused, _MAX_FILES_LISTED)}. If it should count, enter "
+                        "a correction."
+                    )
+
+    @property
     def remarks(self) -> list[str]:
-        """Notes for staff about each applied correction, and about logs that may be copies."""
+        """Notes for staff about applied corrections, logs that may be copies, and unused work."""
         remarks = (
             f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
             f"{final.notes[0]}"
@@ -410,4 +473,4 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             for mark in self.marks
             if mark.has_identical_logs
         )
-        return [*dict.fromkeys(remarks), *warnings]
+        return [*dict.fromkeys(remarks), *warnings, *self._describe_unused_work()]
