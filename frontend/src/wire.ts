@@ -1927,7 +1927,8 @@ export interface PlatformTable {
  * The points of a class and the staff's decisions, from which final grades are computed.
  *
  * `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
- * those that the grading began with. Releases up to 0.12 did not store them.
+ * those that the grading began with. Releases up to 0.12 did not store them. `shared_logs` has the
+ * names of students whose logs are identical.
  */
 export interface MarkSheet {
   marks: readonly PersonMark[];
@@ -1936,6 +1937,7 @@ export interface MarkSheet {
   choices: StaffChoices;
   inventory: Inventory;
   settings: AssignmentSettings | null;
+  shared_logs: readonly (readonly string[])[];
 }
 
 /**
@@ -3973,7 +3975,7 @@ export interface GradeChange {
  *     has_other: Whether the person also submitted work that fits no assignment. It earns nothing.
  *     paths: The paths of the person's submissions.
  *     folders: The student or group names under which they were submitted.
- *     counted: The best submission for each assignment. The key "" means an unknown assignment.
+ *     counted: The submission that counts, by assignment. The key "" means an unknown assignment.
  *         Release 0.11 did not store this field.
  *     has_identical_logs: Whether identical logs were graded for different scenarios.
  */
@@ -4329,6 +4331,8 @@ export interface StepTest {
  *     unread: A description of other submitted files that could not be graded, or "".
  *     is_excused: Whether the student is excused or has dropped out, so `points` do not count.
  *     files: Each submitted file, with its role or the reason why it was not used.
+ *     attempt: A text that sorts a student's attempts by time, or "" if their order is unknown.
+ *     task: The assignment of the platform's download that contains the submission, or "".
  */
 export interface ProgramGrade {
   path: string;
@@ -4365,6 +4369,8 @@ export interface ProgramGrade {
   unread: string;
   is_excused: boolean;
   files: readonly FileUse[];
+  attempt: string;
+  task: string;
 }
 
 /**
@@ -4453,18 +4459,24 @@ export interface QuestionSource {
 }
 
 /**
- * A person's best submission for one assignment, which determines the grade.
+ * The submission that determines a person's grade for one assignment.
  *
  * Attributes:
  *     max: The full marks of the tests that it was graded with, or 0 if unknown.
  *     doubt: The reason why one of the person's submissions could not be graded, or "".
  *     submissions: The number of the person's submissions for this assignment.
+ *     unused: The person's own sources or logs that were not used for the grade.
+ *     is_last: Whether it counts because it has replaced all other submissions.
+ *     other: An attempt that staff should know about, or None.
  */
 export interface CountedWork {
   path: string;
   max: number;
   doubt: string;
   submissions: number;
+  unused: readonly string[];
+  is_last: boolean;
+  other: OtherAttempt | null;
 }
 
 /**
@@ -4510,12 +4522,14 @@ export interface MoodleWords {
  *         out of 90, whatever the maximum on the learning platform is.
  *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
  *         or "dropped" applies to all assignments.
+ *     max: The full marks that `points` refer to, or None if that is not recorded yet.
  */
 export interface Correction {
   student: string;
   points: number | "dropped" | "excused";
   reason: string;
   assignment: "mp1" | "mp2" | null;
+  max: number | null;
 }
 
 /**
@@ -4605,6 +4619,18 @@ export interface ChoiceSource {
   text: string;
   when: string;
   because: string;
+}
+
+/**
+ * An attempt that does not count, but that staff may prefer.
+ *
+ * Attributes:
+ *     is_earlier: Whether a later attempt has replaced it. If not, the order is unknown.
+ */
+export interface OtherAttempt {
+  path: string;
+  points: number;
+  is_earlier: boolean;
 }
 
 /**

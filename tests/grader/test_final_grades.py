@@ -141,7 +141,9 @@ def test_a_correction_finds_a_student_of_a_download_by_the_rosters_names(invoke,
 
 def test_old_log_in_a_subfolder_is_not_preferred_because_of_its_name(invoke):
     written(Path("class/sa"), {"ann_read.log": golden("read"), "old/read.log": "131\n"})
-    assert cells(invoke("grade-log", "class", *CANVAS)) == {"Ann": "47.78"}
+    result = invoke("grade-log", "class", *CANVAS)
+    assert (cells(result), result.exit_code) == ({}, 2)
+    assert totals(invoke("grade-log", "class", "--format", "csv")) == {"class/sa": "43"}
 
 
 def test_second_series_of_logs_is_not_taken_for_the_message_drop_run(invoke):
@@ -227,7 +229,8 @@ def test_identical_logs_of_two_scenarios_are_graded_and_staff_are_warned(invoke,
     ann, bob = map(json.loads, result.stdout.splitlines())
     assert (result.exit_code, ann["total"], bob["total"]) == (0, 90, 90)
     assert len(ann["notes"]) == len(bob["notes"]) + 1
-    assert ("ann" in result.stderr, "bob" in result.stderr) == (True, False)
+    [warning] = (line for line in result.stderr.splitlines() if "Warning" in line)
+    assert ("ann" in warning, "bob" in warning) == (True, False)
 
 
 def test_log_that_a_program_writes_in_every_scenario_is_not_missing(invoke):

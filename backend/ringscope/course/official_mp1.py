@@ -180,11 +180,12 @@ def _accuracy(
             f"{pluralize(len(false_removals), 'other removal')}{ticks_of(false_removals)}; the "
             f"first is {first!r}",
         )
-    else:
+    elif seen:
         reason = f"Only the failed peer {failed} was removed, in {pluralize(seen, 'line')}."
-        reason += (
-            "" if passed else " The rule needs at least one line that removes the failed peer."
-        )
+    else:
+        reason = "No peer was removed."
+        if not passed:
+            reason += f" The rule needs at least one line that removes the failed peer {failed}."
     evidence = _by_tick(false_removals) or [*failures, *_by_tick(removals)]
     return official_result(f"{test}.accuracy", passed, reason, evidence, decided=None)
 

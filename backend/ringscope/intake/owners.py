@@ -237,21 +237,34 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
 def reconcile_inputs(
     found: Sequence[tuple[Path, Student, object]],
 ) -> dict[tuple[Path, Student], Student]:
-    """Decide which submissions count when several folders or archives are graded together.
+    """Return `separate_namesakes(found)` without earlier attempts. Kept for release 0.12."""
+    attempts = defaultdict(set)
+    for _, student, _ in found:
+        attempts[student.key, student.task].add(student.attempt)
+    return {
+        (origin, student): renamed
+        for (origin, student), renamed in separate_namesakes(found).items()
+        if student.attempt in ("", max(attempts[student.key, student.task]))
+    }
 
-    A student's earlier attempts are dropped. If a name without an id occurs in two inputs, it may
-    belong to two people. It then gets the input's path as a prefix, to keep the submissions apart.
+
+def separate_namesakes(
+    found: Sequence[tuple[Path, Student, object]],
+) -> dict[tuple[Path, Student], Student]:
+    """Keep students with the same name apart when several folders or archives are graded together.
+
+    If a name without an id occurs in two inputs, it may belong to two people. It then gets the
+    input's path as a prefix.
 
     Args:
         found: An (input path, student, assignment) tuple for each submission. The assignment None
             matches any assignment.
 
     Returns:
-        Maps each (input path, student) that counts to that student, renamed if necessary.
+        Maps each (input path, student) to that student, renamed if necessary.
     """
-    attempts, origins = defaultdict(set), defaultdict(set)
+    origins = defaultdict(set)
     for origin, student, kind in found:
-        attempts[student.key, student.task].add(student.attempt)
         origins[student, kind].add(origin)
     namesakes = {
         student
@@ -264,8 +277,4 @@ def reconcile_inputs(
         is_unclear = student in namesakes and not student.id
         return student._replace(name=(folder / student.name).as_posix()) if is_unclear else student
 
-    return {
-        (origin, student): rename(origin, student)
-        for origin, student, _ in found
-        if not student.attempt or student.attempt == max(attempts[student.key, student.task])
-    }
+    return {(origin, student): rename(origin, student) for origin, student, _ in found}

@@ -11,6 +11,8 @@ from ringscope.intake.trees import FileTree, open_tree, parent_of, upwards
 
 #: How many levels of folders are searched for a download.
 _MAX_DEPTH = 8
+#: A platform's ids are padded to this length, so that they sort as text.
+_SERIAL_DIGITS = 20
 
 
 def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, list[str]]:
@@ -54,12 +56,12 @@ def open_input(path: Path, only: Sequence[str], tables: Sequence[Path]) -> FileT
     return tree
 
 
-def by_student(tree: FileTree) -> FileTree:
+def by_student(tree: FileTree, keep_attempts: bool = False) -> FileTree:
     """Return a copy of `tree` with one folder for each student in a learning platform's download.
 
     Files get back the names that the students gave them. If the platform records attempts, only a
-    student's last one is kept. The result has `FileTree.students` and `FileTree.downloads` filled
-    in.
+    student's last one is kept. With `keep_attempts`, each attempt gets its own folder instead. The
+    result has `FileTree.students` and `FileTree.downloads` filled in.
     """
     children = defaultdict(list)
     for path in sorted({*tree.files, *tree.folders}):
@@ -68,7 +70,7 @@ def by_student(tree: FileTree) -> FileTree:
     moves: dict[str, str | None] = {}
     for download in _find_downloads(tree, children, "", is_whole=True):
         grouped.downloads[download.folder] = download.platform
-        moves |= _plan_moves(download, tree, grouped)
+        moves |= _plan_moves(download, tree, grouped, keep_attempts)
 
     def moved(path: str) -> str | None:
         above = next((above for above in upwards(path) if above in moves), None)
@@ -127,7 +129,9 @@ def _find_downloads(
     ]
 
 
-def _plan_moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[str, str | None]:
+def _plan_moves(
+    download: Download, tree: FileTree, grouped: FileTree, keep_attempts: bool
+) -> dict[str, str | None]:
     """Return the new path of each entry of a download, or None for an entry that is dropped.
 
     This also adds the download's students, and notes on their attempts, to `grouped`.
@@ -146,19 +150,40 @@ def _plan_moves(download: Download, tree: FileTree, grouped: FileTree) -> dict[s
         folder = f"{download.folder}/{first.folder}".lstrip("/")
         if first.name and namesakes[first.folder] > 1:
             folder += f"_{first.student.id}"
-        taken = tree.files, tree.folders, grouped.students
-        while first.name and any(folder in paths for paths in taken):
-            folder += f"_{first.student.id}"
-        *earlier, last = sorted({entry.attempt for entry in entries.values()})
-        if earlier:
-            grouped.notes[folder] = [
-                f"there are {len(earlier) + 1} attempts, and the last one counts ({last})"
-            ]
-        counted = {path: entry for path, entry in entries.items() if entry.attempt == last}
-        times = Counter(entry.name for entry in counted.values())
-        for path, entry in counted.items():
-            name = entry.name if entry.name and times[entry.name] == 1 else basename(path)
-            moves[path] = folder if path == folder else f"{folder}/{name}"
-        is_late = any(entry.student.is_late for entry in counted.values())
-        grouped.students[folder] = first.student._replace(is_late=is_late, attempt=last)
+        attempts: dict[str, dict[str, Entry]] = defaultdict(dict)
+        for path, entry in entries.items():
+            attempts[entry.attempt or (entry.unreadable_time if keep_attempts else "")][path] = (
+                entry
+            )
+        *earlier, last = sorted(attempts)
+        homes = {last: folder}
+        if keep_attempts:
+            homes |= {time: f"{folder} (attempt {n})" for n, time in enumerate(earlier, 1)}
+        for time, home in homes.items():
+            taken = tree.files, tree.folders, grouped.students
+            while first.name and any(home in paths for paths in taken):
+                home += f"_{first.student.id}"
+            moves |= _move_into(home, attempts[time])
+            submitted = attempts[time].values()
+            is_late = any(entry.student.is_late for entry in submitted)
+            student = first.student._replace(is_late=is_late, attempt=time)
+            if keep_attempts:
+                student = student._replace(attempt=max(map(_order_of, submitted)), home=home)
+            elif earlier:
+                grouped.notes[home] = [
+                    f"there are {len(attempts)} attempts, and the last one counts ({last})"
+                ]
+            grouped.students[home] = student
     return moves
+
+
+def _move_into(folder: str, entries: Mapping[str, Entry]) -> dict[str, str]:
+    moves, times = {}, Counter(entry.name for entry in entries.values())
+    for path, entry in entries.items():
+        name = entry.name if entry.name and times[entry.name] == 1 else basename(path)
+        moves[path] = folder if path == folder else f"{folder}/{name}"
+    return moves
+
+
+def _order_of(entry: Entry) -> str:
+    return entry.serial.zfill(_SERIAL_DIGITS) if entry.serial else entry.attempt

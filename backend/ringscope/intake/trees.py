@@ -47,8 +47,9 @@ class Student(NamedTuple):
     Attributes:
         id: The id on the learning platform, or "" if it is unknown.
         members: The members of a group, or the student as listed on the roster. It may be empty.
-        attempt: The time of submission as sortable text, or "" if the platform does not provide it.
-        task: The platform's title or id for the assignment, if the platform records attempts.
+        attempt: A text that sorts in the order of submission, or "" if the platform shows none.
+        task: A title or id of the download's assignment, or "" if it is unknown.
+        home: The folder of this attempt in a platform's download, or "".
     """
 
     name: str
@@ -58,6 +59,7 @@ class Student(NamedTuple):
     members: tuple[Member, ...] = ()
     attempt: str = ""
     task: str = ""
+    home: str = ""
 
     @property
     def key(self) -> tuple[tuple[str, str], ...]:

@@ -5,7 +5,8 @@ The logs may be in any of the student's folders. The candidates for one scenario
 
 - present: There is exactly one candidate. A log that is named after the scenario takes precedence
   over the other logs in its folder and subfolders.
-- duplicate: There are several equally good candidates. The one with the most points counts.
+- duplicate: There are several equally good candidates. The one with the most points counts. In a
+  class, the grade is in doubt if their points differ.
 - missing: There is no log. This counts as an empty log, or as 0 points in some editions of MP2.
 - unreadable: The log, or a file that may contain it, cannot be read. There is no grade.
 """
@@ -20,6 +21,9 @@ from msgspec.structs import force_setattr, replace
 
 from ringscope.compat.log_sets import OldLogSetFields
 from ringscope.course.official import TESTS, Assignment, course_test
+from ringscope.exports.debug_log import MAGIC
+from ringscope.grader.file_use import FileUse
+from ringscope.grader.logs.leftovers import describe_leftover, list_leftovers
 from ringscope.grader.logs.log_scenarios import (
     ASSIGNMENT_OF,
     HINTED,
@@ -44,6 +48,7 @@ from ringscope.scenario import Scenario
 
 #: The note about identical logs begins with this. `PersonMark` finds the note by it.
 IDENTICAL_LOGS = "warning: identical logs"
+_LEFTOVER = "it lies among source files, and is not named after a scenario"
 
 
 class Evidence(NamedTuple):
@@ -70,6 +75,8 @@ class LogSet(OldLogSetFields, frozen=True):
             the course's scenarios apply.
         problem: The reason why the set cannot be graded at all, or None.
         needs_scenario: Whether grading is impossible until the user specifies the scenario.
+        files: Each submitted file, with the reason why it is unused unless it gets graded.
+        owner: The student's name for a folder of results. It is "" if no class is graded.
     """
 
     path: str
@@ -80,6 +87,8 @@ class LogSet(OldLogSetFields, frozen=True):
     problem: str | None = None
     student: Student = Student("", "", "")
     needs_scenario: bool = False
+    files: Sequence[FileUse] = ()
+    owner: str = ""
 
     def __post_init__(self) -> None:
         logs, wanted = self._pop_old_field("logs"), self._pop_old_field("wanted")
@@ -127,6 +136,8 @@ def collect_evidence(
     unread: Sequence[str],
     scenario: Scenario | None,
     is_whole: bool | None,
+    source_folders: Collection[str] = (),
+    wanted: Collection[Assignment] = (),
 ) -> list[LogSet]:
     """Group one student's logs into a `LogSet` for each assignment.
 
@@ -139,6 +150,8 @@ def collect_evidence(
         scenario: The scenario that the user specified for logs whose names do not give one.
         is_whole: Whether scenarios without a log are graded too. None means yes, except for a
             single log whose name gives no scenario.
+        source_folders: The folders with source files, if leftover logs must not count.
+        wanted: The assignments that staff have asked for, if they are known.
     """
     logs, notes, doubts = _with_short_paths(found), list[str](), [*unread]
     # Start with the innermost folders, because each may contain a complete series of runs.
@@ -154,6 +167,11 @@ def collect_evidence(
             ordered = inside
         logs = others + ordered
     doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
+    leftovers = list_leftovers(logs, source_folders)
+    if not any(log.test for log in logs if log not in leftovers) and leftovers:
+        return [LogSet(path, None, problem=describe_leftover(leftovers[0]))]
+    logs = [log for log in logs if log not in leftovers]
+    notes += (f"{log.name} is not graded: {_LEFTOVER}" for log in leftovers)
     matching = []
     if scenario is not None and not any(log.rank for log in logs):
         matching = [log for log in logs if fits_scenario(log, scenario)]
@@ -177,6 +195,13 @@ def collect_evidence(
     elif kinds:
         of_kind = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
         sets = [_build_set(path, kind, of_kind[kind], doubts, scenario, is_whole) for kind in kinds]
+        sets = [_doubt_leftovers(log_set, leftovers) for log_set in sets]
+        only_left = {ASSIGNMENT_OF[log.test]: log for log in leftovers if log.test}
+        sets += (
+            LogSet(path, kind, problem=describe_leftover(log))
+            for kind, log in only_left.items()
+            if kind in wanted and kind not in kinds
+        )
         used = [log for kind in kinds for log in of_kind[kind]]
     elif isinstance(logs[0].file, UnreadableLog):
         return [LogSet(path, None, problem=logs[0].file.problem)]
@@ -184,7 +209,46 @@ def collect_evidence(
         advice = "the log's scenario is not known; specify it, for example with --conf read"
         return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
     notes += (f"{log.name} is not graded: {log.guess.why}" for log in logs if log not in used)
-    return [replace(sets[0], notes=(*sets[0].notes, *notes, *unread)), *sets[1:]]
+    sets[0] = replace(sets[0], notes=(*sets[0].notes, *notes, *unread))
+    return _account_for_logs(sets, found, logs, leftovers)
+
+
+def _doubt_leftovers(log_set: LogSet, leftovers: Sequence[FoundLog]) -> LogSet:
+    """Give the set a problem if a leftover log may be the only log of one of its scenarios."""
+    for log in leftovers:
+        if log_set.kind and {log.test, *log.guess.tests} & (
+            {*TESTS[log_set.kind]} - {*log_set.logs}
+        ):
+            return replace(log_set, problem=describe_leftover(log))
+    return log_set
+
+
+def _account_for_logs(
+    sets: Sequence[LogSet],
+    found: Sequence[FoundLog],
+    kept: Sequence[FoundLog],
+    leftovers: Sequence[FoundLog],
+) -> list[LogSet]:
+    """List each of the `found` logs in the `files` of its assignment's set, or else of the first.
+
+    `kept` are the logs that are neither copies nor `leftovers`.
+    """
+    reasons = {log.submitted_as: ("a copy of another log", False) for log in found}
+    reasons |= {log.submitted_as: (_LEFTOVER, False) for log in leftovers}
+    graded = {test for log_set in sets for test in log_set.evidence}
+    for log in kept:
+        why = (
+            f"another log counts for {log.test}"
+            if log.test in graded
+            else "it fits no graded scenario"
+        )
+        reasons[log.submitted_as] = why, log.file.size > len(f"{MAGIC}\r\n")
+    indexes = {log_set.kind: index for index, log_set in enumerate(sets)}
+    files: list[dict[str, FileUse]] = [{} for _ in sets]
+    for log in found:
+        index, name = indexes.get(ASSIGNMENT_OF.get(log.test or ""), 0), log.submitted_as
+        files[index][name] = FileUse(name, False, *reasons[name])
+    return [replace(log_set, files=(*files[n].values(),)) for n, log_set in enumerate(sets)]
 
 
 def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:

@@ -2,7 +2,8 @@
 
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache, partial
+from functools import cache
+from hashlib import sha256
 from statistics import mean, median
 from typing import Literal, NamedTuple
 
@@ -19,12 +20,12 @@ from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_c
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
-from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF
+from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF, FoundLog
 from ringscope.grader.logs.log_sets import open_log
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError, RestoredLog, UserFile
-from ringscope.phrasing import capitalize, escape_undecoded
+from ringscope.phrasing import capitalize, escape_undecoded, join_words
 from ringscope.scenario import Scenario, load_scenario, shipped
 from ringscope.system.signals import TimeLimitError, time_limit
 
@@ -53,6 +54,8 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         verdict: A pass or fail that overrules the checks, for example after staff changed points.
         counted: The log that was graded, for each scenario that had several.
         files: Each submitted file, with its role or the reason why it was not used.
+        owner: The student's name for a folder of results. It is "" if no class is graded.
+        digests: In a class, a hash of each graded log that is not empty.
 
     Bytes that are not valid UTF-8 are escaped in the notes and in quoted log lines.
     """
@@ -68,6 +71,8 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     verdict: Check | None = None
     counted: Mapping[str, UserFile] = {}
     files: Sequence[FileUse] = ()
+    owner: str = ""
+    digests: Sequence[str] = ()
 
     @property
     def section(self) -> Section:
@@ -153,7 +158,11 @@ def grade_log_set(
             raise
         problem = f"this is a bug in Ringscope ({type(error).__name__}: {error})"
     return GradedLogSet(
-        escape_undecoded(log_set.path), log_set.kind, problem=escape_undecoded(problem)
+        escape_undecoded(log_set.path),
+        log_set.kind,
+        problem=escape_undecoded(problem),
+        files=_list_files(log_set, {}),
+        owner=log_set.owner,
     )
 
 
@@ -223,17 +232,21 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
     checks: dict[Rubric, list[Check]] = {"official": [], "strict": []}
     notes = [*log_set.notes]
     missing = [test for test, found in log_set.evidence.items() if found.state == "missing"]
-    counted = {}
+    counted, used, digests = {}, {}, []
     needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
     for test, found in log_set.evidence.items():
+        if found.logs:
+            used[test] = best = _choose_log(log_set, test, rubric, edition)
         if len(found.logs) > 1:
-            count_points = partial(_count_points, log_set, test, rubric, edition)
-            best = max(found.logs, key=lambda log: count_points(log.file))
-            counted[test], log_set = best.file, log_set.with_logs({test: best.file})
+            counted[test] = best.file
             notes.append(
                 f"{test}: there are {len(found.logs)} logs, and the best one counts ({best.name})"
             )
-        log, excerpt = open_log(log_set, test)
+        chosen = log_set.with_logs(counted)
+        log, excerpt = open_log(chosen, test)
+        if log_set.owner and len(log.lines) > 1:
+            text = "\n".join([str(excerpt.total), *(line.text for line in log.lines)])
+            digests.append(sha256(text.encode(errors="replace")).hexdigest())
         notes += (f"{test}: the log {note}" for note in excerpt.notes)
         if len(log.lines) > MAX_EXPLAINED:
             notes.append(
@@ -243,7 +256,7 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         sections: dict[Rubric, Section] = {}
         if rubric != "strict":
             sections["official"] = grade_official(log, log_set.scenario, edition)
-            notes += _notes_on_unrestored_file(log_set, test, sections["official"], edition)
+            notes += _notes_on_unrestored_file(chosen, test, sections["official"], edition)
         if rubric != "official":
             sections["strict"] = grade_strict(log)
         for name, section in sections.items():
@@ -263,11 +276,45 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         tuple(missing),
         tuple(map(escape_undecoded, notes)),
         counted=counted,
+        files=_list_files(log_set, used),
+        owner=log_set.owner,
+        digests=tuple(digests),
     )
     if log_set.kind is None or (log_set.scenario and log_set.scenario.name not in ASSIGNMENT_OF):
         return replace(graded, maximum=graded.section.max)  # The user's scenario is the only test.
     maxima = compute_maxima(edition, is_strict=rubric == "strict")
     return replace(graded, maximum=maxima[log_set.kind])
+
+
+def _choose_log(log_set: LogSet, test: str, rubric: Rubric, edition: EditionName) -> FoundLog:
+    """Return the best log of a scenario. In a class, raise `IntakeError` if the points differ."""
+    logs = log_set.evidence[test].logs
+    if len(logs) == 1:
+        return logs[0]
+    points = [_count_points(log_set, test, rubric, edition, log.file) for log in logs]
+    if log_set.owner and len({*points}) > 1:
+        rivals = sorted(f"{log.name} earns {n:g}" for log, n in zip(logs, points, strict=True))
+        raise IntakeError(
+            f"{test}: there are logs with different points ({join_words(rivals, 5)}); remove the "
+            "logs that should not count"
+        )
+    return logs[points.index(max(points))]
+
+
+def _list_files(log_set: LogSet, used: Mapping[str, FoundLog]) -> tuple[FileUse, ...]:
+    """Return the use of each file. `used` has the graded logs, and is empty if grading failed."""
+    candidates = {log.submitted_as for found in log_set.evidence.values() for log in found.logs}
+    files = []
+    for file in log_set.files:
+        if tests := [test for test, log in used.items() if log.submitted_as == file.path]:
+            file = FileUse(file.path, True, f"the log of {join_words(tests)}")
+        elif file.path in candidates:
+            why = "another log earns at least as many points" if used else "the grade is in doubt"
+            file = FileUse(file.path, False, why, is_own_work=not used)
+        files.append(
+            replace(file, path=escape_undecoded(file.path), reason=escape_undecoded(file.reason))
+        )
+    return tuple(files)
 
 
 def _count_points(

@@ -84,6 +84,7 @@ class FoundLog(NamedTuple):
         run: The number of the run if the file has several, and otherwise 0.
         folder: The folder that the log is grouped under, such as `ann` for ann/read/dbg.log.
         origin: The submitted folder or file that the log comes from.
+        submitted_as: The path of the file in the student's folder.
     """
 
     path: str
@@ -94,6 +95,12 @@ class FoundLog(NamedTuple):
     run: int = 0
     folder: str = ""
     origin: str = ""
+    submitted_as: str = ""
+
+    @property
+    def is_named(self) -> bool:
+        """Whether the path has the scenario's name, and not just its number."""
+        return bool(self.rank) and not _NUMBERED.fullmatch(_base(self.path))
 
     @property
     def name(self) -> str:
@@ -166,18 +173,51 @@ def identify_folder_logs(
     return [log._replace(folder=folder) for log in _by_numbers(found)]
 
 
-def guess_scenario(file: UserFile) -> Guess:
-    """Read a log, and return the scenarios that are consistent with its content."""
+def identify_as(kind: Assignment, logs: Sequence[FoundLog]) -> list[FoundLog]:
+    """Determine the scenarios of one student's logs again, knowing that `kind` is graded.
+
+    MP1 can be run with the framework of MP2, which adds the store's lines to every log. Logs stay
+    with the other assignment only if they name it, or show several of its scenarios.
+    """
+    others = [log for log in logs if log.test not in TESTS[kind]]
+    shown = {log.guess.tests for log in others if len(log.guess.tests) == 1}
+    if not others or len(shown) > 1 or any(log.is_named for log in others):
+        return [*logs]
+    folders = {log.folder for log in logs if log.test in TESTS[kind]}
+
+    def identify_again(log: FoundLog) -> FoundLog:
+        named_test, rank = _scenario_and_rank(log.path, by_folder=True)
+        has_hint = rank or _NUMBERED.fullmatch(_base(log.path))
+        # Beside logs of the right assignment, a plain dbg.log is more likely a stray file.
+        if log not in others or (folders and not (has_hint and log.folder in folders)):
+            return log
+        guess = guess_scenario(log.file, ignore_store=kind == "mp1")
+        if guess.allows(named_test):
+            return log._replace(test=named_test, rank=rank, guess=guess)
+        return log._replace(test=next(iter(guess.tests), None), rank=0, guess=guess)
+
+    found = []
+    for folder in dict.fromkeys(log.folder for log in logs):
+        inside = [identify_again(log) for log in logs if log.folder == folder]
+        found += _by_numbers(inside, kind) if folder in folders or not folders else inside
+    return found
+
+
+def guess_scenario(file: UserFile, ignore_store: bool = False) -> Guess:
+    """Read a log, and return the scenarios that are consistent with its content.
+
+    With `ignore_store`, the operations of the key-value store do not count as evidence.
+    """
     try:
         with file.open() as stream:
-            return _guess(parse_records(read_log_file(stream).lines))
+            return _guess(parse_records(read_log_file(stream).lines), ignore_store)
     except (IntakeError, OSError) as error:
         return Guess((), getattr(error, "strerror", None) or str(error))
 
 
-def _guess(records: Records) -> Guess:
+def _guess(records: Records, ignore_store: bool) -> Guess:
     operations, failures = records.of(OperationRecord), records.of(FailedRecord)
-    kinds = {operation.kind for operation in operations}
+    kinds = {operation.kind for operation in operations if not ignore_store}
     for kind in ("update", "read", "delete"):
         if kind in kinds:
             return Guess((kind,), f"a client asks to {kind} keys", True)
@@ -198,7 +238,8 @@ def _guess(records: Records) -> Guess:
             "keys"
         )
         return Guess(tuple(TESTS["mp2"]), why, True)
-    why = f"it ends at tick {records.last_tick} without a failure or an operation"
+    why = f"it ends at tick {records.last_tick} without a failure"
+    why += "" if operations else " or an operation"
     is_store = any(created.store for created in records.of(CreatedRecord))
     return Guess(
         (),
@@ -240,7 +281,7 @@ def _scenario_in(path: str) -> str | None:
     return next((test for test, word in _WORDS.items() if re.search(_as_word(word), name)), None)
 
 
-def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
+def _by_numbers(found: Sequence[FoundLog], only: Assignment | None = None) -> list[FoundLog]:
     """Assign scenarios to numbered logs such as dbg.2.log, in the order of the course's tests.
 
     The course counts from 0. We count from 1 instead if that matches the content of more logs.
@@ -257,7 +298,9 @@ def _by_numbers(found: Sequence[FoundLog]) -> list[FoundLog]:
 
     is_store = any(log.guess.is_store for log in found if log.path in numbers)
     kinds: tuple[Assignment, ...] = ("mp2",) if is_store else ("mp1", "mp2")
-    candidates = (numbered(kind, first) for first, kind in product((0, 1), kinds))
+    candidates = (
+        numbered(kind, first) for first, kind in product((0, 1), [only] if only else kinds)
+    )
     return max(candidates, key=lambda logs: sum(log.rank for log in logs))
 
 

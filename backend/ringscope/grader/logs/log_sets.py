@@ -5,7 +5,7 @@ read.log and update.log. A folder or archive may contain the sets of a whole cla
 and the server both use these steps:
 
 1. Search each input for logs. `Owners` determines which student each log belongs to.
-2. Merge the logs that one student has in several folders or inputs.
+2. Group each student's folders and files into attempts. Logs of two attempts are never merged.
 3. Let `collect_evidence` decide which logs are graded.
 """
 
@@ -13,25 +13,30 @@ import re
 from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from functools import partial, reduce
+from operator import attrgetter
 from pathlib import Path
 from posixpath import basename
 from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.course.official import course_test
+from ringscope.course.official import Assignment, course_test
 from ringscope.grader.assignment import AssignmentSettings
+from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.evidence import LogSet as LogSet
 from ringscope.grader.logs.evidence import collect_evidence, set_of_scenario
 from ringscope.grader.logs.evidence import scenario_assignment as scenario_assignment
+from ringscope.grader.logs.hand_ins import HandIn, group_attempts
+from ringscope.grader.logs.leftovers import find_source_folders, is_source
 from ringscope.grader.logs.log_file import LogExcerpt, read_log_file
 from ringscope.grader.logs.log_scenarios import (
     ASSIGNMENT_OF,
     FoundLog,
     UnreadableLog,
     has_log_name,
+    identify_as,
     identify_folder_logs,
     in_course_order,
     owner_of,
@@ -64,7 +69,7 @@ from ringscope.intake import (
 )
 from ringscope.intake.files import format_of
 from ringscope.intake.folder_names import personal_part
-from ringscope.intake.owners import Owners, count_names, name_owner, reconcile_inputs
+from ringscope.intake.owners import Owners, count_names, name_owner
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
 
@@ -111,27 +116,6 @@ class LogClass(NamedTuple):
         return inventory, [known[student] for student in students]
 
 
-class _HandIn(NamedTuple):
-    """The logs that one student submitted in one folder or file.
-
-    Attributes:
-        origin: The path that the user asked to grade, which contains `path`.
-        unread: A sentence about each file that may contain logs but could not be read.
-        has_archive: Whether an archive or a linked folder could not be opened.
-        is_file: Whether the user asked to grade just this file. If so, the logs of other scenarios
-            are not considered missing, unless a roster or a learning platform names the student.
-    """
-
-    origin: Path
-    path: str
-    student: Student
-    logs: Sequence[FoundLog] = ()
-    unread: Sequence[str] = ()
-    notes: Sequence[str] = ()
-    has_archive: bool = False
-    is_file: bool = False
-
-
 def find_log_class(
     paths: Path | Sequence[Path],
     scenario: Scenario | None = None,
@@ -149,9 +133,10 @@ def find_log_class(
         scenario: The scenario to assume for a single log, or for logs whose names give none.
         roster: The table of the enrolled students.
         corrections: The staff's table of corrections, so that it is not taken for a submission.
-        settings: The assignment that the logs are for, and which attempt counts.
+        settings: They decide the assignment of logs that do not show it clearly. Each attempt gets
+            its own sets, so pass the settings to `MarkSheet.of_logs` too.
     """
-    finder = _Finder(scenario, read_roster(roster) if roster else None)
+    finder = _Finder(scenario, read_roster(roster) if roster else None, settings)
     tables = [*filter(None, (roster, corrections))]
     for path, only in group_inputs([paths] if isinstance(paths, Path) else paths, tables).items():
         name = path.as_posix()  # Reports split this name at forward slashes.
@@ -187,7 +172,8 @@ def uploaded_log_class(
     `files` maps each name sent by the browser to the stored file. The name is never opened as a
     path. Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
     """
-    finder, tree, label = _Finder(scenario, roster), uploaded_tree(files, limits), "upload"
+    finder = _Finder(scenario, roster, settings)
+    tree, label = uploaded_tree(files, limits), "upload"
     if len(files) == 1:
         [name] = files
         label = ARCHIVE_ENDING.sub("", name)
@@ -205,14 +191,22 @@ def uploaded_log_sets(
     return uploaded_log_class(files, scenario, limits).sets
 
 
-def log_sets_among(files: Mapping[str, UserFile]) -> list[LogSet]:
-    """Find the logs among one student's files, and return one `LogSet` per assignment."""
+def log_sets_among(
+    files: Mapping[str, UserFile], owner: str = "", kind: Assignment | None = None
+) -> list[LogSet]:
+    """Find the logs among the files of one attempt, and return one `LogSet` per assignment.
+
+    `owner` is the student's name if a class is graded. `kind` is the assignment, if it is known.
+    """
     tree = FileTree({**files})
-    logs = [log for found in _find_logs(tree, None).values() for log in found]
-    unread = [*_describe_unreadable_files(tree, ()).values()]
-    return _build_sets(
-        [_HandIn(Path(), "", Student("", "", ""), logs, unread)], None, is_course=True
-    )
+    logs = [
+        log._replace(submitted_as=log.path)
+        for found in _find_logs(tree, None).values()
+        for log in found
+    ]
+    logs, unread = identify_as(kind, logs) if kind else logs, _describe_unreadable_files(tree)
+    hand_in = HandIn(Path(), "", Student("", "", ""), logs, unread, files=files)
+    return _build_sets([hand_in], None, is_course=True, owner=owner)
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -268,15 +262,19 @@ def _join(folder: str, path: str) -> str:
 class _Finder:
     """Collects logs from files, folders and archives, and groups them by student and assignment."""
 
-    def __init__(self, scenario: Scenario | None, roster: Roster | None) -> None:
+    def __init__(
+        self, scenario: Scenario | None, roster: Roster | None, settings: AssignmentSettings | None
+    ) -> None:
+        self._kinds = settings.kinds if settings else ()
         self._scenario, self._roster, self._index = scenario, roster, RosterIndex(roster)
-        self._hand_ins: list[_HandIn] = []
+        self._hand_ins: list[HandIn] = []
         self._inventory = Inventory() if roster else None
 
     def add_unreadable(self, origin: Path, problem: str) -> None:
         is_archive = bool(ARCHIVE_ENDING.search(origin.name))
         path, owner = origin.as_posix(), self._owner(origin)
-        self._hand_ins.append(_HandIn(origin, path, owner, (), [problem], (), is_archive))
+        unread = {origin.name: problem}
+        self._hand_ins.append(HandIn(origin, path, owner, (), unread, (), is_archive))
 
     def add_file(self, origin: Path, path: str, file: UserFile) -> None:
         kind = kind_of(head_of(file, KIND_BYTES))
@@ -284,7 +282,14 @@ class _Finder:
             self.add_unreadable(origin, f"it is {KIND_NAMES[kind]}, not the dbg.log of a run")
         else:
             logs = identify_folder_logs(path, {ARCHIVE_ENDING.sub("", path): file})
-            self._hand_ins.append(_HandIn(origin, path, self._owner(origin), logs, is_file=True))
+            name, owner = basename(path), self._owner(origin)
+            logs = [log._replace(submitted_as=name) for log in self._identify(logs)]
+            self._hand_ins.append(
+                HandIn(origin, path, owner, logs, is_file=True, files={name: file})
+            )
+
+    def _identify(self, logs: list[FoundLog]) -> list[FoundLog]:
+        return identify_as(self._kinds[0], logs) if len(self._kinds) == 1 else logs
 
     def _owner(self, origin: Path) -> Student:
         stem = Path(ARCHIVE_ENDING.sub("", origin.name)).stem
@@ -296,33 +301,55 @@ class _Finder:
 
         `show` converts a path in the tree to the name that is shown in reports.
         """
-        tree = by_student(files)
+        tree = by_student(files, keep_attempts=True)
         logs = _find_logs(tree, self._scenario)
-        unread = _describe_unreadable_files(tree, logs)
+        unread = _describe_unreadable_files(tree)
+        # A file such as ann_read.log belongs to the folder `ann`, which does not exist.
+        locations = {path: path for path in tree.files}
+        locations |= {path: _locate_by_name(path, logs) for path in unread}
+        locations |= {path: path for path in tree.problems}
+        locations |= {log.path: folder for folder, found in logs.items() for log in found}
         owners = Owners(
             tree, logs, partial(_may_belong_to_one_student, logs), origin, self._index
         ).find()
         owned: dict[str | None, list[str]] = defaultdict(list)
-        for path in sorted({*logs, *unread}):
+        for path in sorted({*logs, *(locations[path] for path in unread)}):
             owned[next((up for up in upwards(path) if up in owners), None)].append(path)
+        parts: dict[str, tuple[Student, list[str]]] = {}
+        homes: dict[str, str] = {}
         for home, student in owners.items():
-            parts = {home: (student, owned[home])}
             work = [path for path in owned[home] if path in logs]
             names_student = self._roster or student.platform or personal_part(basename(home))
-            if not (names_student or _may_belong_to_one_student(logs, work)):
+            if names_student or _may_belong_to_one_student(logs, work):
+                parts[home] = student, owned[home]
+            else:
                 # Folders such as "old" and "new" contain runs that the user wants to compare, so
                 # each gets its own result.
-                parts = {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
-            for folder, (owner, paths) in parts.items():
-                found = [log for path in paths for log in logs.get(path, ())]
-                found = [
-                    log._replace(path=show(log.path), folder=show(log.folder)) for log in found
-                ]
-                doubts = [unread[path] for path in paths if path in unread]
-                doubts = [tree.problems[folder]] if folder in tree.problems else doubts
-                notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
-                details = found, doubts, notes, not tree.problems.keys().isdisjoint(paths)
-                self._hand_ins.append(_HandIn(origin, show(folder), owner, *details))
+                parts |= {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
+                homes[home] = work[0]
+        homes |= {folder: folder for folder in parts}
+        submitted = defaultdict(list)
+        for path, location in sorted(locations.items()):
+            submitted[next((homes[up] for up in upwards(location) if up in homes), None)].append(
+                path
+            )
+        for folder, (owner, paths) in parts.items():
+            inside = {path: path.removeprefix(f"{folder}/") for path in submitted[folder]}
+            found = [
+                log._replace(
+                    path=show(log.path), folder=show(log.folder), submitted_as=inside[log.path]
+                )
+                for log in self._identify([log for path in paths for log in logs.get(path, ())])
+            ]
+            doubts = {name: unread[path] for path, name in inside.items() if path in unread}
+            if folder in tree.problems:
+                doubts = {basename(folder): tree.problems[folder]}
+            notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
+            details = found, doubts, notes, not tree.problems.keys().isdisjoint(paths)
+            content = {
+                name: tree.files[path] for path, name in inside.items() if path in tree.files
+            }
+            self._hand_ins.append(HandIn(origin, show(folder), owner, *details, files=content))
         read = (log.path for path in logs if path not in owned[None] for log in logs[path])
         inventory = Inventory.of(tree, [*owners, *read])
         # In a project with source files, several folders with logs are the runs of one student.
@@ -333,7 +360,7 @@ class _Finder:
 
     def finish(self) -> LogClass:
         """Return the collected logs, grouped by student and assignment."""
-        students = reconcile_inputs([
+        students = identify_attempts([
             (hand_in.origin, hand_in.student, ASSIGNMENT_OF.get(test or ""))
             for hand_in in self._hand_ins
             for test in [log.test for log in hand_in.logs] or [None]
@@ -341,30 +368,51 @@ class _Finder:
         inventory, known = (self._inventory or Inventory()).with_roster(
             self._roster, students.values()
         )
-        joined = defaultdict(list)
+        joined, names = defaultdict(list), defaultdict(list)
         for hand_in in self._hand_ins:
-            if student := students.get((hand_in.origin, hand_in.student)):
-                joined[known[student].key].append(hand_in._replace(student=known[student]))
-        sets = [
-            log_set
-            for parts in joined.values()
-            for log_set in _build_sets(parts, self._scenario, self._roster is not None)
-        ]
+            student = known[students[hand_in.origin, hand_in.student]]
+            joined[student.key].append(hand_in._replace(student=student))
+            names[student.key].append(
+                basename(student.home) or hand_in.student.name or hand_in.path
+            )
+        sets, is_class, is_course = [], self._is_class(), self._roster is not None
+        for key, parts in joined.items():
+            # The name must stay when `late/ann` or `ann (attempt 1)` appears beside `ann`.
+            owner = min(sorted(names[key]), key=len) if is_class else ""
+            for attempt in group_attempts(
+                drop_repeated(parts, attrgetter("student", "files", "unread"))
+            ):
+                sets += _build_sets(attempt, self._scenario, is_course, owner, self._kinds)
         return LogClass(sets, inventory if self._inventory else None, self._roster)
+
+    def _is_class(self) -> bool:
+        # There is no inventory for `class/*`, or if staff keep a script beside the projects.
+        has_several_inputs = len({part.origin for part in self._hand_ins}) > 1
+        names = [
+            basename(part.student.name)
+            for part in self._hand_ins
+            if not part.is_file and (has_several_inputs or any(map(is_source, part.files)))
+        ]
+        return self._inventory is not None or count_names(names) > 1
 
 
 def _build_sets(
-    parts: Sequence[_HandIn], scenario: Scenario | None, is_course: bool
+    parts: Sequence[HandIn],
+    scenario: Scenario | None,
+    is_course: bool,
+    owner: str,
+    kinds: Sequence[Assignment] = (),
 ) -> list[LogSet]:
-    """Merge the files and folders that one student submitted into one `LogSet` per assignment.
+    """Merge the files and folders of one attempt into one `LogSet` per assignment.
 
     Each set also lists the scenarios that have no log if there is a roster (`is_course`), or if the
-    files come from a learning platform.
+    files come from a learning platform. `owner` is "" if no class is graded.
     """
+    parts = [part.with_full_paths() for part in parts] if len(parts) > 1 else parts
     parts = sorted(parts, key=lambda part: (not part.logs, part.path))
     first = parts[0]
     logs = [log._replace(origin=part.path) for part in parts for log in part.logs]
-    unread = [sentence for part in parts for sentence in part.unread]
+    unread = [sentence for part in parts for sentence in part.unread.values()]
     student = first.student._replace(is_late=any(part.student.is_late for part in parts))
     is_whole = True if is_course or student.platform else False if first.is_file else None
     is_only_log = first.path == first.origin.as_posix() and not any(log.rank for log in logs)
@@ -373,10 +421,15 @@ def _build_sets(
     elif scenario and len(logs) == 1 and not is_whole and (first.is_file or is_only_log):
         sets = [set_of_scenario(first.path, logs[0], scenario)]
     else:
-        sets = collect_evidence(first.path, logs, unread, scenario, is_whole)
+        # Staff who specify a scenario want logs without a name to be graded.
+        paths = (path for part in parts for path in part.files)
+        sources = find_source_folders(paths) if owner and not scenario else set()
+        sets = collect_evidence(first.path, logs, unread, scenario, is_whole, sources, kinds)
         if is_whole and all(found.kind for found in sets):
             closed = (part for part in parts if part.has_archive)
-            sets += [LogSet(part.path, None, problem=part.unread[0]) for part in closed]
+            sets += [
+                LogSet(part.path, None, problem=next(iter(part.unread.values()))) for part in closed
+            ]
     notes = [*dict.fromkeys(note for part in parts for note in part.notes)]
     if student.platform:
         late = ", late" if student.is_late else ""
@@ -385,15 +438,24 @@ def _build_sets(
         notes.append(
             f"the files in {' and '.join(part.path for part in parts)} are graded together"
         )
-    return [replace(found, notes=(*notes, *found.notes), student=student) for found in sets]
+    listed = {file.path for found in sets for file in found.files}
+    others = {file for part in parts for file in part.list_unused() if file.path not in listed}
+    sets[0] = replace(sets[0], files=sorted([*sets[0].files, *others], key=attrgetter("path")))
+    return [
+        replace(found, notes=(*notes, *found.notes), student=student, owner=owner) for found in sets
+    ]
 
 
-def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict[str, str]:
-    """Map the path of each unreadable file that may contain logs to a sentence that says why.
+def _locate_by_name(path: str, folders: Collection[str]) -> str:
+    """Return `ann` for the `path` ann_read.pdf if that is in `folders`, and otherwise `path`."""
+    document = _DOCUMENT.fullmatch(path)
+    owner = owner_of(document[1] if document else path)
+    named = f"{parent_of(path)}/{owner}".strip("/")
+    return named if owner and named in folders else path
 
-    If a student's name is in the file name and in `folders`, the student's folder is used as the
-    path. For example, ann_read.pdf is then listed under `ann`.
-    """
+
+def _describe_unreadable_files(tree: FileTree) -> dict[str, str]:
+    """Map the path of each unreadable file that may contain logs to a sentence that says why."""
     unread = {
         path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
     }
@@ -402,9 +464,7 @@ def _describe_unreadable_files(tree: FileTree, folders: Collection[str]) -> dict
         name = f"{found[1]}.log" if found else path
         is_like_log = name.endswith(".log") and (has_log_name(name) or scenarios_in_names([name]))
         if is_like_log and (found or (not has_log_name(path) and format_of(head_of(file)))):
-            named = f"{parent_of(path)}/{owner_of(name)}".strip("/")
-            key = named if owner_of(name) and named in folders else path
-            unread[key] = f"{basename(path)} is not plain text; use the original log file"
+            unread[path] = f"{basename(path)} is not plain text; use the original log file"
     return unread
 
 

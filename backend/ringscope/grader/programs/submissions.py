@@ -15,6 +15,7 @@ from typing import NamedTuple
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.assignment import Language as Language
+from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.node_files import NodeFiles
 from ringscope.intake import (
@@ -29,7 +30,7 @@ from ringscope.intake import (
 )
 from ringscope.intake.archives import ARCHIVE_ENDING
 from ringscope.intake.folder_names import is_section, personal_part, without_extension
-from ringscope.intake.owners import Owners, is_outside_tools, reconcile_inputs
+from ringscope.intake.owners import Owners, is_outside_tools
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.intake.trees import parent_of, upwards
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES as SUBMITTED_FILES
@@ -165,15 +166,16 @@ def find_class(
 def _reconcile(
     found: Sequence[tuple[Path, Submission]], inventory: Inventory, roster: Roster | None
 ) -> FoundClass:
+    # With a skeleton, `work.kind` is the assignment that staff want, whatever was submitted.
     kinds = [
-        (at, work.student, work.kind or ("node" if work.is_node else None)) for at, work in found
+        (at, work.student, "node" if work.is_node else assignment_of(work.files))
+        if work.student.platform
+        else (at, work.student, work.kind or ("node" if work.is_node else None))
+        for at, work in found
     ]
-    students = reconcile_inputs(kinds)
-    submissions = [
-        submission._replace(student=owner)
-        for origin, submission in found
-        if (owner := students.get((origin, submission.student)))
-    ]
+    students = identify_attempts(kinds)
+    submissions = [work._replace(student=students[at, work.student]) for at, work in found]
+    submissions = drop_repeated(submissions, lambda work: (work.student, work.files, work.doubt))
     return FoundClass(_with_unique_names(submissions), inventory).with_roster(roster)
 
 
@@ -317,7 +319,7 @@ class _Layout:
     """
 
     def __init__(self, files: FileTree, skeleton: Skeleton, student: str | None) -> None:
-        self.tree = tree = by_student(files)
+        self.tree = tree = by_student(files, keep_attempts=student is None)
         self._skeleton, self._student = skeleton, student
         markers = SUBMITTED_FILES if skeleton else MAKEFILES
         #: For each folder, the programs in it at any depth. `_files` lists its files in the same

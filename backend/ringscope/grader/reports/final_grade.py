@@ -20,7 +20,8 @@ class FinalGrade(NamedTuple):
         earned: The points from automatic grading, or None if there is a `doubt` or no submission.
         doubt: A problem that staff must solve before points can be given, or "".
         correction: A grade that staff entered by hand. It replaces `earned`.
-        submissions: How many submissions the person made. The one with the most points is used.
+        submissions: How many submissions the person made.
+        is_last: Whether the last of them counts, and not the one with the most points.
     """
 
     kind: Assignment | None
@@ -30,6 +31,7 @@ class FinalGrade(NamedTuple):
     doubt: str
     correction: Correction | None
     submissions: int
+    is_last: bool = False
 
     @property
     def points(self) -> float | None:
@@ -45,8 +47,9 @@ class FinalGrade(NamedTuple):
         """Sentences for the student about a correction, and about which submission counts."""
         notes = [self.correction.note(self.earned, self.max)] if self.correction else []
         if self.submissions > 1:
+            which = "last" if self.is_last else "best"
             notes.append(
-                f"There are {self.submissions} submissions, and the best one counts "
+                f"There are {self.submissions} submissions, and the {which} one counts "
                 f"({self.source[0]})."
             )
         return notes

@@ -272,7 +272,14 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
 def _student_of(grade: ProgramGrade) -> Student:
     members = tuple(Member(person.name, person.id, person.platform) for person in grade.members)
-    return Student(grade.student, grade.student_id, grade.platform, members=members)
+    return Student(
+        grade.student,
+        grade.student_id,
+        grade.platform,
+        members=members,
+        attempt=grade.attempt,
+        task=grade.task,
+    )
 
 
 def _as_log_set(grade: ProgramGrade) -> GradedLogSet:

@@ -36,25 +36,25 @@ def counting_logs(
     decide.
     """
     by_name = {submission.name: submission for submission in submissions}
-    with_program = {
-        submission.student.key for submission in submissions if _has_program(submission)
-    }
+    with_program = {submission.student for submission in submissions if _has_program(submission)}
     students = {submission.student for submission in submissions}
     is_class = len(students) > 1 or any(student.platform or student.members for student in students)
-    # Each student's files, from all of that student's folders.
+    # The files of each attempt, from all of its folders.
     files: dict[object, dict[str, UserFile]] = defaultdict(dict)
     for item in submissions:
-        files[item.student.key] |= {
-            f"{item.name}/{path}": file for path, file in item.files.items()
-        }
+        files[item.student] |= {f"{item.name}/{path}": file for path, file in item.files.items()}
     may_count = (is_class if logs is None else logs) and not options.tests.test
     for grade in grades:
         submission, sets = by_name[grade.name], []
-        if may_count and submission.student.key not in with_program:
+        if may_count and submission.student not in with_program:
             only_kind = options.kind or (submission.kind if options.skeleton else None)
-            student_files = files.pop(submission.student.key, {})
+            student_files = files.pop(submission.student, {})
             found = (
-                log_set for log_set in log_sets_among(student_files) if log_set.problem != NO_LOGS
+                log_set
+                for log_set in log_sets_among(
+                    student_files, submission.name if is_class else "", only_kind
+                )
+                if log_set.problem != NO_LOGS
             )
             sets = [log_set for log_set in found if only_kind in (None, log_set.kind or only_kind)]
         if not sets:

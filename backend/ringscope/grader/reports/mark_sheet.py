@@ -14,13 +14,20 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
+from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
+from ringscope.grader.reports.counted_attempt import (
+    OtherAttempt,
+    find_other_attempt,
+    split_replaced,
+    with_uncounted_files,
+)
 from ringscope.grader.reports.final_grade import FinalGrade
+from ringscope.grader.reports.shared_logs import describe_shared_logs, find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 from ringscope.phrasing import join_words
 
@@ -61,13 +68,15 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class CountedWork(msgspec.Struct, frozen=True):
-    """A person's best submission for one assignment, which determines the grade.
+    """The submission that determines a person's grade for one assignment.
 
     Attributes:
         max: The full marks of the tests that it was graded with, or 0 if unknown.
         doubt: The reason why one of the person's submissions could not be graded, or "".
         submissions: The number of the person's submissions for this assignment.
         unused: The person's own sources or logs that were not used for the grade.
+        is_last: Whether it counts because it has replaced all other submissions.
+        other: An attempt that staff should know about, or None.
     """
 
     path: str = ""
@@ -75,6 +84,8 @@ class CountedWork(msgspec.Struct, frozen=True):
     doubt: str = ""
     submissions: int = 1
     unused: Sequence[str] = ()
+    is_last: bool = False
+    other: OtherAttempt | None = None
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -85,7 +96,7 @@ class PersonMark(msgspec.Struct, frozen=True):
         has_other: Whether the person also submitted work that fits no assignment. It earns nothing.
         paths: The paths of the person's submissions.
         folders: The student or group names under which they were submitted.
-        counted: The best submission for each assignment. The key "" means an unknown assignment.
+        counted: The submission that counts, by assignment. The key "" means an unknown assignment.
             Release 0.11 did not store this field.
         has_identical_logs: Whether identical logs were graded for different scenarios.
     """
@@ -102,12 +113,18 @@ class PersonMark(msgspec.Struct, frozen=True):
     has_identical_logs: bool = False
 
     @classmethod
-    def of(cls, who: Member, graded: Sequence[tuple[Student, GradedLogSet]]) -> "PersonMark":
-        """Collect the points of the person `who`, from their best submission for each assignment.
+    def of(
+        cls,
+        who: Member,
+        graded: Sequence[tuple[Student, GradedLogSet]],
+        attempt: CountedAttempt = "last",
+    ) -> "PersonMark":
+        """Collect the points of the person `who`, from one `attempt` for each assignment.
 
         If a submission could not be graded, the reason is recorded for staff to resolve.
         """
-        grades = sorted((grade for _, grade in graded), key=_rank_key, reverse=True)
+        grades, replaced = split_replaced(graded, attempt)
+        grades.sort(key=_rank_key, reverse=True)
         points, counted = {}, dict[str, CountedWork]()
         for kind in dict.fromkeys(grade.kind for grade in grades):
             best, *_ = of_kind = [grade for grade in grades if grade.kind == kind]
@@ -115,12 +132,17 @@ class PersonMark(msgspec.Struct, frozen=True):
             doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
             doubt = "" if worst.sections else doubt
             unused = [file.path for file in best.files if file.is_own_work and not file.is_used]
-            counted[kind or ""] = CountedWork(best.path, best.maximum, doubt, len(of_kind), unused)
+            earlier = [grade for grade in replaced if kind in (None, grade.kind or kind)]
+            other = find_other_attempt(best, of_kind, earlier) if attempt == "last" else None
+            count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
+            counted[kind or ""] = CountedWork(
+                best.path, best.maximum, doubt, count, unused, is_last, other
+            )
             if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)
         is_certain = all(grade.sections for grade in grades)
         has_other = any(grade.sections and not grade.kind for grade in grades)
-        names = [grade.path for grade in grades], [student.name for student, _ in graded]
+        names = [grade.path for grade in grades + replaced], [student.name for student, _ in graded]
         notes = (note for grade in grades for note in grade.notes)
         has_identical_logs = any(note.startswith(IDENTICAL_LOGS) for note in notes)
         return cls(*who, points, is_certain, has_other, *names, counted, has_identical_logs)
@@ -162,7 +184,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     """The points of a class and the staff's decisions, from which final grades are computed.
 
     `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
-    those that the grading began with. Releases up to 0.12 did not store them.
+    those that the grading began with. Releases up to 0.12 did not store them. `shared_logs` has the
+    names of students whose logs are identical.
     """
 
     marks: Sequence[PersonMark]
@@ -171,6 +194,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     choices: StaffChoices = StaffChoices()
     inventory: Inventory = Inventory()
     settings: AssignmentSettings | None = None
+    shared_logs: Sequence[Sequence[str]] = ()
 
     @classmethod
     def of_logs(
@@ -186,18 +210,27 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
         `maxima` gives the full marks of each assignment, and defaults to `compute_maxima()`.
         """
-        people, sets = {}, defaultdict(list)
+        graded, people, sets = [*graded], {}, defaultdict(list)
         for student, grade in graded:
             for person in student.people:
                 people[person.key] = person
                 sets[person.key].append((student, grade))
-        marks = [PersonMark.of(person, sets[key]) for key, person in people.items()]
+        attempt = settings.attempt if settings else "last"
+        marks = [PersonMark.of(person, sets[key], attempt) for key, person in people.items()]
         choices, maxima = choices or StaffChoices(), maxima or compute_maxima()
-        kinds = {*choices.assignments, *choices.titles, *(k for m in marks for k in m.counted)}
+        kinds = {*choices.assignments, *choices.titles, *(grade.kind for _, grade in graded)}
         maxima = {
             kind: full_marks for kind, full_marks in maxima.items() if kind in kinds and full_marks
         }
-        return cls(marks, maxima, roster, choices, inventory or Inventory(), settings)
+        return cls(
+            marks,
+            maxima,
+            roster,
+            choices,
+            inventory or Inventory(),
+            settings,
+            find_shared_logs(graded),
+        )
 
     @property
     def assignment(self) -> AssignmentSettings | None:
@@ -379,7 +412,9 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
             source = work.path, kind if kind in works else None
             doubt = "" if correction else doubt
-            yield FinalGrade(kind, full_marks, source, earned, doubt, correction, work.submissions)
+            yield FinalGrade(
+                kind, full_marks, source, earned, doubt, correction, work.submissions, work.is_last
+            )
 
     def pair_final_sets(
         self, graded: Iterable[GradedLogSet]
@@ -395,16 +430,23 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             for final in grades.values():
                 owners[final.source].append((who, final))
         known = {path for mark in self.marks for path in mark.paths}
+        graded, uncounted = [*graded], defaultdict(list)
+        for grade in graded:
+            if not owners[grade.path, grade.kind]:
+                uncounted[grade.path].append(grade)
+        paths = {mark.who: sorted({*mark.paths}) for mark in self.marks}
         for grade in graded:
             shared = owners[grade.path, grade.kind]
+            others = (g for who, _ in shared[:1] for path in paths[who] for g in uncounted[path])
+            listed = with_uncounted_files(grade, others)
             if grade.path not in known:  # Release 0.11 stored no path for the members of a group.
                 yield grade, grade
             elif len({(final.points, final.doubt, *final.notes) for _, final in shared}) > 1:
                 for who, final in shared:
-                    yield grade, final.apply(replace(grade, path=f"{grade.path} ({who.name})"))
+                    yield grade, final.apply(replace(listed, path=f"{grade.path} ({who.name})"))
             else:
                 by_kind = {final.doubt or final.kind: final for _, final in shared}
-                yield from ((grade, final.apply(grade)) for final in by_kind.values())
+                yield from ((grade, final.apply(listed)) for final in by_kind.values())
         for who, final in (pair for kind in (None, *TESTS) for pair in owners["", kind]):
             if final.correction:
                 yield None, final.apply(GradedLogSet(label_of(who), final.kind))
@@ -444,10 +486,24 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """The first lines of a class report: the assignment's settings, and any `warnings`."""
         return [self.assignment.describe(), *self.warnings] if self.assignment else []
 
+    def _describe_other_assignments(self) -> Iterator[str]:
+        for kind in self.assignments if len(self.assignments) == 1 else ():
+            if names := [
+                label_of(who) for who, finals in self.final_grades.items() if kind not in finals
+            ]:
+                yield (
+                    f"These students have no grade for {kind.upper()}, because their work looks "
+                    f"like the other assignment: {'; '.join(names)}. If that is wrong, use "
+                    f"--kind {kind}, name any logs after their scenarios, or enter a correction."
+                )
+
     def _describe_unused_work(self) -> Iterator[str]:
         for mark in self.marks:
             for final in self.final_grades.get(mark.who, {}).values():
                 work = mark.counted.get(final.source[1] or "", CountedWork())
+                if work.other and final.earned is not None and not final.correction:
+                    title = f", {final.kind.upper()}" if final.kind else ""
+                    yield f"{label_of(mark.who)}{title}. {work.other.describe(final.earned)}"
                 has_lost = final.earned is not None and final.earned < final.max
                 if has_lost and work.unused and not final.correction:
                     yield (
@@ -473,4 +529,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             for mark in self.marks
             if mark.has_identical_logs
         )
-        return [*dict.fromkeys(remarks), *warnings, *self._describe_unused_work()]
+        return [
+            *dict.fromkeys(remarks),
+            *warnings,
+            *describe_shared_logs(self.shared_logs),
+            *self._describe_other_assignments(),
+            *self._describe_unused_work(),
+        ]

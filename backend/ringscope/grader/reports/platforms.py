@@ -2,6 +2,7 @@
 
 import logging
 import re
+from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from posixpath import commonpath
@@ -81,7 +82,7 @@ def _gradescope_test(
 
 
 def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> None:
-    """Write `folder/<submission>/results.json` for each submission."""
+    """Write `folder/<submission>/results.json`. In a class, folders are named by student."""
     submissions: dict[str, list[GradedLogSet]] = {}
     for grade in grades:
         submissions.setdefault(grade.path, []).append(grade)
@@ -90,8 +91,14 @@ def write_gradescope_folders(grades: Iterable[GradedLogSet], folder: Path) -> No
     except ValueError:  # Absolute and relative paths are mixed, or no path has a folder.
         common = ""
     taken: set[str] = set()
+    owners = Counter(sets[0].owner for sets in submissions.values())
+    kinds = Counter((sets[0].owner, sets[0].kind) for sets in submissions.values())
     for path, sets in submissions.items():
-        name = unique_name(folder_name(path.removeprefix(common)), taken)
+        owner, kind = sets[0].owner, sets[0].kind
+        name = f"{owner}_{kind}" if kind and owners[owner] > 1 else owner
+        if not owner or kinds[owner, kind] > 1:
+            name = path.removeprefix(common)
+        name = unique_name(folder_name(name), taken)
         (folder / name).mkdir(parents=True, exist_ok=True)
         check_output(results := folder / name / GRADESCOPE_FILE, "gradescope")
         with open(results, "w", encoding="utf-8", newline="\n") as file:
