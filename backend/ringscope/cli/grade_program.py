@@ -26,9 +26,10 @@ from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
 from ringscope.cli.staff_options import (
     finish_grading,
+    print_heading,
     print_notes_and_errors,
-    staff_choices,
     staff_options,
+    warn_of_unbound,
 )
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.output import REPORT_MARKER, check_output
@@ -37,15 +38,8 @@ from ringscope.phrasing import join_words, pluralize
 from ringscope.system import missing_posix
 
 if TYPE_CHECKING:
-    from ringscope.course.official import Assignment
-    from ringscope.grader import (
-        BatchOptions,
-        BookFolder,
-        FoundClass,
-        GradeBook,
-        StaffChoices,
-        Submission,
-    )
+    from ringscope.cli.grading_plan import GradingPlan
+    from ringscope.grader import BatchOptions, BookFolder, GradeBook, Submission
 
 #: Output formats that can hold the grade of only one student.
 _SINGLE_STUDENT_FORMATS = ("gradescope", "prairielearn", "github")
@@ -141,48 +135,6 @@ def _grading_options(command: Callable[..., None]) -> Callable[..., None]:
     return command
 
 
-def _batch_options(
-    kind: Any,
-    count: Any,
-    edition: Any,
-    tests: Path | None,
-    staff_mp1: Path | None,
-    keep: Path | None = None,
-    **rest: Any,
-) -> "BatchOptions":
-    from ringscope.grader import BatchOptions, OwnTests, read_own_tests, read_staff_mp1
-
-    if read_staff_mp1(staff_mp1) and _assignments(kind, rest["skeleton"]) == ["mp1"]:
-        raise BadInput(
-            "--staff-mp1 is only used to grade MP2, but only MP1 is being graded; leave out this "
-            "option"
-        )
-    options = BatchOptions.of(None if kind in ("auto", "both") else kind, keep=keep, **rest)
-    course_tests = read_own_tests(tests) if tests else OwnTests()
-    secrets = [tests, *(tests.parent / test.conf for test in course_tests.test)] if tests else []
-    return options._replace(
-        counted=count,
-        edition=edition,
-        tests=course_tests,
-        secrets=tuple(secrets),
-        staff_mp1=staff_mp1,
-    )
-
-
-def _assignments(kind: Any, skeleton: Path | None) -> "list[Assignment]":
-    """Return the assignments to grade, such as `["mp1"]`, given the option `--kind`.
-
-    For "auto", they are those in `skeleton`, the course's starter code. Without it, this is [].
-    """
-    from ringscope.grader import read_skeleton
-
-    if kind == "auto":
-        return [assignment for assignment in read_skeleton(skeleton) if assignment]
-    if kind == "both" and [*read_skeleton(skeleton)] in (["mp1"], ["mp2"]):
-        raise BadInput("--kind both needs a --skeleton with a folder for each assignment")
-    return ["mp1", "mp2"] if kind == "both" else [kind]
-
-
 @contextmanager
 def _errors_as_bad_input() -> Iterator[None]:
     from ringscope.grader import GraderError, IntakeError
@@ -219,8 +171,8 @@ def _errors_as_bad_input() -> Iterator[None]:
     "--logs/--no-logs",
     default=None,
     help=(
-        "If a student submitted no program, grade the student's logs instead. This is on by "
-        "default when you grade a class without --skeleton."
+        "If a student submitted no program, grade the student's logs instead. If you pass "
+        "neither option, that student's grade is in doubt."
     ),
 )
 @staff_options
@@ -229,7 +181,8 @@ def _errors_as_bad_input() -> Iterator[None]:
     type=click.Path(file_okay=False, path_type=Path),
     help=(
         "Write the grade book to this folder. When you grade a class without --format or --out, "
-        "the default folder is DIR-grades."
+        "the default folder is DIR-grades. A book stores its assignment's options for later "
+        "commands."
     ),
 )
 @click.option(
@@ -299,12 +252,17 @@ def grade_program(
         raise click.UsageError(
             "make is not installed on this machine; install make and a C++ compiler"
         )
-    from ringscope.grader import IMPORTERS, BookFolder, check_importable, find_class
+    from ringscope.cli.grading_plan import GradingPlan
+    from ringscope.grader import IMPORTERS, BookFolder, check_importable
 
+    rules |= {
+        "student": student, "logs": logs, "roster": roster, "columns": columns,
+        "corrections": corrections, "language": language, "book": book,
+    }  # fmt: skip
+    given = [n for n in rules if context.get_parameter_source(n) is not ParameterSource.DEFAULT]
     with _errors_as_bad_input():
-        options = _batch_options(**rules)
-        language = options.tests.language if language == "auto" else language
-        found = find_class(folders, options.skeleton, student, language, roster)
+        plan = GradingPlan(folders, rules, given)
+        found, options = plan.found, plan.options
         submissions, students = found.submissions, found.students
         if form in IMPORTERS:
             people = (who for submission in submissions for who in submission.student.people)
@@ -314,30 +272,23 @@ def grade_program(
                 f"--format {form} is for one student, but there are {students} students; use "
                 "--book FOLDER for a class, or --student NAME if all files belong to one student"
             )
-        if students > 1 and not (book or form or out) and os.access(".", os.W_OK):
-            # Prefer an existing grade book, because it holds the corrections. The folders may have
-            # been given in another order when it was created.
-            books = [Path(f"{folder.resolve().stem}-grades") for folder in folders]
-            book = next(filter(Path.exists, books), books[0])
-        if (
-            book
-            and students > 1
-            and context.get_parameter_source("runs") is ParameterSource.DEFAULT
-        ):
-            options = options._replace(all_runs=False)
+        if plan.book and not (form or out) and os.access(".", os.W_OK):
+            book = plan.book.folder
+        # An export reuses the book's runs, so that both have the same points.
+        if plan.book and (book or (plan.book.results.is_dir() and not regrade)):
+            all_runs = students == 1 or "runs" in given
+            options = options._replace(results=plan.book.results, all_runs=all_runs)
         _check_kept_logs(submissions, options)
-        secrets = filter(None, (*options.secrets, *folders, roster, corrections, book, out))
+        staff_files = roster, plan.rules["corrections"], plan.book and plan.book.folder, out
+        secrets = filter(None, (*options.secrets, *folders, *staff_files))
         options, form = options._replace(secrets=tuple(secrets)), form or "text"
-        kinds = _assignments(rules["kind"], options.skeleton)
         with ExitStack() as stack:
             folder = stack.enter_context(closing(BookFolder(book))) if book else None
-            tables = (folder.corrections if folder else None), corrections
-            choices = staff_choices(kinds, columns, found.roster, *tables)
             if folder and regrade:
                 folder.forget()
             file = stack.enter_context(_open_output(out, form))
             jobs = jobs or usable_cores()
-            graded = _grade(found, options, choices, logs, jobs, folder, form, file)
+            graded = _grade(plan, options, jobs, folder, form, file)
     finish_grading(context, graded.sets, graded.problems)
 
 
@@ -356,24 +307,26 @@ def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions
 
 
 def _grade(
-    found: "FoundClass",
+    plan: "GradingPlan",
     options: "BatchOptions",
-    choices: "StaffChoices",
-    logs: bool | None,
     jobs: int,
     folder: "BookFolder | None",
     form: str,
     file: TextIO,
 ) -> "GradeBook":
-    """Grade the submissions in `found`, write the grades to `file`, and return the grade book.
+    """Grade the submissions of `plan`, write the grades to `file`, and return the grade book.
 
     `form` is the output format. For text, and usually for JSON, each grade is written as soon as it
     is known. If there is a `folder`, the grade book is also saved there.
     """
     from ringscope.grader import BOOK_FORMATS, IMPORTERS, Batch, GradeBook, counting_logs
 
-    submissions = found.submissions
-    batch = Batch(submissions, options._replace(results=folder.results if folder else None), jobs)
+    found, choices, submissions = plan.found, plan.choices, plan.found.submissions
+    is_notable = found.roster or choices.corrections or found.inventory.is_notable
+    if is_notable or form != "json":
+        print_heading(plan.heading, file if form == "text" else None)
+    print_notes_and_errors(plan.list_notes(), [])
+    batch = Batch(submissions, options, jobs)
     if not batch.is_isolated and (exposed := _exposed_secrets(options)):
         click.echo(
             f"Without bubblewrap, the students' programs can read {join_words(exposed, 5)}. "
@@ -389,30 +342,35 @@ def _grade(
         # Always close the generator, so that no student's program outlives this command.
         closing(batch.grades()) as coming,
     ):
-        for grade in counting_logs(coming, submissions, options, logs):
+        for grade in counting_logs(coming, submissions, options, plan.settings.logs):
             grades.append(grade)
             if form == "text":
                 print_grade(grade, file, in_detail=folder is None or len(submissions) <= 3)
             elif is_streamed:
                 print(msgspec.json.encode(grade).decode(), file=file, flush=True)
             advance()
-    book = GradeBook.of(grades, submissions, options).of_class(found, choices)
+    book = GradeBook.of(grades, submissions, options, plan.settings).of_class(found, choices)
+    print_notes_and_errors(plan.check_result(book.sheet), [])
     if form == "text":
         print_summary(book, file)
         if not file.isatty():
             print(REPORT_MARKER, file=file)
-    is_notable = found.roster or choices.corrections or found.inventory.is_notable
     if is_notable or form in ("text", *IMPORTERS):
         # Describe the effect of an import before writing the table that would be imported.
         print_notes_and_errors(book.account, [])
+    elif book.inventory:
+        print_notes_and_errors(book.sheet.remarks, [])
     if folder:
         folder.write(book)
+        plan.save(book.sheet)
         kept = (
             f"; reused the runs of {pluralize(len(batch.unchanged), 'unchanged submission')}"
             if batch.unchanged
             else ""
         )
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
+    else:
+        warn_of_unbound(book.sheet)
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
     return book
@@ -459,14 +417,15 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
 
     The autograder runs grade-program on each submission, with the options that you give here.
     """
+    from ringscope.cli.grading_plan import list_assignments, make_batch_options
     from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton, read_staff_mp1
 
     check_output(out, "autograder")
     target = PLATFORMS[platform]
     passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
     with _errors_as_bad_input():
-        options = _batch_options(**{name: rules[name] for name in rules.keys() - {"language"}})
-        kinds = _assignments(rules["kind"], options.skeleton)
+        options = make_batch_options(rules)
+        kinds = list_assignments(rules["kind"], options.skeleton)
         if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:
             rules["seconds"] = target.time_per_run(options, kinds or ["mp1", "mp2"])
         arguments = [

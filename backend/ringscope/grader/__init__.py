@@ -90,6 +90,11 @@ if TYPE_CHECKING:
     from ringscope.grader.reports.grade_book import BOOK_FORMATS, GradeBook
     from ringscope.grader.reports.logs_in_book import counting_logs
     from ringscope.grader.reports.mark_sheet import CountedWork, MarkSheet, StaffChoices
+    from ringscope.grader.reports.nearby_books import (
+        NearbyBooks,
+        check_same_assignment,
+        preview_class,
+    )
     from ringscope.grader.reports.platform_tables import (
         IMPORTERS,
         PlatformTable,
@@ -103,6 +108,7 @@ if TYPE_CHECKING:
         write_gradescope,
         write_gradescope_folders,
     )
+    from ringscope.grader.reports.stored_book import StoredBook
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
@@ -142,6 +148,7 @@ __all__ = [
     "LogSet",
     "LoggedRun",
     "MarkSheet",
+    "NearbyBooks",
     "OwnTests",
     "PlatformTable",
     "ProgramGrade",
@@ -151,6 +158,7 @@ __all__ = [
     "Spread",
     "StaffChoices",
     "Standing",
+    "StoredBook",
     "Submission",
     "ToMend",
     "UserFile",
@@ -159,6 +167,7 @@ __all__ = [
     "causes_of_check",
     "check_columns",
     "check_importable",
+    "check_same_assignment",
     "class_in",
     "comparison_of",
     "compute_maxima",
@@ -181,6 +190,7 @@ __all__ = [
     "name_with_staff_mp1",
     "outcome",
     "platform_tables",
+    "preview_class",
     "read_corrections",
     "read_own_tests",
     "read_skeleton",
@@ -217,6 +227,7 @@ _MODULES = (
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
     "reports.platform_tables", "reports.platforms", "reports.earlier_grading", "autograder",
+    "reports.nearby_books",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

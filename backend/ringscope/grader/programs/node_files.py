@@ -2,7 +2,7 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from functools import cache
 from posixpath import basename, commonpath
 
@@ -18,6 +18,11 @@ from ringscope.phrasing import join_words
 
 _C_SOURCE_ENDINGS = (".c", ".cc", ".cpp")
 _TEST = re.compile(r"(test_.*|.*_test|tests?|conftest)\.py")
+
+
+def guess_node_kind(sources: Iterable[str]) -> Assignment:
+    """Guess a node's assignment from its source code: MP2 if it defines `read`, otherwise MP1."""
+    return "mp2" if any("def read(" in source for source in sources) else "mp1"
 
 
 class NodeFiles:
@@ -51,9 +56,8 @@ class NodeFiles:
         return folder in self._with_nodes and folder not in self._with_c
 
     def likely_kind(self, main: str) -> Assignment:
-        """Guess the assignment of the node in `main`: MP2 if it defines `read`, otherwise MP1."""
-        is_store = any("def read(" in self._text(path) for path in self._lineages[main])
-        return "mp2" if is_store else "mp1"
+        """Guess the assignment of the node in `main`."""
+        return guess_node_kind(map(self._text, self._lineages[main]))
 
     def files(self, main: str, home: str) -> dict[str, UserFile]:
         """Return the files that the node in `main` needs, by relative path, with `main` first.

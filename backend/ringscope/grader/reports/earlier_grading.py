@@ -43,6 +43,11 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         shared = sum(not known.isdisjoint(names) for names in students)
         return 2 * shared >= min(len(students), len(self.students))
 
+    def count_absent(self, sheet: MarkSheet) -> int:
+        """Return how many of the earlier students are not in `sheet`."""
+        present = {name for names in _list_students(sheet) for name in names}
+        return sum(present.isdisjoint(names) for names in self.students)
+
     def list_omitted(self, sheet: MarkSheet) -> list[Correction]:
         """Return the earlier corrections for grades that `sheet` leaves without any correction."""
         if not self.corrections or not self.is_same_class(sheet):
@@ -52,7 +57,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             correction
             for who, corrections in earlier.decisions.of.items()
             for kind, correction in corrections.items()
-            if kind in self.maxima and kind in sheet.assignments
+            if kind in sheet.assignments and (correction.assignment or kind in self.maxima)
             if kind not in sheet.decisions.of.get(who, {})
         )
         return [*dict.fromkeys(omitted)]

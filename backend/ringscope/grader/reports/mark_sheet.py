@@ -27,6 +27,7 @@ from ringscope.grader.reports.counted_attempt import (
     with_uncounted_files,
 )
 from ringscope.grader.reports.final_grade import FinalGrade
+from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.shared_logs import describe_shared_logs, find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 from ringscope.phrasing import join_words
@@ -159,10 +160,13 @@ def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
 
 
 def _describe_old_scale(correction: Correction, full_marks: int) -> str:
+    assert correction.given is not None
+    assert correction.max is not None
+    scaled = round_points(correction.given * full_marks / correction.max)
     return (
         f"the correction to {correction.points} points was entered for a maximum of "
-        f"{correction.max}, but the maximum is now {full_marks}; enter its points again, in the "
-        f"form `{correction.points} of {full_marks}`"
+        f"{correction.max}, but the maximum is now {full_marks}; enter its points again on the "
+        f"new scale, such as `{scaled} of {full_marks}`"
     )
 
 

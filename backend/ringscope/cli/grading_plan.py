@@ -1,0 +1,204 @@
+"""Combine the options of `grade-program` with the assignment that its grade book has stored."""
+
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
+
+from ringscope.cli.group import BadInput
+from ringscope.cli.staff_options import describe_omitted
+from ringscope.course.official import Assignment
+from ringscope.grader import (
+    AssignmentSettings,
+    BatchOptions,
+    IntakeError,
+    MarkSheet,
+    NearbyBooks,
+    OwnTests,
+    StaffChoices,
+    StoredBook,
+    check_columns,
+    check_same_assignment,
+    find_class,
+    preview_class,
+    read_own_tests,
+    read_skeleton,
+    read_staff_mp1,
+)
+from ringscope.phrasing import join_words, pluralize
+
+
+def make_batch_options(rules: Mapping[str, Any]) -> BatchOptions:
+    """Convert the values of the command-line options to `BatchOptions`."""
+    kind, skeleton, tests = rules["kind"], rules["skeleton"], rules["tests"]
+    if read_staff_mp1(rules["staff_mp1"]) and list_assignments(kind, skeleton) == ["mp1"]:
+        raise BadInput(
+            "--staff-mp1 is only used to grade MP2, but only MP1 is being graded; leave out this "
+            "option"
+        )
+    limits = {name: rules[name] for name in ("seconds", "memory", "output", "processes")}
+    kind = None if kind in ("auto", "both") else kind
+    options = BatchOptions.of(kind, rules["runs"], skeleton, rules.get("keep"), **limits)
+    course_tests = read_own_tests(tests) if tests else OwnTests()
+    secrets = [tests, *(tests.parent / test.conf for test in course_tests.test)] if tests else []
+    return options._replace(
+        counted=rules["count"],
+        edition=rules["edition"],
+        tests=course_tests,
+        secrets=tuple(secrets),
+        staff_mp1=rules["staff_mp1"],
+    )
+
+
+def list_assignments(kind: Any, skeleton: Path | None) -> list[Assignment]:
+    """Return the assignments to grade, such as `["mp1"]`, given the option `--kind`.
+
+    For "auto", they are those in `skeleton`, the course's starter code. Without it, this is [].
+    """
+    if kind == "auto":
+        return [assignment for assignment in read_skeleton(skeleton) if assignment]
+    if kind == "both" and [*read_skeleton(skeleton)] in (["mp1"], ["mp2"]):
+        raise BadInput("--kind both needs a --skeleton with a folder for each assignment")
+    return ["mp1", "mp2"] if kind == "both" else [kind]
+
+
+class GradingPlan:
+    """What one command grades, with which settings and corrections, and for which grade book.
+
+    Args:
+        rules: The values of the command's options.
+        given: The names of the options that the user typed. The book supplies the others.
+
+    Attributes:
+        book: The class's grade book, which may not exist yet. None if there is just one student.
+
+    Raises:
+        IntakeError: The files or options are invalid, or they contradict a stored book.
+    """
+
+    def __init__(
+        self, folders: Sequence[Path], rules: Mapping[str, Any], given: Collection[str]
+    ) -> None:
+        self._folders, self._nearby = folders, NearbyBooks(folders)
+        self.book = StoredBook(rules["book"]) if rules["book"] else None
+        self._read_first(rules)
+        kinds = list_assignments(rules["kind"], rules["skeleton"])
+        self._preview = preview_class(self.found, kinds)
+        if self.book:
+            check_same_assignment(self.book, self._preview)
+        elif self.is_class:
+            self.book = self._nearby.choose(self._preview)
+        stored = self.book.get_missing_options(given) if self.book else {}
+        if kinds:  # In a book of both assignments, the skeleton can choose the other one.
+            stored = {n: v for n, v in stored.items() if n != "kind" or v in (*kinds, "both")}
+        self._reused = [name for name, value in stored.items() if value != rules[name]]
+        if self.rules != {**rules, **stored}:
+            self._read({**rules, **stored})
+            self._preview = preview_class(self.found, self.settings.kinds)
+        table = self.rules["corrections"]
+        corrections = self._nearby.collect_corrections(self.book, table, self._preview)
+        self.choices = StaffChoices(self.settings.kinds, rules["columns"], corrections)
+        check_columns(self.choices, self.found.roster)
+        choices = replace(self._preview.choices, corrections=corrections)
+        self._check_books(replace(self._preview, choices=choices))
+
+    @property
+    def is_class(self) -> bool:
+        """Whether staff are grading a class, and not one student's folder."""
+        found = self.found
+        has_course = found.roster or found.inventory.platforms
+        return found.students > 1 or bool(has_course and not self.rules["student"])
+
+    def _read_first(self, rules: Mapping[str, Any]) -> None:
+        try:
+            self._read(rules)
+        except IntakeError:
+            # Students who submit only their node files are not found without a skeleton.
+            books = [self.book] if self.book else self._nearby.named
+            skeleton = next(filter(None, (book.options.get("skeleton") for book in books)), None)
+            if rules["skeleton"] or not (skeleton and skeleton.exists()):
+                raise
+            self._read({**rules, "skeleton": skeleton, "staff_mp1": None})
+
+    def _read(self, rules: Mapping[str, Any]) -> None:
+        self.rules, self.options = rules, make_batch_options(rules)
+        skeleton, tests, language = rules["skeleton"], rules["tests"], rules["language"]
+        language = self.options.tests.language if language == "auto" else language
+        self.settings = AssignmentSettings(
+            "programs",
+            list_assignments(rules["kind"], skeleton),
+            skeleton=skeleton.resolve().name if skeleton else "",
+            tests=tests.name if tests else "",
+            attempt=rules["attempt"],
+            language=language,
+            logs=rules["logs"],
+        )
+        self.found = find_class(
+            self._folders, skeleton, rules["student"], language, rules["roster"], self.settings
+        )
+
+    def _check_books(self, sheet: MarkSheet) -> str:
+        """Raise `IntakeError` if `sheet` is not for the book, or leaves out another's corrections.
+
+        If staff have chosen the book, omitted corrections are only returned as a warning.
+        """
+        if self.book:
+            check_same_assignment(self.book, sheet)
+        omitted = self._nearby.find_omitted(self.book, sheet) if self.is_class else None
+        if omitted and self.book and not self.rules["book"]:
+            other, _ = omitted
+            advice = f'pass --book "{other.folder}"'
+            if other.kinds.isdisjoint(sheet.assignments):
+                advice = f"move them to {self.book.corrections}, or pass them with --corrections"
+            raise IntakeError(
+                f"{describe_omitted(*omitted)} To keep them, {advice}. To grade without them, "
+                f'pass --book "{self.book.folder}".'
+            )
+        return f"Warning: {describe_omitted(*omitted)}" if omitted else ""
+
+    @property
+    def heading(self) -> list[str]:
+        """The lines that state the assignment before the first grade."""
+        kinds = self._preview.assignments
+        maxima = {kind: self.options.maxima[kind] for kind in kinds}
+        settings = replace(self.settings, kinds=kinds, maxima=maxima)
+        return [settings.describe(), *settings.warnings] if self.is_class else []
+
+    def list_notes(self) -> Iterator[str]:
+        """Yield sentences about what the command takes from stored books, or does not take."""
+        if self.book and self._reused:
+            names = join_words(f"--{name.replace('_', '-')}" for name in self._reused)
+            yield (
+                f"Using {names} from {self.book.assignment}. To grade without an option, delete "
+                "its line there."
+            )
+        for other in self._nearby.named:
+            if self.book and not self.rules["book"] and other.kinds and other is not self.book:
+                yield (
+                    f"{other.folder} is the grade book of another assignment or class, and stays "
+                    f"unchanged. The book for these submissions is {self.book.folder}."
+                )
+
+    def check_result(self, sheet: MarkSheet) -> list[str]:
+        """Return warnings about what the books have, but the graded class `sheet` has not.
+
+        This can still raise `IntakeError`, because only a run shows the assignment of a node.
+        """
+        warnings = [*filter(None, [self._check_books(sheet)])]
+        if self.book and (removed := self.book.grading.list_omitted(sheet)):
+            warnings.append(
+                "Warning: the last grading had corrections that are no longer in the table. They "
+                f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}."
+            )
+        if self.book and (absent := self.book.grading.count_absent(sheet)):
+            warnings.append(
+                f"Warning: this command leaves out {pluralize(absent, 'student')} of the last "
+                "grading. To grade everybody, pass all downloads and the roster."
+            )
+        return warnings
+
+    def save(self, sheet: MarkSheet) -> None:
+        """Store the assignment and the graded class `sheet` in the book."""
+        assert self.book is not None
+        self.book.save(sheet, self._preview.assignments, self.rules)

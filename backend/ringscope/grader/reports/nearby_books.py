@@ -1,0 +1,177 @@
+"""Find the grade book of a class among the books of a term, and the corrections that apply.
+
+A book is named after the download, but a name proves nothing. So there are three rules:
+
+1. A book is continued only for its own assignment and class. Another assignment gets a new book.
+2. A correction keeps the assignment and the maximum for which it was entered.
+3. Corrections in a book with another name are reported, but not applied. That book could be for
+   another hand-in of the same assignment, so staff have to decide.
+"""
+
+import os
+import re
+from collections.abc import Iterator, Sequence
+from glob import glob
+from itertools import count
+from pathlib import Path
+
+from msgspec.structs import replace
+
+from ringscope.course.official import Assignment
+from ringscope.grader.assignment import list_common_kinds
+from ringscope.grader.logs.grade import GradedLogSet
+from ringscope.grader.programs.node_files import guess_node_kind
+from ringscope.grader.programs.submissions import (
+    BOOK_STATE,
+    FoundClass,
+    Submission,
+    assignment_of,
+)
+from ringscope.grader.reports.corrections import Correction, read_corrections
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.intake import IntakeError
+from ringscope.intake.decoding import decode_leniently
+from ringscope.intake.files import head_of
+from ringscope.nodes.loading.files import MAX_SOURCE
+from ringscope.phrasing import join_words
+
+
+def preview_class(found: FoundClass, kinds: Sequence[Assignment]) -> MarkSheet:
+    """Return a sheet with the students of a class that is not graded yet.
+
+    It is for the assignments `kinds`, or for those that most students seem to have submitted.
+    """
+    submitted: dict[object, set[Assignment]] = {}
+    for work in found.submissions:
+        if kind := _guess_kind(work):
+            submitted.setdefault(work.student.key, set()).add(kind)
+    choices = StaffChoices(kinds or list_common_kinds(submitted.values()))
+    ungraded = ((work.student, GradedLogSet(work.name, None)) for work in found.submissions)
+    return MarkSheet.of_logs(ungraded, found.roster, choices, found.inventory)
+
+
+def _guess_kind(work: Submission) -> Assignment | None:
+    if not work.is_node:
+        return assignment_of(work.files)
+    sources = (head_of(file, MAX_SOURCE) for file in work.files.values())
+    return guess_node_kind(map(decode_leniently, sources))
+
+
+def check_same_assignment(book: StoredBook, sheet: MarkSheet) -> None:
+    """Raise `IntakeError` if `book` belongs to another assignment than `sheet`."""
+    if book.kinds and sheet.assignments and book.kinds.isdisjoint(sheet.assignments):
+        raise IntakeError(
+            f"{book.folder} is the grade book of {join_words(map(str.upper, sorted(book.kinds)))}, "
+            f"so it is not overwritten with {join_words(map(str.upper, sheet.assignments))}; "
+            "choose another folder with --book"
+        )
+
+
+class NearbyBooks:
+    """The grade books beside the `inputs`, and up to two levels below the current folder.
+
+    Attributes:
+        named: The books in the current folder that are named after one of the inputs.
+    """
+
+    def __init__(self, inputs: Sequence[Path]) -> None:
+        paths = [path.resolve() for path in inputs]
+        self._stem, inside = paths[0].stem, {*paths}
+        stems = "|".join(re.escape(path.stem) for path in paths)
+        is_named = re.compile(rf"({stems})((-mp[12]|-new)+(-\d+)?)?-grades").fullmatch
+        names = sorted(filter(is_named, glob("*-grades", include_hidden=True)))
+        self.named = [StoredBook(Path(name)) for name in sorted(names, key=len)]
+        roots = {(Path(), "*"), (Path(), "*/*"), *((path.parent, "*") for path in paths)}
+        folders = {
+            (root / state).parent.resolve()
+            for root, pattern in roots
+            for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root)
+        } - {book.folder.resolve() for book in self.named}
+        self._books = self.named + [
+            StoredBook(Path(os.path.relpath(folder)))
+            for folder in sorted(folders)
+            if inside.isdisjoint((folder, *folder.parents))  # A student could submit a book.
+        ]
+
+    def choose(self, sheet: MarkSheet) -> StoredBook:
+        """Return the named book of the assignment and class of `sheet`, or else a new book."""
+        kinds = {*sheet.assignments}
+        fitting = [
+            book
+            for book in self.named
+            if (kinds <= book.kinds or not book.kinds) and book.grading.is_same_class(sheet)
+        ]
+        if fitting:
+            return min(fitting, key=lambda book: book.kinds != kinds)
+        return StoredBook(next(path for path in self._list_names(sheet) if not path.exists()))
+
+    def _list_names(self, sheet: MarkSheet) -> Iterator[Path]:
+        longer = f"{self._stem}-{'-'.join(sheet.assignments) or 'new'}"
+        yield from (Path(f"{self._stem}-grades"), Path(f"{longer}-grades"))
+        yield from (Path(f"{longer}-{number}-grades") for number in count(2))
+
+    def collect_corrections(
+        self, book: StoredBook | None, table: Path | None, sheet: MarkSheet
+    ) -> list[Correction]:
+        """Return the corrections for `sheet` from its `book`, and from the staff's own `table`.
+
+        A book of both assignments also gets the corrections of the named book of one assignment.
+        """
+        books = [other for other in self._books if other.grading.is_same_class(sheet)]
+        books.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+        rows = [
+            row
+            for other in books
+            if other in self.named and other.kinds and other.kinds < {*sheet.assignments}
+            if book and other.folder.resolve() != book.folder.resolve()
+            for row in _read_book(other)
+        ]
+        if book:
+            others = book.kinds - {*(sheet.assignments or book.kinds)}
+            rows += (
+                row for row in _read_table(book.corrections, book) if row.assignment not in others
+            )
+        if table:
+            is_stored = book and book.options.get("corrections") == table.resolve()
+            home = book if book and is_stored else StoredBook(table.parent)
+            rows += _read_table(table, home, [book, *books] if book else books)
+        return rows
+
+    def find_omitted(
+        self, book: StoredBook | None, sheet: MarkSheet
+    ) -> tuple[StoredBook, list[Correction]] | None:
+        """Return a book other than `book` and its corrections that `sheet` leaves out, if any."""
+        for other in self._books:
+            is_own = book and other.folder.resolve() == book.folder.resolve()
+            if is_own or not other.kinds or not other.grading.is_same_class(sheet):
+                continue
+            try:
+                rows = _read_book(other)
+            except IntakeError as error:
+                if other.kinds.isdisjoint(sheet.assignments):
+                    continue
+                raise IntakeError(f"in the grade book {other.folder}: {error}") from None
+            if omitted := replace(other.grading, corrections=rows).list_omitted(sheet):
+                return other, omitted
+        return None
+
+
+def _read_book(book: StoredBook) -> list[Correction]:
+    tables = filter(None, (book.corrections, book.options.get("corrections")))
+    return [row for table in tables for row in _read_table(table, book)]
+
+
+def _read_table(
+    table: Path, home: StoredBook, others: Sequence[StoredBook] = ()
+) -> list[Correction]:
+    """Read corrections, and add the assignment and maximum that any of the books has recorded.
+
+    Staff entered a new row while they looked at the last grading in `home`, so that grading's
+    assignment and maximum apply.
+    """
+    return [
+        next(filter(None, (book.find_recorded(row) for book in (home, *others))), None)
+        or row.bind(home.grading.maxima)
+        for row in (read_corrections(table) if table.exists() else ())
+    ]

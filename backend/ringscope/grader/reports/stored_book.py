@@ -1,0 +1,192 @@
+"""Save and read what a grade book's folder records about its assignment.
+
+`assignment.toml` is for staff, who may edit its options. A hidden file records the class, and the
+assignment and maximum for which each correction was entered.
+"""
+
+import json
+import os
+import tomllib
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from functools import cached_property
+from pathlib import Path
+from posixpath import basename
+from typing import Any, Literal
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.course.editions import EditionName
+from ringscope.course.official import Assignment
+from ringscope.grader.assignment import CountedAttempt, Language, list_common_kinds
+from ringscope.grader.programs.program_grade import CountedRun, GradedPerson
+from ringscope.grader.programs.submissions import BOOK_STATE
+from ringscope.grader.reports.corrections import CORRECTIONS_FILE, Correction
+from ringscope.grader.reports.earlier_grading import EarlierGrading
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.intake import IntakeError, read_file
+from ringscope.output import replace_file
+from ringscope.scenario import MAX_FILE
+from ringscope.teaching.lessons.toml_spelling import read_toml
+
+ASSIGNMENT_FILE, RECORD_FILE = "assignment.toml", "grading.json"
+_PATH_OPTIONS = ("skeleton", "tests", "staff_mp1", "corrections")
+_TEMPLATE = """\
+# The assignment of this grade book. Ringscope computes these three lines.
+assignments = {kinds}
+work = "programs"
+maximum = {{ {maxima} }}
+
+# If a later command leaves out one of these options, the value here is used.
+# You may change or delete a line. Paths start in this folder.
+[options]
+{options}
+"""
+
+
+class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    kind: Literal["mp1", "mp2", "both", "auto"] | None = None
+    language: Language | None = None
+    logs: bool | None = None
+    skeleton: str | None = None
+    tests: str | None = None
+    staff_mp1: str | None = None
+    edition: EditionName | None = None
+    count: CountedRun | None = None
+    attempt: CountedAttempt | None = None
+    corrections: str | None = None
+
+
+class _AssignmentFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    assignments: Any = None
+    work: Any = None
+    maximum: Any = None
+    options: _Options = _Options()
+
+
+class _Record(msgspec.Struct, frozen=True):
+    kinds: Sequence[Assignment] = ()
+    grading: EarlierGrading = EarlierGrading()
+
+
+class _Line(msgspec.Struct, frozen=True):
+    """The fields of grades.jsonl that identify the assignment and the class."""
+
+    kind: Assignment | None
+    max: int
+    student: str
+    student_id: str
+    members: Sequence[GradedPerson] = ()
+
+
+class StoredBook:
+    """The assignment that is stored in the grade book `folder`, which need not exist yet.
+
+    Attributes:
+        kinds: The assignments that the book is for. It is empty for a new book.
+        grading: The facts about the book's last grading.
+        corrections: The path of the book's table of corrections.
+    """
+
+    def __init__(self, folder: Path) -> None:
+        self.folder, self.corrections = folder, folder / CORRECTIONS_FILE
+        self.results, self.assignment = folder / BOOK_STATE, folder / ASSIGNMENT_FILE
+        try:
+            record = msgspec.json.decode((self.results / RECORD_FILE).read_bytes(), type=_Record)
+        except (OSError, msgspec.DecodeError):
+            record = _recover_record(folder / "grades.jsonl")
+        self.kinds, self.grading = {*record.kinds}, record.grading
+
+    @cached_property
+    def options(self) -> dict[str, Any]:
+        """The stored options of `grade-program`. Raises `IntakeError` if they are invalid."""
+        if not self.assignment.exists():
+            return {}
+        try:
+            text = read_file(self.assignment, MAX_FILE).log_notes(ASSIGNMENT_FILE)
+            options = msgspec.convert(read_toml(text, _AssignmentFile), _AssignmentFile).options
+        except (IntakeError, tomllib.TOMLDecodeError, msgspec.ValidationError) as error:
+            raise IntakeError(
+                f"{self.assignment}: {error}; correct the file, or delete it and pass all options"
+            ) from None
+        return {
+            name: (self.folder / value).resolve() if name in _PATH_OPTIONS else value
+            for name, value in msgspec.structs.asdict(options).items()
+            if value not in (None, "")
+        }
+
+    def get_missing_options(self, given: Iterable[str]) -> dict[str, Any]:
+        """Return the stored options that are not `given`. Raises `IntakeError` for a lost file."""
+        missing = {name: value for name, value in self.options.items() if name not in given}
+        for name, value in missing.items():
+            if isinstance(value, Path) and not value.exists():
+                raise IntakeError(
+                    f"{self.assignment}: {value} does not exist any more; pass its new path with "
+                    f"--{name.replace('_', '-')}, or delete the line `{name}` from this file"
+                )
+        return missing
+
+    def find_recorded(self, row: Correction) -> Correction | None:
+        """Return `row` with its recorded assignment and maximum, or None if it is new here.
+
+        A row stays the same correction if only its reason is edited.
+        """
+        for known in self._recorded.get((row.student.casefold(), row.points), ()):
+            if row.assignment in (None, known.assignment):
+                return replace(row, assignment=known.assignment, max=row.max or known.max)
+        return None
+
+    @cached_property
+    def _recorded(self) -> Mapping[tuple[str, object], list[Correction]]:
+        recorded: dict[tuple[str, object], list[Correction]] = defaultdict(list)
+        for known in self.grading.corrections:
+            recorded[known.student.casefold(), known.points].append(known)
+        return recorded
+
+    def save(
+        self, sheet: MarkSheet, kinds: Iterable[Assignment], options: Mapping[str, Any]
+    ) -> None:
+        """Record the grading `sheet`, and the `options` that belong to the assignment.
+
+        `kinds` are the assignments that the class seemed to have before it was graded. The next
+        command finds the book by them.
+        """
+        grading = EarlierGrading.of(sheet)
+        # A book of both assignments keeps its record of MP1 while only MP2 is graded.
+        others = self.kinds - grading.maxima.keys()
+        kept = [row for row in self.grading.corrections if row.assignment in others]
+        grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
+        record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading)
+        replace_file(self.results / RECORD_FILE, msgspec.json.encode(record))
+        text = _TEMPLATE.format(
+            kinds=json.dumps([*grading.maxima]),
+            maxima=", ".join(f"{kind} = {points}" for kind, points in grading.maxima.items()),
+            options="\n".join(
+                f"{name} = {self._format_value(options[name])}"
+                for name in _Options.__struct_fields__
+                if options.get(name) not in (None, "auto")
+            ),
+        )
+        replace_file(self.assignment, text.encode(errors="replace"))
+
+    def _format_value(self, value: object) -> str:
+        if isinstance(value, Path):
+            value = os.path.relpath(value.resolve(), self.folder.resolve())
+        return json.dumps(value, ensure_ascii=False)  # These JSON values are also valid TOML.
+
+
+def _recover_record(grades: Path) -> _Record:
+    """Read the assignment and the class from the grades, as releases up to 0.12 kept no record."""
+    lines: list[_Line] = []
+    with suppress(OSError, msgspec.DecodeError):
+        lines = msgspec.json.Decoder(_Line).decode_lines(grades.read_bytes())
+    students: dict[tuple[str, ...], set[Assignment]] = defaultdict(set)
+    for line in lines:
+        members = (name for member in line.members for name in (member.name, member.id))
+        names = tuple(filter(None, (basename(line.student), line.student_id, *members)))
+        students[names].update([line.kind] if line.kind else [])
+    kinds = list_common_kinds(students.values())
+    maxima = {kind: max(line.max for line in lines if line.kind == kind) for kind in kinds}
+    return _Record(kinds, EarlierGrading(maxima, [*students]))
