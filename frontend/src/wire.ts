@@ -4333,6 +4333,7 @@ export interface StepTest {
  *     files: Each submitted file, with its role or the reason why it was not used.
  *     attempt: A text that sorts a student's attempts by time, or "" if their order is unknown.
  *     task: The assignment of the platform's download that contains the submission, or "".
+ *     is_node: Whether the program is a Python node.
  */
 export interface ProgramGrade {
   path: string;
@@ -4371,6 +4372,7 @@ export interface ProgramGrade {
   files: readonly FileUse[];
   attempt: string;
   task: string;
+  is_node: boolean;
 }
 
 /**

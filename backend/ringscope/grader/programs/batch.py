@@ -9,6 +9,7 @@ each submission, `Batch` takes these steps:
 4. If a C++ program crashed, rebuild it with sanitizers to find the line.
 5. If a C++ store lost points, the student's membership code may be to blame. So grade the store
    again with the staff's membership code, if there is any.
+6. Account for every submitted file. This step is never cached, as it depends on unused files.
 """
 
 import hashlib
@@ -16,6 +17,7 @@ import queue
 import shutil
 import tempfile
 import time
+from collections import defaultdict
 from collections.abc import Callable, Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
@@ -33,6 +35,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader.causes import defects
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.crash import find_crash
+from ringscope.grader.programs.file_account import FileAccount
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.machine_failures import (
     MIN_FREE_BYTES,
@@ -83,8 +86,15 @@ from ringscope.grader.programs.staff_mp1 import (
     read_staff_mp1,
     with_staff_mp1,
 )
-from ringscope.grader.programs.submissions import SOLUTION, Files, Submission, read_skeleton
+from ringscope.grader.programs.submissions import (
+    SOLUTION,
+    Files,
+    Submission,
+    is_whole_class,
+    read_skeleton,
+)
 from ringscope.grader.programs.toolchain import compiler_in, has_compiled, with_compiler
+from ringscope.grader.programs.unused_work import account_for_files, doubt_better_node
 from ringscope.grader.programs.workspace import (
     IncompleteError,
     files_to_build,
@@ -92,7 +102,7 @@ from ringscope.grader.programs.workspace import (
     skeleton_notes,
     write_files,
 )
-from ringscope.intake import IntakeError, is_of_the_machine
+from ringscope.intake import IntakeError, Student, is_of_the_machine
 from ringscope.nodes.cpp.machine import KILLED, NO_ROOM
 from ringscope.output import replace_file, writing_log
 from ringscope.phrasing import blank_unprintable
@@ -243,6 +253,10 @@ class Batch:
         self._skeleton = read_skeleton(options.skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         check_assignment(options.kind, options.maxima, self._skeleton)
+        self._is_class = is_whole_class(submissions)
+        self._numbers: dict[Student, list[int]] = defaultdict(list)  # Indexes of `submissions`.
+        for number, submission in enumerate(submissions):
+            self._numbers[submission.student].append(number)
         self.unchanged: list[str] = []
         self._recalled: set[Path] = set()  # The folders of the submissions with cached results.
         self._played: set[Path] = set()  # The folders of the submissions whose programs ran.
@@ -283,7 +297,13 @@ class Batch:
             check_staff_files(self._submissions, self._skeleton, self._staff_mp1, self._try_files)
             with ThreadPoolExecutor(2 * self._jobs + 2) as pool:
                 try:
-                    for grades in pool.map(self._grade, range(len(self._submissions))):
+                    coming = [pool.submit(self._grade, n) for n in range(len(self._submissions))]
+                    for work, future in zip(self._submissions, coming, strict=True):
+                        grades = future.result()
+                        if work.is_node and self._is_class and work.home.language == "auto":
+                            peers = (coming[n].result() for n in self._numbers[work.student])
+                            cpp = [grade for peer in peers for grade in peer if not grade.is_node]
+                            grades = [doubt_better_node(grade, cpp) for grade in grades]
                         yield from grades
                 finally:
                     self._sandboxes.stop()
@@ -335,7 +355,20 @@ class Batch:
             ]
         if folder in self._recalled and folder not in self._played:
             self.unchanged.append(submission.name)
-        return grades
+        return [self._account_for_files(grade, submission) for grade in grades]
+
+    def _account_for_files(self, grade: ProgramGrade, work: Submission) -> ProgramGrade:
+        kind = self._options.kind
+        others = [
+            other._replace(kind=kind or other.kind)
+            for other in (self._submissions[number] for number in self._numbers[work.student])
+            if other.home is work.home and work.home.files and other.name != work.name
+        ]
+        return account_for_files(
+            FileAccount(grade, work, others, self._skeleton),
+            is_class=self._is_class and not work.home.is_named,
+            is_kind_fixed=kind is not None,
+        )
 
     def _grades_of(self, submission: Submission, folder: Path) -> list[ProgramGrade]:
         options = self._options
@@ -402,6 +435,8 @@ class Batch:
             raise IncompleteError("the folder has a Makefile, but no solution for MP1 or MP2")
         files = files_to_build(submission.files, submission.kind, self._skeleton)
         [found] = self._results_with(files, submission, folder)
+        # The notes on unused files follow in `_account_for_files`, also for a failed build.
+        found = replace(found, notes=skeleton_notes(submission.files, files, is_built=True))
         return [account_for_mp1(submission, files, found) if submission.kind == "mp2" else found]
 
     def _results_with(
@@ -460,9 +495,8 @@ class Batch:
             built = build(folder / "build", compiling, options.build_limits, self._objects)
         if self._compiler and has_compiled(folder / "build"):
             built = built._replace(compiler=self._compiler.name)
-        notes = skeleton_notes(submission.files, files, built.built)
         if not built.built:
-            return replace(self._unbuilt(submission, built), notes=notes)
+            return self._unbuilt(submission, built)
         (runs, skipped), crashes = self._run_tests(submission, folder), {}
         scenarios = (test.scenario for test in self._tests(submission) if test.own is None)
         crashed = [
@@ -488,7 +522,7 @@ class Batch:
                     submission.lent,
                 )
             crashes = {name: site.text for name, site in sites.items()}
-        return ProgramResults(submission.kind, built, runs, crashes, notes=notes, skipped=skipped)
+        return ProgramResults(submission.kind, built, runs, crashes, skipped=skipped)
 
     def _try_node(self, submission: Submission, folder: Path) -> list[ProgramResults]:
         with self._python_lock:

@@ -7,9 +7,9 @@ them to students.
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from posixpath import basename
+from posixpath import basename, commonpath
 from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
@@ -49,11 +49,28 @@ MAKEFILES = ("GNUmakefile", "makefile", "Makefile")
 BOOK_STATE = ".ringscope-book"
 #: Matches the name of a folder that contains one assignment of a student.
 _ASSIGNMENT = re.compile(r"mp[12]\b|mp[12]_", re.IGNORECASE)
-#: The folder into which the course's script unpacks its own copy of the template.
-_COURSE_TEMPLATE_FOLDER = re.compile(r"mp[12]-regen-data\b")
 _LIKE_A_SOLUTION = re.compile(r"mp[12]node", re.IGNORECASE)
 #: The maximum number of files that a message lists.
 _MAX_FILES_LISTED = 8
+
+
+class StudentFolder(NamedTuple):
+    """Everything that a student submitted, whether or not it is part of a program.
+
+    Attributes:
+        unopened: Why an archive could not be opened, by its path.
+        language: The accepted language. "auto" means that staff have not decided.
+        is_named: Whether the command named the student, as an autograder does.
+    """
+
+    files: Mapping[str, UserFile] = {}
+    unopened: Mapping[str, str] = {}
+    language: Language = "any"
+    is_named: bool = False
+
+    def is_accepted(self, language: str) -> bool:
+        """Return whether a program in `language`, "cpp" or "python", would be graded."""
+        return self.language in ("auto", "any", language)
 
 
 class Submission(NamedTuple):
@@ -68,6 +85,7 @@ class Submission(NamedTuple):
         lent: The files that come from the staff. No report may quote them.
         doubt: Why the student may deserve more points than these files earn, such as an archive
             that cannot be opened.
+        home: The student's whole folder. The programs in one folder share this object.
     """
 
     name: str
@@ -80,6 +98,7 @@ class Submission(NamedTuple):
     problem: str = ""
     lent: tuple[str, ...] = ()
     doubt: str = ""
+    home: StudentFolder = StudentFolder()
 
 
 class FoundClass(NamedTuple):
@@ -147,7 +166,10 @@ def find_class(
             if ARCHIVE_ENDING.search(folder.name):
                 name, why = without_extension(folder.name), str(error)
                 who = Student(student or name, "", "")
-                here = FoundClass([Submission(name, folder, who, {}, problem=why, doubt=why)])
+                home = StudentFolder(unopened={folder.name: why})
+                here = FoundClass(
+                    [Submission(name, folder, who, {}, problem=why, doubt=why, home=home)]
+                )
             else:
                 errors.append(error)
         found += ((folder, submission) for submission in here.submissions)
@@ -177,6 +199,12 @@ def _reconcile(
     submissions = [work._replace(student=students[at, work.student]) for at, work in found]
     submissions = drop_repeated(submissions, lambda work: (work.student, work.files, work.doubt))
     return FoundClass(_with_unique_names(submissions), inventory).with_roster(roster)
+
+
+def is_whole_class(submissions: Sequence[Submission]) -> bool:
+    """Return whether staff are grading: there are several students, a download or a roster."""
+    students = {work.student for work in submissions}
+    return len(students) > 1 or any(student.platform or student.members for student in students)
 
 
 def _is_one_archive(path: Path, found: FoundClass) -> bool:
@@ -262,7 +290,9 @@ def _in_language(submitted: Sequence[Submission], language: Language) -> list[Su
     If none is left, return the first submission with its `problem` set to the reason.
     """
     accepted = [
-        work for work in submitted if language == "any" or work.is_node == (language == "python")
+        work
+        for work in submitted
+        if language in ("auto", "any") or work.is_node == (language == "python")
     ]
     if len(accepted) == len(submitted):
         return accepted
@@ -321,6 +351,7 @@ class _Layout:
     def __init__(self, files: FileTree, skeleton: Skeleton, student: str | None) -> None:
         self.tree = tree = by_student(files, keep_attempts=student is None)
         self._skeleton, self._student = skeleton, student
+        self._paths = {id(file): path for path, file in tree.files.items()}
         markers = SUBMITTED_FILES if skeleton else MAKEFILES
         #: For each folder, the programs in it at any depth. `_files` lists its files in the same
         #: way, and `_children` lists its direct subfolders and nodes.
@@ -370,8 +401,8 @@ class _Layout:
 
     def find_class(self, origin: Path, language: Language, roster: RosterIndex) -> FoundClass:
         """Return a submission for each program, and one for each student without a program."""
-        if language == "auto":
-            language = "cpp" if self._skeleton else "any"
+        if language == "auto" and self._skeleton:
+            language = "cpp"
         owners = {"": Student(self._student, "", "")} if self._student else {}
         owners = (
             owners
@@ -388,12 +419,29 @@ class _Layout:
             if language == "python":  # Also accept a node inside a folder of C++.
                 paths = sorted({*paths, *self._nodes.mains.intersection(self._files[folder])})
             submitted = [self.submission(path, origin, student, folder) for path in paths]
+            home = self._read_home(folder, submitted, language, is_alone=len(owners) == 1)
             submitted = _in_language(
-                [work._replace(name=work.name or label) for work in submitted], language
+                [work._replace(name=work.name or label, home=home) for work in submitted], language
             )
             found += _for_skeleton(submitted, self._skeleton) if self._skeleton else submitted
         inventory = Inventory.of(self.tree, self.owned([*owners], found))
         return FoundClass(_with_unique_names(found), inventory)
+
+    def _read_home(
+        self, folder: str, found: Sequence[Submission], language: Language, *, is_alone: bool
+    ) -> StudentFolder:
+        """Collect the files of the student who owns `folder`, which has the programs `found`."""
+        paths = [*self._files[folder], *(self.owned([folder], found) if is_alone else ())]
+        paths += (self._paths[id(file)] for work in found for file in work.files.values())
+        files = {path: self.tree.files[path] for path in paths if path in self.tree.files}
+        top = commonpath([*{*map(parent_of, files), *([] if folder in files else [folder])}])
+        unopened = {
+            path[len(top) :].lstrip("/") or basename(path): why
+            for path, why in self.tree.problems.items()
+            if folder in upwards(path)
+        }
+        files = {path[len(top) :].lstrip("/"): file for path, file in files.items()}
+        return StudentFolder(files, unopened, language, is_named=bool(self._student))
 
     def owned(self, rows: Sequence[str], found: Sequence[Submission]) -> list[str]:
         """Return the paths that belong to some student, and so are not reported as unassigned.
@@ -428,27 +476,6 @@ class _Layout:
         named = _ASSIGNMENT.match(basename(program))
         return assignment_of(self.files(program)) or (named[0][:3].lower() if named else None)
 
-    def _list_doubts(self, path: str, files: Files) -> Iterator[str]:
-        """Yield the reasons to suspect that `files` contain a solution that will not be graded."""
-        for solution in SOLUTION.values():
-            like = re.compile(rf"(?i){solution.removesuffix('.cpp')}[^/]*\.cpp(\.txt)?$")
-            found = [
-                name
-                for name in files
-                if like.search(name) and not _COURSE_TEMPLATE_FOLDER.match(name)
-            ]
-            if found and not (self.programs[path] or self._skeleton):
-                yield (
-                    "there are source files but no Makefile; use --skeleton to add the course's "
-                    "Makefile"
-                )
-                return
-            if found and solution not in files:
-                yield (
-                    f"{found[0]} is not graded; the file must be called {solution} and be "
-                    "directly in the submission's folder"
-                )
-
     def submission(self, path: str, origin: Path, student: Student, home: str) -> Submission:
         """Create the `Submission` for the program at `path`, within the student's folder `home`.
 
@@ -459,24 +486,13 @@ class _Layout:
         files, notes = self.files(path), self.tree.notes_on(path)
         if is_node := path in self.tree.files:
             files, notes = self._nodes.files(path, home), notes + self._nodes.notes(path)
-        inner = [parent_of(name) for name in files if basename(name) in SOLUTION.values()]
-        copies = [
-            folder
-            for folder in dict.fromkeys(inner)
-            if folder and not _COURSE_TEMPLATE_FOLDER.match(folder)
-        ]
-        if "" in inner and copies:
-            notes.append(f"Not graded: the sources in {join_words(copies, _MAX_FILES_LISTED)}.")
         # An archive inside a complete project is not treated as another submission.
-        is_project = "" in inner and any(name in files for name in MAKEFILES)
+        is_project = files.keys() & SOLUTION.values() and files.keys() & MAKEFILES
         closed = [
             f"{basename(archive)} was not opened: {why}"
             for archive, why in self.tree.problems.items()
             if home in upwards(archive) and not (is_project and path in upwards(archive))
         ]
-        # With a single given student, as in an autograder, no staff need to step in. The student
-        # reads why there are no points, and submits again.
-        doubts = [*closed, *(() if self._student else self._list_doubts(path, files))]
         return Submission(
             name=without_extension(shown),
             folder=origin if origin.name == path and origin.is_file() else origin / shown,
@@ -486,7 +502,7 @@ class _Layout:
             is_node=is_node,
             notes=tuple(map(blank_unprintable, notes)),
             problem="" if self.programs[path] else "; ".join(closed),
-            doubt=blank_unprintable("; ".join(doubts)),
+            doubt=blank_unprintable("; ".join(closed)),
         )
 
 

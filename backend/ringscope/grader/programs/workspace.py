@@ -62,7 +62,7 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     if not skeleton:
         return own
     if SOLUTION[kind] not in own:
-        raise IncompleteError(f"{SOLUTION[kind]} was not submitted; {files_found(own)}")
+        raise IncompleteError(f"{describe_missing(SOLUTION[kind], own)}; {files_found(own)}")
     given = skeleton.get(kind) or next(iter(skeleton.values()))
     files = _regular_files(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # Take only source files from the student, and in particular never a Makefile.
@@ -74,6 +74,12 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     roots = extra.keys() & SUBMITTED_FILES
     needed = {name for root in roots for name in included_files(root, extra)}
     return files | {name: own[name] for name in sorted(needed)}
+
+
+def describe_missing(name: str, submitted: Files) -> str:
+    """Say that the file `name` is missing from a program, given the files that were `submitted`."""
+    is_elsewhere = name in map(basename, submitted)
+    return f"{name} {'is not in the graded folder' if is_elsewhere else 'was not submitted'}"
 
 
 def included_files(root: str, files: Files) -> Iterator[str]:
@@ -91,7 +97,7 @@ def skeleton_notes(own: Files, files: Files, is_built: bool) -> list[str]:
     notes = (
         [
             (
-                "These files were not submitted, so the skeleton's versions were used: "
+                "These files are not in the graded folder, so the skeleton's versions were used: "
                 f"{join_words(from_skeleton)}."
             )
         ]

@@ -152,6 +152,17 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
                 f"These submissions have a store (MP2), but no MP1: {'; '.join(without_mp1)}. To "
                 "grade them with your own MP1, pass it with --staff-mp1."
             )
+        with_node = [row.label for row in rows if any(g.is_node for g in row.grades.values())]
+        is_undecided = self.settings is None or (
+            self.settings.language == "auto" and not self.settings.skeleton
+        )
+        with_cpp = sum(any(g.kind and not g.is_node for g in row.grades.values()) for row in rows)
+        if is_undecided and 0 < len(with_node) < with_cpp:
+            remarks.append(
+                "Warning: most students submitted C++, but these are graded by a Python node: "
+                f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
+                "--language cpp to reject nodes, or --language any to accept them."
+            )
         return remarks + self.sheet.remarks
 
     @property

@@ -7,12 +7,14 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
+from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.grade import grade_log_set
 from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
 from ringscope.grader.programs.batch import BatchOptions, log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
-from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission
+from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission, is_whole_class
 from ringscope.intake import UserFile
+from ringscope.phrasing import blank_unprintable
 
 _BY_LOGS = "The grade is based on the submitted logs. No program was run."
 _UNDECIDED = (
@@ -31,14 +33,11 @@ def counting_logs(
 
     `logs` says whether such logs earn points. They never do if the course has added its own tests.
 
-    With None, they earn points when a whole class is graded. But anyone can copy a log. So if the
-    course handed out starter code (`options.skeleton`), None leaves these grades for staff to
-    decide.
+    Anyone can copy a log. So in a class, None leaves these grades for staff to decide.
     """
     by_name = {submission.name: submission for submission in submissions}
     with_program = {submission.student for submission in submissions if _has_program(submission)}
-    students = {submission.student for submission in submissions}
-    is_class = len(students) > 1 or any(student.platform or student.members for student in students)
+    is_class = is_whole_class(submissions)
     # The files of each attempt, from all of its folders.
     files: dict[object, dict[str, UserFile]] = defaultdict(dict)
     for item in submissions:
@@ -57,18 +56,25 @@ def counting_logs(
                 if log_set.problem != NO_LOGS
             )
             sets = [log_set for log_set in found if only_kind in (None, log_set.kind or only_kind)]
+        if _has_unused_sources(grade, submission):
+            # Every run leaves one log behind, which the student did not mean to submit.
+            sets = [log_set for log_set in sets if len(log_set.logs) > 1]
         if not sets:
             yield grade
-        elif logs is None and options.skeleton:
-            yield replace(grade, doubt=_UNDECIDED)
+        elif logs is None:
+            yield replace(grade, doubt="; ".join(filter(None, (grade.doubt, _UNDECIDED))))
         else:
             for log_set in sets:
-                yield _grade_by_logs(grade, log_set, options)
+                yield _grade_by_logs(grade, submission, log_set, options)
 
 
 def _has_program(submission: Submission) -> bool:
     sources = *MAKEFILES, *SOLUTION.values()
     return submission.is_node or any(basename(path) in sources for path in submission.files)
+
+
+def _has_unused_sources(grade: ProgramGrade, submission: Submission) -> bool:
+    return any(use.is_own_work and use.path not in submission.home.unopened for use in grade.files)
 
 
 def _save_logs(logs: LogSet, name: str, options: BatchOptions) -> None:
@@ -83,20 +89,33 @@ def _save_logs(logs: LogSet, name: str, options: BatchOptions) -> None:
             shutil.copyfileobj(source, kept)
 
 
-def _grade_by_logs(unbuilt: ProgramGrade, logs: LogSet, options: BatchOptions) -> ProgramGrade:
+def _grade_by_logs(
+    unbuilt: ProgramGrade, submission: Submission, logs: LogSet, options: BatchOptions
+) -> ProgramGrade:
     graded = grade_log_set(logs, edition=options.edition)
     if graded.problem:
         return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
     _save_logs(logs.with_logs(graded.counted), unbuilt.name, options)
     points = min(graded.section.total, graded.section.max)
+    counted = {
+        blank_unprintable(path): f"the log of {test}"
+        for path, file in submission.home.files.items()
+        for test, log in {**logs.logs, **graded.counted}.items()
+        if log == file
+    }
+    doubt = unbuilt.doubt if _has_unused_sources(unbuilt, submission) else submission.doubt
     return replace(
         unbuilt,
+        files=tuple(
+            FileUse(use.path, True, counted[use.path]) if use.path in counted else use
+            for use in unbuilt.files
+        ),
         kind=graded.kind,
         built=True,
         reason="",
         error="",
         compiler=(),
-        doubt=unbuilt.doubt if points < graded.section.max else "",
+        doubt=doubt if points < graded.section.max else "",
         passed=not graded.has_failed,
         verdict="fail" if graded.has_failed else "pass",
         max=graded.section.max,

@@ -1,0 +1,158 @@
+"""List every file of a student, with its role in a program or the reason why it was not used."""
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+from functools import cached_property
+from posixpath import basename
+
+from ringscope.grader.file_use import FileUse
+from ringscope.grader.programs.program_grade import ProgramGrade
+from ringscope.grader.programs.source_files import SourceFile
+from ringscope.grader.programs.submissions import (
+    MAKEFILES,
+    SOLUTION,
+    SUBMITTED_FILES,
+    Skeleton,
+    Submission,
+)
+from ringscope.grader.programs.used_files import find_used_files, list_makefile_words
+from ringscope.grader.programs.workspace import MAX_FILE
+from ringscope.intake import parent_of, upwards
+from ringscope.phrasing import blank_unprintable, pluralize
+
+REPLACED = "changed, but replaced by the skeleton's version"
+#: The course's script unpacks its own copy of the template into `mp2-regen-data`.
+_TOOL_FOLDER = re.compile(
+    r"venv|site-packages|node_modules|__pycache__|CMakeFiles|mp[12]-regen-data\b.*"
+)
+#: How compilers, make and Python report a missing file.
+_NOT_FOUND = re.compile("No such file|file not found|No rule to make|No module named|ImportError")
+
+
+class FileAccount:
+    """The use of a student's files for the `grade` of the submission `work`.
+
+    Attributes:
+        others: The other graded programs in the student's folder.
+        sources: The student's files, by their paths in that folder.
+        given: The skeleton's files for this assignment.
+        not_found: The error messages in which the program misses a file, or "".
+        used: The role of each of `sources` that this program uses.
+        used_by_others: For each of `sources` that one of `others` uses, that program's name.
+    """
+
+    def __init__(
+        self,
+        grade: ProgramGrade,
+        work: Submission,
+        others: Sequence[Submission],
+        skeleton: Skeleton,
+    ) -> None:
+        self.grade, self.work, self.others, self.skeleton = grade, work, others, skeleton
+        submitted = work.home.files or work.files
+        self.sources = {path: SourceFile(path, file) for path, file in submitted.items()}
+        self._paths = {id(file): path for path, file in submitted.items()}
+        given = skeleton.get(work.kind) or next(iter(skeleton.values()), {})
+        self.given = {name: SourceFile(name, file) for name, file in given.items()}
+        messages = grade.reason, grade.error, *grade.compiler, *(grade.notes * work.is_node)
+        self.not_found = "\n".join(filter(_NOT_FOUND.search, messages))
+        self.used = {
+            self._paths[id(work.files[name])]: role
+            for name, role in find_used_files(work, skeleton, is_built=grade.built).items()
+            # A header in a subfolder is copied, even if the compiler does not search there.
+            if "/" not in name or basename(name) not in self.not_found
+        }
+        self.used_by_others = {
+            self._paths[id(other.files[name])]: other.name
+            for other in others
+            for name in find_used_files(other, skeleton, is_built=True)
+        }
+
+    def find_source(self, name: str) -> SourceFile | None:
+        """Return the student's file at the path `name` in the graded folder."""
+        file = self.work.files.get(name)
+        return None if file is None else self.sources[self._paths[id(file)]]
+
+    def is_starter_code(self, source: SourceFile) -> bool:
+        """Return whether the student wrote nothing in this file."""
+        return (bool(source.text) and source.content in self._given_contents) or source.is_blank
+
+    def is_for_other_assignment(self, source: SourceFile) -> bool:
+        """Return whether the file is in a separate folder with the other assignment's solution."""
+        folder = f"{parent_of(source.path)}/".lstrip("/")
+        kinds = [kind for kind, name in SOLUTION.items() if folder + name in self.sources]
+        if not (kinds and self.grade.kind) or self.find_source(source.name) is source:
+            return False
+        return kinds[-1] != self.grade.kind and not (
+            self.grade.kind == "mp2" and any(role.startswith("MP2") for role in source.roles)
+        )
+
+    @cached_property
+    def uses(self) -> dict[str, FileUse]:
+        """The use of each file, by its path. The folder of a tool has a single entry."""
+        uses, tools = dict[str, tuple[bool, str, bool]](), Counter[str]()
+        for path, source in self.sources.items():
+            if folder := self._find_tool_folder(source):
+                tools[folder] += 1
+            elif path in self.used:
+                is_replaced = self.grade.staff_mp1 and source.name.startswith("MP1Node.")
+                role = "tried, but the staff's MP1 counts" if is_replaced else self.used[path]
+                uses[path] = not is_replaced, role, False
+            elif path in self.used_by_others:
+                uses[path] = False, f"graded separately, in {self.used_by_others[path]}", False
+            else:
+                uses[path] = False, *self._explain_unused(source)
+        for folder, count in tools.items():
+            uses[f"{folder}/"] = False, f"a tool's folder with {pluralize(count, 'file')}", False
+        for path, why in self.work.home.unopened.items():
+            if not any(folder in tools for folder in upwards(path)):
+                uses[path] = False, f"not opened: {why}", True
+        return {
+            path: FileUse(blank_unprintable(path), is_used, blank_unprintable(reason), is_own_work)
+            for path, (is_used, reason, is_own_work) in sorted(uses.items())
+        }
+
+    def _find_tool_folder(self, source: SourceFile) -> str | None:
+        for folder in reversed([*upwards(parent_of(source.path))]):
+            if _TOOL_FOLDER.fullmatch(basename(folder)) or f"{folder}/pyvenv.cfg" in self.sources:
+                is_solution = source.name in SUBMITTED_FILES and (
+                    source.path in self.used or source.name not in self.work.files
+                )
+                return None if is_solution else folder
+        return None
+
+    def _explain_unused(self, source: SourceFile) -> tuple[str, bool]:
+        """Return why a file was not used, and whether it is the student's own work."""
+        if source.file.size > MAX_FILE:
+            return f"larger than {MAX_FILE >> 20} MB", bool(source.language)
+        if not (source.language or source.name in self._build_files):
+            return "not source code", False
+        if self.is_starter_code(source):
+            return "starter code, or empty", False
+        if source.text and source.content in self._used_contents:
+            return "a copy of a file that was used", False
+        if self.is_for_other_assignment(source):
+            return "belongs to the other assignment", False
+        if source.language == "python" and not (self.work.is_node or source.is_like_node):
+            return "a script, not a node", False
+        if self.used and source.name in self.given and source.name not in SUBMITTED_FILES:
+            return REPLACED, True
+        if not self.work.home.is_accepted(source.language):
+            return "not in the assignment's language", True
+        return "not part of the program" if self.used else "no program could be built", True
+
+    @cached_property
+    def _build_files(self) -> set[str]:
+        named = {name for name in list_makefile_words(self.given) if name.endswith(".sh")}
+        return self.given.keys() & {*MAKEFILES, *named}
+
+    @cached_property
+    def _given_contents(self) -> set[str]:
+        given = (SourceFile(*item) for files in self.skeleton.values() for item in files.items())
+        return {file.content for file in given if file.language or file.name in self._build_files}
+
+    @cached_property
+    def _used_contents(self) -> set[str]:
+        used = (self.sources[path] for path in (*self.used, *self.used_by_others))
+        return {source.content for source in used if source.language}
