@@ -179,13 +179,6 @@ def test_error_for_a_missing_source_file_lists_the_files_found(tmp_path):
     with pytest.raises(IntakeError, match=r"MP1Node.cpp was not submitted; found: MP1Node\(1\)"):
         files_to_build(bob.files, "mp1", {"mp1": {}})
 
-
-@pytest.mark.parametrize(("copy", "notes"), [("mp1-regen-data/mp1", 0), ("old", 1)])
-def test_copy_of_the_sources_is_noted_unless_shipped_by_the_course(tmp_path, copy, notes):
-    ann, _ = found_in(tmp_path, f"ann/ ann/{copy}/ bob/").submissions
-    assert len(ann.notes) == notes
-
-
 def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp_path, skeleton):
     def problems(**options):
         found = found_in(tmp_path, "ann/ bob/store.py", **options)

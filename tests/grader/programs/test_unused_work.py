@@ -100,6 +100,8 @@ def test_renaming_or_moving_a_source_never_gives_a_lower_certain_grade(grade, na
     ({"README.md": "My store", "submit.py": "import os\n"}, 3, set()),
     (under("copy", WEAK) | under("template", STARTER), 3, set()),
     ({"mp1/MP1Node.cpp": "void MP1Node::nodeLoopOps() { older(); }"}, 3, set()),
+    ({"mp2-regen-data/mp2/MP2Node.cpp": "// another edition"}, 3, set()),
+    ({"old/MP2Node.cpp": SOLUTION["MP2Node.cpp"]}, None, {"MP2Node.cpp"}),
     ({"Log.h": "class Log { int mine; };"}, 3, {"Log.h"}),
     ({"scratch.cpp": "int main() {}"}, 3, {"scratch.cpp"}),
     ({"store.py": NODE}, 3, {"store.py"}),
