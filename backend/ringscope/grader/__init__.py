@@ -73,6 +73,7 @@ if TYPE_CHECKING:
         submissions_in,
     )
     from ringscope.grader.programs.visible import is_readable_by_programs
+    from ringscope.grader.proposal import Proposal, propose_settings
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
     from ringscope.grader.reports.earlier_grading import EarlierGrading
@@ -152,6 +153,7 @@ __all__ = [
     "OwnTests",
     "PlatformTable",
     "ProgramGrade",
+    "Proposal",
     "Replay",
     "Rubric",
     "ScenarioRates",
@@ -191,6 +193,7 @@ __all__ = [
     "outcome",
     "platform_tables",
     "preview_class",
+    "propose_settings",
     "read_corrections",
     "read_own_tests",
     "read_skeleton",
@@ -219,7 +222,7 @@ __all__ = [
 #: The submodules that are imported, in this order, until one has the requested name. `standing` is
 #: first because every run of a student's code needs it. Only staff need the later ones.
 _MODULES = (
-    "standing", "parallel_grading", "confirming.grading",
+    "standing", "parallel_grading", "confirming.grading", "proposal",
     "causes.summary", "logs.grade", "logs.log_sets", "logs.logged_run",
     "logs.replay", "maximum", "inventory", "programs.batch", "programs.janitor",
     "programs.machine_failures", "assignment", "file_use",

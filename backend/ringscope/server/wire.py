@@ -21,7 +21,14 @@ from ringscope.course.official import Assignment
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.verdict import GradingVerdict
 from ringscope.faults.palette import ConfWord
-from ringscope.grader import GradeBook, MarkSheet, PlatformTable, ToMend
+from ringscope.grader import (
+    AssignmentSettings,
+    FileUse,
+    GradeBook,
+    MarkSheet,
+    PlatformTable,
+    ToMend,
+)
 from ringscope.history.marks import Lane, Mark
 from ringscope.history.operations import OperationView, ReplicaAnswer
 from ringscope.history.run_history import History, Series
@@ -265,6 +272,7 @@ class LogSetGrade(msgspec.Struct, frozen=True):
         needs_scenario: Whether the error is that the log's scenario is unknown.
         maximum: The full marks of the whole assignment, or 0 if unknown.
         verdict: An extra pass or fail result, such as a correction by staff, or null.
+        files: Each submitted file, with its role or the reason why it was not used.
     """
 
     path: str
@@ -281,6 +289,7 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     needs_scenario: bool = False
     maximum: int = 0
     verdict: Check | None = None
+    files: Sequence[FileUse] = ()
 
 
 class LogGrading(msgspec.Struct, frozen=True):
@@ -293,6 +302,9 @@ class LogGrading(msgspec.Struct, frozen=True):
         tables: For a class, the file names of the additional reports that can be downloaded.
         exports: For each learning platform, such as Canvas, what importing the grades would do.
         sheet: For a class, the points of each person, the roster, and the choices of the staff.
+        assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
+            store them.
+        warnings: For a class, the risks of these settings.
     """
 
     id: str
@@ -304,6 +316,8 @@ class LogGrading(msgspec.Struct, frozen=True):
     tables: Sequence[str] = ()
     exports: Sequence[PlatformTable] = ()
     sheet: MarkSheet | None = None
+    assignment: AssignmentSettings | None = None
+    warnings: Sequence[str] = ()
 
 
 class StoredClass(msgspec.Struct, frozen=True):

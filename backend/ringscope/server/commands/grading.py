@@ -9,7 +9,7 @@ from ringscope.course.campaign import runs_to_grade, scenarios_to_grade
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader import Correction, Rubric, StaffChoices
+from ringscope.grader import Correction, CountedAttempt, Proposal, Rubric, StaffChoices
 from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
@@ -22,7 +22,7 @@ from ringscope.server.commands.scenario_choice import (
     served_run,
 )
 from ringscope.server.commands.table import F, rest
-from ringscope.server.commands.uploads import CONFS, LOGS, Conf
+from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
 from ringscope.server.jobs.reports import (
     BOOK_REPORTS,
     REPORTS,
@@ -69,7 +69,10 @@ Column = Annotated[
 ]
 Exported = Annotated[
     Literal["mp1", "mp2", "both"],
-    Meta(description="assignment to export in the table for a learning platform"),
+    Meta(description="assignment to grade, and to export in the table for a learning platform"),
+]
+Attempt = Annotated[
+    CountedAttempt, Meta(description="which attempt counts if a student submitted several times")
 ]
 ConfOfLogs = (
     Annotated[
@@ -220,6 +223,12 @@ def cancel_grading(server: Services, job: GradingId) -> None:
 # --- logs ----------------------------------------------------------------------------------------
 
 
+@rest("POST /api/grade-proposal", upload=SUBMISSIONS, open_to="guests")
+def propose_grading(server: Services, file: Mapping[str, Any]) -> Proposal:
+    """Propose the settings for grading uploaded programs or logs. Nothing is run or stored."""
+    return server.log_gradings.propose(file, server.caller.owner)
+
+
 @rest("POST /api/grade-log", location="/api/grade-log/{id}", upload=LOGS, open_to="guests")
 def grade_logs(
     server: Services,
@@ -231,6 +240,7 @@ def grade_logs(
     corrections: Sequence[Any] = (),
     kind: Exported | None = None,
     column: Column | None = None,
+    attempt: Attempt = "last",
 ) -> Annotated[GzippedGrading, LogGrading]:
     """Grade uploaded log files, or zip archives of log files."""
     tables = {"roster": roster, "corrections": corrections}
@@ -238,7 +248,7 @@ def grade_logs(
     choices = StaffChoices(kinds, [column] if column else [])
     owner = server.caller.owner
     return server.log_gradings.grade(
-        log, conf or None, rubric, owner, edition, tables, choices, uploader=server.caller.key
+        log, conf or None, rubric, owner, edition, tables, choices, attempt, server.caller
     )
 
 
@@ -254,9 +264,12 @@ def report_logs(
     corrections: Sequence[Any] = (),
     kind: Exported | None = None,
     column: Column | None = None,
+    attempt: Attempt = "last",
 ) -> str:
     """Grade uploaded logs, and return a report in the format that the path names."""
-    graded = grade_logs(server, log, conf, rubric, edition, roster, corrections, kind, column)
+    graded = grade_logs(
+        server, log, conf, rubric, edition, roster, corrections, kind, column, attempt
+    )
     return read_log_report(server, graded.id, form)
 
 

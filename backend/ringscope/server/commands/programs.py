@@ -7,9 +7,16 @@ import msgspec
 from msgspec import Meta
 
 from ringscope.course.editions import NEWEST_EDITION, EditionName
-from ringscope.course.official import Assignment
 from ringscope.grader import CountedRun, Language
-from ringscope.server.commands.grading import MAX_WAIT, Column, GradingId, Wait, reports
+from ringscope.server.commands.grading import (
+    MAX_WAIT,
+    Attempt,
+    Column,
+    Exported,
+    GradingId,
+    Wait,
+    reports,
+)
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
 from ringscope.server.jobs.program_grader import ProgramRules
@@ -52,7 +59,7 @@ def may_grade_programs(server: Services) -> bool:
 def grade_programs(
     server: Services,
     file: Mapping[str, Any],
-    kind: Assignment | None = None,
+    kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
@@ -61,11 +68,12 @@ def grade_programs(
     language: Language = "auto",
     logs: CountsLogs | None = None,
     column: Column | None = None,
+    attempt: Attempt = "last",
 ) -> ProgramGrading:
     """Start a job that builds, runs and grades one submission or those of a whole class."""
     jobs, caller = server.program_gradings, server.caller
-    rules = ProgramRules(kind, runs, count, edition, student, language, logs, column)
-    grading = jobs.start(file, rules, caller.owner, caller.key)
+    rules = ProgramRules(kind, runs, count, edition, student, language, logs, column, attempt)
+    grading = jobs.start(file, rules, caller.owner, caller)
     return jobs.wait(grading.job, wait or 0, caller.is_connected)
 
 
@@ -80,7 +88,7 @@ def report_programs(
     server: Services,
     form: BookFormat | Literal["progress"],
     file: Mapping[str, Any],
-    kind: Assignment | None = None,
+    kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
     edition: EditionName = NEWEST_EDITION,
@@ -89,12 +97,13 @@ def report_programs(
     language: Language = "auto",
     logs: CountsLogs | None = None,
     column: Column | None = None,
+    attempt: Attempt = "last",
 ) -> Iterator[bytes]:
     """Grade programs, and return a report in the format that the path names.
 
     The path `progress.jsonl` streams the state of the job instead, as one JSON object per line.
     """
-    rules = kind, runs, count, edition, student, None, language, logs, column
+    rules = kind, runs, count, edition, student, None, language, logs, column, attempt
     job = grade_programs(server, file, *rules).job
     for state in server.program_gradings.progress(
         job, wait or MAX_WAIT, server.caller.is_connected

@@ -300,7 +300,7 @@ def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 LOGS = Upload(
     _read_logs,
-    ("edition", "kind", "column"),
+    ("edition", "kind", "column", "attempt"),
     ("multipart/form-data",),
     "log",
     texts=("conf", "rubric"),
@@ -331,6 +331,10 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
             "The optional file fields are `skeleton`, `staff_mp1`, `tests`, `roster` and "
             "`corrections`. Pass all other options in the URL's query string"
         )
+    return _files_by_field(request, fields)
+
+
+def _files_by_field(request: Request, fields: tuple[str, ...]) -> dict[str, Any]:
     sent = request.files.getlist
     return {
         "file": {name: [(file.filename or "", file.save) for file in sent(name)] for name in fields}
@@ -339,7 +343,32 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
 
 PROGRAMS = Upload(
     _read_programs,
-    ("kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column"),
+    (
+        "kind",
+        "runs",
+        "count",
+        "edition",
+        "student",
+        "wait",
+        "language",
+        "logs",
+        "column",
+        "attempt",
+    ),
     ("multipart/form-data",),
     optional=("skeleton", "staff_mp1", "tests", *_TABLES),
 )
+
+
+def _read_submissions(request: Request, limits: ServerLimits) -> dict[str, Any]:
+    """Return the command arguments from a form that may contain programs or logs."""
+    program_bytes = limits.program_upload if limits.grades_programs else 0
+    request.max_content_length = max(limits.log_upload, program_bytes)
+    request.max_form_parts = limits.log_files + 1
+    if request.mimetype != MULTIPART:
+        raise _unsupported("Send the files as multipart/form-data, each in a field named `file`.")
+    _files_in_form(request, "file", optional=("roster",))
+    return _files_by_field(request, ("file", "roster"))
+
+
+SUBMISSIONS = Upload(_read_submissions, (), (MULTIPART,), optional=("roster",))

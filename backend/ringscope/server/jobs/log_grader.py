@@ -16,6 +16,8 @@ import msgspec
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.official import EMPTY
 from ringscope.grader import (
+    AssignmentSettings,
+    CountedAttempt,
     GradeBook,
     GradedLogSet,
     IntakeError,
@@ -77,7 +79,13 @@ class LogUpload(msgspec.Struct, frozen=True):
     edition: EditionName = EDITION_OF_LOGS
     tables: Mapping[str, Mapping[str, str]] = {}
     choices: StaffChoices = StaffChoices()
+    attempt: CountedAttempt = "last"
     can_add_class: bool = True
+
+    @property
+    def settings(self) -> AssignmentSettings:
+        """The settings of the assignment, as far as the client has chosen them."""
+        return AssignmentSettings("logs", self.choices.assignments, attempt=self.attempt)
 
 
 @task("logs")
@@ -107,7 +115,7 @@ def grade_logs(
     grades = [*map(grade, log_class.sets)]
     owned = zip((log_set.student for log_set in log_class.sets), grades, strict=True)
     maxima = compute_maxima(upload.edition, is_strict=upload.rubric == "strict")
-    sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima)
+    sheet = MarkSheet.of_logs(owned, roster, choices, log_class.inventory, maxima, upload.settings)
     # Staff may change their choices later, so the mark sheet is stored too.
     if log_class.inventory or choices.corrections:
         yield from archiver.results([*zip(log_class.sets, grades, strict=True)], sheet=sheet)
@@ -129,7 +137,7 @@ def _log_class(upload: LogUpload, limits: ServerLimits, roster: Roster | None) -
     scenario = parse_scenario(upload.conf[1], upload.conf[0]) if upload.conf else None
     files = {name: Path(path) for name, path in upload.files.items()}
     try:
-        log_class = uploaded_log_class(files, scenario, zip_limits(limits), roster)
+        log_class = uploaded_log_class(files, scenario, zip_limits(limits), roster, upload.settings)
     except IntakeError as error:
         raise invalid(str(error), "invalid-logs") from None
     if len(log_class.sets) > max_sets:
@@ -270,4 +278,5 @@ def _log_set_grade(
         dict(graded.to_mend.items()),
         needs_scenario=needs_scenario,
         maximum=graded.maximum,
+        files=graded.files,
     )

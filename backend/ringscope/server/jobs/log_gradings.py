@@ -2,17 +2,20 @@
 
 import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from pathlib import Path
 
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
-from ringscope.grader import Rubric, StaffChoices
+from ringscope.grader import CountedAttempt, Proposal, Rubric, StaffChoices
 from ringscope.phrasing import escape_undecoded
+from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
+from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
 from ringscope.server.jobs.staff_choices import apply_choices
 from ringscope.server.jobs.worker_pool import WorkerPool
-from ringscope.server.jobs.worker_process import WorkerDiedError
+from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid, not_found
 from ringscope.server.storage.class_storage import ClassOrigin
@@ -59,7 +62,8 @@ class LogGradings:
         edition: EditionName = EDITION_OF_LOGS,
         tables: Mapping[str, Sequence[UploadedFile]] | None = None,
         choices: StaffChoices | None = None,
-        uploader: str = "",
+        attempt: CountedAttempt = "last",
+        caller: Caller | None = None,
     ) -> GzippedGrading:
         """Grade uploaded logs in a worker process, then store and return the grades.
 
@@ -69,46 +73,65 @@ class LogGradings:
             conf: The name of the scenario, for logs whose file names do not identify it.
             owner: The uploader's guest key, or an empty string for a client with the token.
             tables: The files of the form fields `roster` and `corrections`.
-            uploader: The client's key, even if it is not a guest.
+            caller: The uploader, whose earlier classes may have corrections for this one.
         """
         scenario = None
         if conf is not None:
             stored = self._library.find(conf.removesuffix(".conf"))
             scenario = stored.name, stored.text
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
-        grading = new_id()
-        folder = self._folder / grading
+        with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
+            logs, staff = saved.pop("log"), (saved, choices or StaffChoices(), attempt)
+            upload = LogUpload(
+                new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class
+            )
+            results = list(worker.results(grade_logs(upload, self._limits)))
+        return self.store(results, owner, [*logs], caller)
+
+    def propose(self, files: Mapping[str, Sequence[UploadedFile]], owner: str) -> Proposal:
+        """Return the settings that an upload suggests. `files` holds the files of each form field.
+
+        Nothing is stored. Raises `ProblemError` if the upload cannot be read.
+        """
+        with self._receive(files, owner) as (worker, saved):
+            [proposal] = worker.results(propose(saved, self._limits))
+        return proposal
+
+    @contextmanager
+    def _receive(
+        self, files: Mapping[str, Sequence[UploadedFile]], owner: str
+    ) -> Iterator[tuple[Worker, dict[str, dict[str, str]]]]:
+        """Start a worker and save the files of each form field. Remove both after the block."""
+        folder, saved = self._folder / new_id(), {}
         worker = self._workers.start("logs", for_guest=bool(owner))
         try:
             folder.mkdir(mode=0o700, parents=True)
-            logs, saved = save_files(files, folder), {}
-            for field, uploads in (tables or {}).items():
+            for field, uploads in files.items():
                 (folder / field).mkdir()
                 saved[field] = save_files(uploads, folder / field)
-            staff = saved, choices or StaffChoices()
-            upload = LogUpload(
-                grading, now(), logs, scenario, rubric, edition, *staff, can_add_class=can_add_class
-            )
-            results = list(worker.results(grade_logs(upload, self._limits)))
+            yield worker, saved
         except WorkerDiedError as error:
             raise invalid(f"the logs were not graded: {error.reason}", "not-computable") from None
         finally:
             worker.close()
             shutil.rmtree(folder, ignore_errors=True)
-        return self.store(results, owner, ClassOrigin.of(logs, uploader))
 
     def store(
         self,
         results: Sequence[ArchivedLog | GradedUpload],
         owner: str,
-        origin: ClassOrigin | None = None,
+        names: Sequence[str] = (),
+        caller: Caller | None = None,
     ) -> GzippedGrading:
         """Store the logs and grades that a grading task has yielded, and return the grades.
 
-        Raises `ProblemError` if they are of a class, and there is no space for another class.
+        `names` are the files that `caller` uploaded. Raises `ProblemError` if the grades are of a
+        class, and there is no space for another class.
         """
         [graded] = [result for result in results if isinstance(result, GradedUpload)]
         logs = [result for result in results if isinstance(result, ArchivedLog)]
+        caller = caller or Caller()
+        origin = ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_room
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         self._storage.save(graded, logs, *limits, owner, origin, can_add_class=can_add_class)

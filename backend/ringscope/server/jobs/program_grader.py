@@ -4,15 +4,18 @@ import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
+from typing import Literal
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
-from ringscope.course.official import TESTS, Assignment
+from ringscope.course.official import TESTS
 from ringscope.grader import (
+    AssignmentSettings,
     Batch,
     BatchOptions,
+    CountedAttempt,
     CountedRun,
     FoundClass,
     GradeBook,
@@ -38,6 +41,7 @@ from ringscope.intake import (
     is_of_the_machine,
     uploaded_tree,
 )
+from ringscope.phrasing import join_words
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
 from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
@@ -46,11 +50,14 @@ from ringscope.server.problems import conflict, invalid
 from ringscope.server.storage.class_storage import no_class_capacity
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload
 
+#: How many file names stand for a skeleton that was uploaded as separate files.
+_MAX_NAMES = 3
+
 
 class ProgramRules(msgspec.Struct, frozen=True):
     """The options of `ringscope grade-program` that a client may set for an upload."""
 
-    kind: Assignment | None
+    kind: Literal["mp1", "mp2", "both"] | None
     runs: int | None
     count: CountedRun
     edition: EditionName
@@ -58,6 +65,7 @@ class ProgramRules(msgspec.Struct, frozen=True):
     language: Language = "auto"
     logs: bool | None = None
     column: str | None = None
+    attempt: CountedAttempt = "last"
 
 
 class ProgramUpload(msgspec.Struct, frozen=True):
@@ -116,7 +124,7 @@ def _graded(
     context: TaskContext, upload: ProgramUpload, limits: ServerLimits
 ) -> Iterator[GradedSoFar | ArchivedLog | GradedUpload]:
     logs = Path(tempfile.mkdtemp())
-    found_class, options, choices = _read(upload, limits)
+    found_class, options, choices, settings = _read(upload, limits)
     options = options._replace(logs=logs)
     submissions = found_class.submissions
     is_class = found_class.students > 1 or found_class.roster or choices.corrections
@@ -136,7 +144,7 @@ def _graded(
         for grade in counting_logs(pending, submissions, options, upload.rules.logs):
             grades.append(grade)
             yield GradedSoFar(len({graded.name for graded in grades}), len(submissions))
-    book = GradeBook.of(grades, submissions, options).of_class(found_class, choices)
+    book = GradeBook.of(grades, submissions, options, settings).of_class(found_class, choices)
     archiver = UploadArchiver(upload.id, upload.created, limits, context.now)
     sheet = book.sheet if book.inventory else None
     yield from archiver.results([*_counted_runs(book, logs)], book, sheet)
@@ -144,7 +152,7 @@ def _graded(
 
 def _read(
     upload: ProgramUpload, limits: ServerLimits
-) -> tuple[FoundClass, BatchOptions, StaffChoices]:
+) -> tuple[FoundClass, BatchOptions, StaffChoices, AssignmentSettings]:
     def tree(field: str) -> FileTree:
         files = {name: Path(path) for name, path in upload.files[field].items()}
         return uploaded_tree(files, zip_limits(limits))
@@ -158,10 +166,22 @@ def _read(
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
     language = tests.language if rules.language == "auto" else rules.language
     given = read_skeleton(skeleton)
-    kinds = [rules.kind] if rules.kind else [kind for kind in given if kind]
+    in_skeleton = [kind for kind in given if kind]
+    kinds = [kind for kind in TESTS if rules.kind in (kind, "both")] or in_skeleton
+    if rules.kind == "both" and len(in_skeleton) == 1:
+        raise invalid("to grade both assignments, the skeleton needs a folder for each of them")
+    settings = AssignmentSettings(
+        "programs",
+        kinds,
+        skeleton=join_words([*upload.files["skeleton"]], _MAX_NAMES) if skeleton else "",
+        tests=next((path.name for path in (private / "tests").rglob("*.toml")), ""),
+        attempt=rules.attempt,
+        language=language,
+        logs=rules.logs,
+    )
     chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
     roster, choices = uploaded_tables(upload.files, chosen)
-    found = class_in(tree("file"), origin, given, rules.student, language, roster)
+    found = class_in(tree("file"), origin, given, rules.student, language, roster, settings)
     submissions = found.submissions
     if len(submissions) > upload.most:
         raise invalid(
@@ -169,14 +189,15 @@ def _read(
             f"{len(submissions)}; use `ringscope grade-program` to grade more",
             "too-large",
         )
-    options = BatchOptions.of(rules.kind, rules.runs or 5, skeleton, None)
+    only_kind = None if rules.kind == "both" else rules.kind
+    options = BatchOptions.of(only_kind, rules.runs or 5, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
     if upload.files["staff_mp1"]:
         options = options._replace(staff_mp1=private / "staff_mp1")
     options = options._replace(
         counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
     )
-    return found, options, choices
+    return found, options, choices, settings
 
 
 def _tests(folder: Path) -> OwnTests:

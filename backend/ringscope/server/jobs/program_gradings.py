@@ -12,6 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.grader import GradeBook, platform_tables, remove
+from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
@@ -29,7 +30,6 @@ from ringscope.server.problems import (
     unauthorized,
 )
 from ringscope.server.runtime import Runtime
-from ringscope.server.storage.class_storage import ClassOrigin
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
 from ringscope.server.wire import ProgramGrading
 
@@ -67,12 +67,12 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         files: Mapping[str, Sequence[UploadedFile]],
         rules: ProgramRules,
         owner: str,
-        uploader: str = "",
+        caller: Caller | None = None,
     ) -> ProgramGrading:
         """Save the uploaded files, start grading them, and return the job's initial state.
 
         `files` holds the files of each form field. `owner` is the uploader's guest key, or empty
-        for a client with the token. `uploader` is the client's key in both cases.
+        for a client with the token. `caller` is the uploader in both cases.
 
         Raises `ProblemError` if the upload is invalid or not allowed.
         """
@@ -105,8 +105,8 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             assert isinstance(first, GradedSoFar)
             release = cleanup.pop_all().close
         grading = ProgramGrading(job, "running", 0, first.total)
-        origin = ClassOrigin.of(saved["file"], uploader)
-        return self._launch(grading, self._states(grading, results, owner, origin), release)
+        states = self._states(grading, results, owner, [*saved["file"]], caller)
+        return self._launch(grading, states, release)
 
     def book(self, job: str) -> bytes:
         """Return the `GradeBook` of a finished job, as gzipped JSON.
@@ -125,7 +125,12 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         )
 
     def _states(
-        self, grading: ProgramGrading, results: _Results, owner: str, origin: ClassOrigin
+        self,
+        grading: ProgramGrading,
+        results: _Results,
+        owner: str,
+        names: Sequence[str],
+        caller: Caller | None,
     ) -> Iterator[ProgramGrading]:
         """Yield `grading` with updated progress, and at the end store the worker's `results`.
 
@@ -137,7 +142,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 yield replace(grading, done=result.done)
             else:
                 graded.append(result)
-        self._logs.store(graded, owner, origin)
+        self._logs.store(graded, owner, names, caller)
 
     def _store(self, ended: ProgramGrading) -> bool:
         return ended.state == "done"  # `_states` has already stored a successful job.

@@ -115,6 +115,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
             problems=sheet.problems + [line for table in exports for line in table.problems],
             tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
             exports=exports,
+            assignment=sheet.assignment,
         )
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:
@@ -138,7 +139,9 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
 def graded_set(grade: LogSetGrade) -> GradedLogSet:
     """Convert a grade from the API's type to the grader's type."""
     details = grade.missing, grade.notes, grade.error, grade.maximum, grade.verdict
-    return GradedLogSet(grade.path, grade.kind, grade.official, grade.strict, *details)
+    return GradedLogSet(
+        grade.path, grade.kind, grade.official, grade.strict, *details, files=grade.files
+    )
 
 
 def _list_uncorrected(grading: LogGrading) -> list[LogSetGrade]:

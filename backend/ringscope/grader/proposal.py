@@ -1,0 +1,103 @@
+"""Propose the settings of an assignment from uploaded files, for staff to confirm.
+
+In a shell, the command and its options say how to grade. A drop on the page does not. The proposal
+uses the finders of both commands, and runs no student code.
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
+from pathlib import Path
+from posixpath import basename
+
+import msgspec
+
+from ringscope.course.official import Assignment
+from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
+from ringscope.grader.logs.evidence import LogSet
+from ringscope.grader.logs.log_sets import NO_LOGS, uploaded_log_class
+from ringscope.grader.programs.submissions import (
+    MAKEFILES,
+    SOLUTION,
+    FoundClass,
+    Skeleton,
+    Submission,
+    class_in,
+)
+from ringscope.intake import FileTree, IntakeError, Roster, ZipLimits, uploaded_tree
+
+#: With any skeleton, even this empty one, the finder accepts solutions without a Makefile.
+_EMPTY_SKELETON: Skeleton = {None: {}}
+
+
+class Proposal(msgspec.Struct, frozen=True):
+    """The settings that an upload suggests, and the facts behind them.
+
+    Attributes:
+        is_class: Whether staff should confirm the settings. It is false for a student's own work.
+        programs: The number of students who submitted a program.
+        logs: The number of students who submitted any log, even one that a run left behind.
+        needs_skeleton: Whether a program has no Makefile, so that only a skeleton can build it.
+    """
+
+    settings: AssignmentSettings
+    is_class: bool
+    programs: int
+    logs: int
+    needs_skeleton: bool
+
+
+def propose_settings(
+    files: Mapping[str, Path], limits: ZipLimits | None = None, roster: Roster | None = None
+) -> Proposal:
+    """Return the proposal for `files`, which maps each uploaded name to the stored file.
+
+    Raises `IntakeError` for an unsafe or repeated name, or if the upload is one bad archive.
+    """
+    log_class = uploaded_log_class(files, None, limits, roster)
+    logs = [log_set for log_set in log_class.sets if log_set.problem != NO_LOGS]
+    found = max(
+        _find_classes(uploaded_tree(files, limits), roster),
+        key=lambda found: len(_kinds_by_student(filter(_is_program, found.submissions))),
+        default=FoundClass([]),
+    )
+    programs = [*filter(_is_program, found.submissions)]
+    with_program, with_logs = _kinds_by_student(programs), _kinds_by_student(logs)
+    is_class = found.students > 1 or log_class.inventory is not None
+    if is_class:
+        # Projects often contain logs, so logs prevail only if most of their owners have no program.
+        is_by_logs = not programs or len(with_logs) > 2 * len(with_program)
+    else:
+        # A student who has named logs after their scenarios has saved them for grading.
+        is_by_logs = not programs or any(map(_has_named_log, logs))
+    kinds = list_common_kinds((with_logs if is_by_logs else with_program).values())
+    return Proposal(
+        AssignmentSettings("logs" if is_by_logs else "programs", kinds),
+        is_class,
+        len(with_program),
+        len(with_logs),
+        any(not work.is_node and work.files.keys().isdisjoint(MAKEFILES) for work in programs),
+    )
+
+
+def _find_classes(tree: FileTree, roster: Roster | None) -> Iterator[FoundClass]:
+    """Yield the submissions that are found without a skeleton, and then those found with one."""
+    for skeleton in {}, _EMPTY_SKELETON:
+        with suppress(IntakeError):  # There is no program.
+            yield class_in(tree, Path("upload"), skeleton, None, "any", roster)
+
+
+def _is_program(work: Submission) -> bool:
+    sources = *MAKEFILES, *SOLUTION.values()
+    return work.is_node or any(basename(path) in sources for path in work.files)
+
+
+def _has_named_log(log_set: LogSet) -> bool:
+    return any(log.rank for evidence in log_set.evidence.values() for log in evidence.logs)
+
+
+def _kinds_by_student(submitted: Iterable[Submission | LogSet]) -> dict[object, set[Assignment]]:
+    kinds: dict[object, set[Assignment]] = defaultdict(set)
+    for work in submitted:
+        kinds[work.student.key].update([work.kind] if work.kind else [])
+    return kinds

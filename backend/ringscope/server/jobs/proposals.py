@@ -1,0 +1,24 @@
+"""The task that proposes how to grade an upload. It opens archives, so it runs in a worker."""
+
+from collections.abc import Iterator, Mapping
+from pathlib import Path
+
+from ringscope.grader import IntakeError, Proposal, StaffChoices, propose_settings
+from ringscope.server.jobs.log_grader import zip_limits
+from ringscope.server.jobs.staff_choices import uploaded_tables
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.limits import ServerLimits
+from ringscope.server.problems import invalid
+
+
+@task("logs")
+def propose(
+    context: TaskContext, saved: Mapping[str, Mapping[str, str]], limits: ServerLimits
+) -> Iterator[Proposal]:
+    """Yield the proposal. `saved` has the saved paths by file name, for each form field."""
+    files = {name: Path(path) for name, path in saved["file"].items()}
+    try:
+        roster, _ = uploaded_tables(saved, StaffChoices())
+        yield propose_settings(files, zip_limits(limits), roster)
+    except IntakeError as error:
+        raise invalid(str(error)) from None
