@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parseUrl, formatUrl } from "../src/routing/routes";
-import { crc32, folderOf, logsAmong, zip } from "../src/grade/files";
+import { crc32, folderOf, splitTables, withoutHidden, zip } from "../src/grade/files";
 import { distribution, failingChecks, filterSubmissions, readOrder, sorted, writeOrder } from "../src/grade/classStats";
 import {
   byLog,
@@ -189,12 +189,19 @@ describe("the URL of graded logs", () => {
 const dropped = (...paths: string[]) => paths.map((path) => ({ path, file: new File(["x"], path) }));
 
 describe("dropped files", () => {
-  it("are sent without hidden ones, and with empty sources", () => {
-    const files = ["s/a.cpp", "s/output", "s/.git/x"].map((path) => ({ path, file: new File(["x"], path) }));
-    expect(logsAmong(files).map(({ path, file }) => [path, file.size])).toEqual([
-      ["s/a.cpp", 0],
-      ["s/output", 1],
+  it("are sent unchanged, but without hidden ones", () => {
+    const files = dropped(".s/a.cpp", ".s/dbg.log", ".s/Application", ".s/.git/x");
+    expect(withoutHidden(files).map(({ path, file }) => [path, file.size])).toEqual([
+      [".s/a.cpp", 1],
+      [".s/dbg.log", 1],
+      [".s/Application", 1],
     ]);
+  });
+
+  it("may include the staff's tables beside a class", () => {
+    const [archive, roster, corrections, log] = dropped("class.zip", "grades.csv", "corrections (1).csv", "dbg.log");
+    expect(splitTables([archive!, roster!, corrections!])).toEqual({ files: [archive], roster: [roster], corrections: [corrections] });
+    expect(splitTables([log!, roster!]).roster).toEqual([]);
   });
 
   it("may have a common folder", () => {

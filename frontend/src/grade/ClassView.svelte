@@ -6,12 +6,14 @@
   import { plural } from "../run/phrasing";
   import type { LogGrading } from "../wire";
   import Account from "./Account.svelte";
+  import Assignment from "./Assignment.svelte";
   import ChooseLogs from "./ChooseLogs.svelte";
   import { filterSubmissions } from "./classStats";
   import ClassTable from "./ClassTable.svelte";
   import ForStaff from "./ForStaff.svelte";
   import Overview from "./Overview.svelte";
   import StrictCanGiveMore from "./StrictCanGiveMore.svelte";
+  import SubmittedFiles from "./SubmittedFiles.svelte";
 
   interface Props {
     submissions: readonly Submission[];
@@ -43,8 +45,10 @@
   <ChooseLogs />
 </div>
 
-<Account {grading} />
+<Assignment {grading} />
+<Account {grading} {onchange} />
 <ForStaff {submissions} {route} {grading} {onchange} />
+<SubmittedFiles sets={grading.sets} />
 
 {#if rubrics.length}
   <section class="stack box" aria-labelledby="overview-title">

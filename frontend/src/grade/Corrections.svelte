@@ -36,18 +36,20 @@
     // course applies to all assignments.
     const targetAssignment = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
     const newPoints = decision === "points" ? Number(points.replace(",", ".")) : decision;
-    const added = { student, assignment: targetAssignment, points: newPoints, reason };
+    const added = { student, assignment: targetAssignment, points: newPoints, reason, max: null };
     const others = corrections.filter(
       (correction) => correction.student !== student || correction.assignment !== targetAssignment,
     );
     if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
+  const pointsOf = ({ points, max }: Correction) => (typeof points === "number" && max ? `${points} of ${max}` : points);
+
   function save() {
     const rows = corrections.map((correction) => [
       correction.student,
       correction.assignment,
-      correction.points,
+      pointsOf(correction),
       correction.reason,
     ]);
     download("corrections.csv", csvFile([["student", "assignment", "points", "reason"], ...rows]));
@@ -63,7 +65,7 @@
           <li class="apart">
             <span class="wrap">
               {correction.student}{correction.assignment ? `, ${correction.assignment.toUpperCase()}` : ""}:
-              <b>{correction.points}</b>. {correction.reason}
+              <b>{pointsOf(correction)}</b>. {correction.reason}
             </span>
             <button
               aria-label="Undo the correction for {correction.student}"
@@ -118,8 +120,7 @@
     </form>
     {#if corrections.length}
       <p class="quiet small">
-        <button onclick={save}>Download corrections.csv</button> When you upload this class's submissions again, add this
-        file. Ringscope then applies the same corrections.
+        <button onclick={save}>Download corrections.csv</button> Use this file to apply the same corrections in a shell or on another server.
       </p>
     {/if}
   </div>

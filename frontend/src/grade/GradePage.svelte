@@ -10,6 +10,7 @@
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import type { LogGrading, Problem } from "../wire";
   import Account from "./Account.svelte";
+  import Assignment from "./Assignment.svelte";
   import ChooseLogs from "./ChooseLogs.svelte";
   import ClassView from "./ClassView.svelte";
   import { staff } from "./staff.svelte";
@@ -50,6 +51,7 @@
     if (submissions.length > 1 && grading?.id === route.grading)
       staff.opened = { route: { ...route, submission: null }, submissions };
   });
+  const onchange = (changed: LogGrading) => (grading = upload.newest = changed);
   const title = $derived(chosen?.name ?? (submissions.length ? `${submissions.length} submissions` : "Grade logs"));
 </script>
 
@@ -105,7 +107,7 @@
     <div class="skeleton" style:height="4rem" aria-hidden="true"></div>
     <div class="skeleton" style:height="24rem" aria-hidden="true"></div>
   {:else if chosen}
-    {#if submissions.length === 1}<Account {grading} />{/if}
+    {#if submissions.length === 1}<Assignment {grading} /><Account {grading} {onchange} />{/if}
     {#key `${grading.id} ${chosen.number}`}<SubmissionView
         submission={chosen}
         all={submissions}
@@ -113,7 +115,7 @@
         rules={grading.rules}
       />{/key}
   {:else if submissions.length}
-    <ClassView {submissions} {route} {grading} onchange={(changed) => (grading = upload.newest = changed)} />
+    <ClassView {submissions} {route} {grading} {onchange} />
   {:else}
     <p class="empty">The upload contains no logs. <a {...link(gradeRoute(null))}>Grade other logs</a></p>
   {/if}

@@ -19,6 +19,7 @@
   import CheckRow from "./CheckRow.svelte";
   import ScenarioChoice from "./ScenarioChoice.svelte";
   import StrictCanGiveMore from "./StrictCanGiveMore.svelte";
+  import SubmittedFiles from "./SubmittedFiles.svelte";
   import { pageOf, staff, submissionRoute } from "./staff.svelte";
   import { upload } from "./upload.svelte";
   import WhatToMend from "./WhatToMend.svelte";
@@ -125,6 +126,7 @@
   <h1 class="headline wrap">{submission.name}</h1>
   {#if rules}<p class="quiet small">{rules}</p>{/if}
   {#if !causes.length}{@render remarks()}{/if}
+  <SubmittedFiles sets={submission.sets} />
 </div>
 
 {#if submission.error}

@@ -1,7 +1,8 @@
 <script lang="ts">
-  /** A dialog that shows the progress of an upload, or the reason why it failed. */
+  /** A dialog that shows the settings or progress of an upload, or the reason why it failed. */
   import { plural } from "../run/phrasing";
   import Modal from "../ui/Modal.svelte";
+  import SettingsForm from "./SettingsForm.svelte";
   import { upload } from "./upload.svelte";
 
   const phase = $derived(upload.phase);
@@ -9,6 +10,8 @@
     idle: "",
     packing: "Packing",
     sending: "Sending",
+    reading: "Reading",
+    confirming: "Settings for",
     building: "Building and running",
     grading: "Grading",
     rejected: "Not graded:",
@@ -24,6 +27,8 @@
   >
     {#if phase.name === "rejected"}
       <p class="notice bad" role="alert">{phase.problem.detail || phase.problem.title}</p>
+    {:else if phase.name === "confirming"}
+      <SettingsForm refusal={phase.refusal} />
     {:else}
       <progress
         aria-label={TITLES[phase.name]}
@@ -34,7 +39,7 @@
         {#if phase.name === "packing"}{phase.done} of {phase.of} files
         {:else if phase.name === "building"}{phase.done} of {plural(phase.of, "program")} graded. Each takes about ten seconds
         {:else if phase.name === "sending"}{Math.round(phase.share * 100)} % sent
-        {:else}Upload complete; grading…{/if}
+        {:else}Upload complete; {phase.name}…{/if}
       </p>
     {/if}
   </Modal>

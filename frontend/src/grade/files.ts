@@ -53,22 +53,35 @@ async function readFolder(folder: FileSystemDirectoryEntry): Promise<FileSystemE
 }
 
 const HIDDEN = /(^|\/)(\.|__MACOSX\/)/;
-/** Matches large files that log grading does not need, such as sources, binaries and images. */
-const NOT_A_LOG = /(\.(c|cpp|h|o|exe|py|pdf|png|jpe?g|mp4|jsonl)|(^|\/)(Application|msgcount\.log))$/i;
+const ARCHIVE = /\.(zip|tar|tgz)/i;
+const TABLE = /^[^/]+\.[ct]sv$/i;
+
+/** Leave out hidden files, such as those in `.git`, which the grader never reads. A single file is always kept. */
+export function withoutHidden(files: readonly FileWithPath[]): readonly FileWithPath[] {
+  const start = folderOf(files)?.length ?? 0;
+  return files.length === 1 ? files : files.filter(({ path }) => !HIDDEN.test(path.slice(start)));
+}
 
 /**
- * Return the files to upload for log grading. The server decides which of them are logs.
+ * Separate the submissions from the CSV and TSV files that were dropped next to a class's folder or archive.
  *
- * A single file is returned as it is. Otherwise, hidden files are left out, and files such as sources and images are
- * replaced by empty ones, so that the server still sees every student's folder. The result is empty if no file could be
- * a log.
+ * A table holds corrections if its name contains "correction", and is otherwise the roster. Nothing is separated if
+ * there are only tables, or if other loose files were dropped too.
  */
-export function logsAmong(files: readonly FileWithPath[]): readonly FileWithPath[] {
-  if (files.length === 1) return files;
-  const visible = files.filter(({ path }) => !HIDDEN.test(path));
-  if (visible.every(({ path }) => NOT_A_LOG.test(path))) return [];
-  return visible.map(({ path, file }) => ({ path, file: NOT_A_LOG.test(path) ? new File([], file.name) : file }));
+export function splitTables(
+  dropped: readonly FileWithPath[],
+): Record<"files" | "roster" | "corrections", readonly FileWithPath[]> {
+  const files = dropped.filter(({ path }) => !TABLE.test(path));
+  if (!files.length || !files.every(({ path }) => path.includes("/") || ARCHIVE.test(path)))
+    return { files: dropped, roster: [], corrections: [] };
+  const tables = dropped.filter(({ path }) => TABLE.test(path));
+  const corrections = tables.filter(({ path }) => /correction/i.test(path));
+  return { files, roster: tables.filter((table) => !corrections.includes(table)), corrections };
 }
+
+/** Return the name of the only folder or file, or else the number of files. */
+export const labelOf = (files: readonly FileWithPath[]): string =>
+  folderOf(files) ?? (files.length === 1 ? files[0]!.file.name : `${files.length} files`);
 
 /** Return the name of the top-level folder that contains all the files, or null if there is none. */
 export function folderOf(files: readonly FileWithPath[]): string | null {

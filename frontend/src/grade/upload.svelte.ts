@@ -10,27 +10,39 @@ import {
   readLog,
   readProgramGrading,
   sendFiles,
-  UNAUTHORIZED,
 } from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
-import type { LogGrading, Problem, ProgramGrading } from "../wire";
-import { type FileWithPath, folderOf, logsAmong, zip } from "./files";
-import { contentOf, NO_PROGRAMS, sourcesAmong, tablesAmong } from "./programs";
+import type { LogGrading, Problem, ProgramGrading, Proposal } from "../wire";
+import { type FileWithPath, folderOf, labelOf, splitTables, withoutHidden, zip } from "./files";
+import { NO_PROGRAMS, requestOf, type Settings, settingsOf } from "./settings";
 
 export type Phase =
   | { readonly name: "idle" }
   | { readonly name: "packing" | "building"; readonly done: number; readonly of: number }
   | { readonly name: "sending"; readonly share: number }
-  | { readonly name: "grading" }
+  | { readonly name: "reading" | "grading" }
+  | { readonly name: "confirming"; readonly refusal: Problem | null }
   | { readonly name: "rejected"; readonly problem: Problem };
+
+/** An upload whose settings are confirmed in a form. */
+interface Draft {
+  readonly files: readonly FileWithPath[];
+  readonly proposal: Proposal;
+  /** Whether the server builds programs. */
+  readonly canBuild: boolean;
+  readonly settings: Settings;
+  /** The id of the result, once the files have been graded. */
+  readonly grading?: string;
+}
 
 /** The time between status requests while the server grades programs. */
 const POLL_INTERVAL_MS = 500;
-/** The HTTP status of an upload that the server cannot process. */
-const INVALID = 422;
 /** The status of a problem that does not come from an HTTP error response. */
 const NO_STATUS = 0;
 const UNREADABLE = "The files could not be read. Choose them again.";
+const NO_LOGS = "There is no log or program among the files.";
+
+const refusal = (title: string, detail: string) => new ApiError(problem(NO_STATUS, title, detail));
 
 class Upload {
   phase: Phase = $state.raw({ name: "idle" });
@@ -40,71 +52,72 @@ class Upload {
   newest: LogGrading | null = $state.raw(null);
   /** The uploaded log, if its scenario was not detected. It is kept for a retry, as the server does not store it. */
   unclear: { readonly grading: string; readonly file: File } | null = $state.raw(null);
+  /** The last uploaded class. It is kept so that staff can grade it again with other settings. */
+  draft: Draft | null = $state.raw(null);
+  /** The zip of each packed folder, which is sent once for the proposal and again for grading. */
+  private archives = new WeakMap<readonly FileWithPath[], File>();
   private singleLog: File | null = null;
   private stop = new AbortController();
 
   /**
    * Upload files and open their grades. Does nothing if an upload is already in progress.
    *
-   * The file names decide whether the files are graded as programs or as logs. Errors are reported through `phase`.
+   * The server proposes how to grade the files. For a class, staff must `confirm` that. Errors are reported through
+   * `phase`.
    */
-  async start(files: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
+  async start(dropped: Promise<readonly FileWithPath[]> | readonly FileWithPath[]): Promise<void> {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
+    this.draft = null;
     await this.attempt(async (signal) => {
-      const dropped = await files;
-      const tables = tablesAmong(dropped);
-      const all = dropped.filter((entry) => !tables.some(([, table]) => table === entry));
-      const formOf = async (entries: readonly FileWithPath[], field: "log" | "file") => {
-        const form = await this.form(entries, field);
-        for (const [name, { file }] of tables) form.append(name, file, file.name);
-        return form;
-      };
-      if (all.length && all.every(({ path }) => /\.py$/i.test(path)))
-        throw new ApiError(
-          problem(
-            NO_STATUS,
-            "Nodes cannot be uploaded",
-            `A server never runs a node from an upload. On your own machine, run: ringscope serve ${shellWord(all[0]!.path)}`,
-          ),
+      const { files, ...tables } = splitTables(withoutHidden(await dropped));
+      this.label = labelOf(files);
+      this.singleLog = files.length === 1 ? files[0]!.file : null;
+      if (!files.length) throw refusal("No logs", NO_LOGS);
+      if (files.every(({ path }) => /^[^/]*\.py$/i.test(path)))
+        throw refusal(
+          "Nodes cannot be uploaded",
+          `A server never runs a node from an upload. On your own machine, run: ringscope serve ${shellWord(files[0]!.path)}`,
         );
-      const content = await contentOf(all);
-      if (content.sources !== "no" && content.logs !== "named") {
-        this.label = folderOf(all) ?? all[0]!.file.name;
-        if (await mayGradePrograms()) {
-          try {
-            return await this.gradePrograms(await formOf(sourcesAmong(all), "file"), signal);
-          } catch (error) {
-            const isRefused = error instanceof ApiError && [INVALID, UNAUTHORIZED].includes(error.problem.status);
-            if (content.sources === "yes" || !isRefused) throw error;
-          }
-        } else if (content.sources === "yes") {
-          if (!content.logs) throw new ApiError(problem(NO_STATUS, "No logs", NO_PROGRAMS));
-          showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
-        }
+      const form = await this.form({ file: files, roster: tables.roster }, signal);
+      const proposal: Proposal = await this.send("/grade-proposal", form, signal, "reading");
+      const canBuild = await mayGradePrograms();
+      signal.throwIfAborted();
+      const settings = $state(settingsOf(proposal, tables));
+      const isPrograms = settings.work === "programs";
+      if (proposal.is_class || (isPrograms && canBuild && proposal.needs_skeleton)) {
+        this.draft = { files, proposal, canBuild, settings };
+        return this.reopen();
       }
-      const logs = logsAmong(all);
-      if (!logs.length)
-        throw new ApiError(problem(NO_STATUS, "No logs", "There is no log or archive among the files."));
-      const onlyLog = logs.length === 1 ? logs[0]!.file : null;
-      this.label = onlyLog?.name ?? `${logs.length} files`;
-      this.singleLog = onlyLog;
-      const graded: LogGrading = await this.send("/grade-log", await formOf(logs, "log"), signal);
-      // Students without logs may have handed in programs. Grade the class again, so that one table has everyone.
-      const isMixed = content.sources === "yes" && !!graded.sheet && graded.sets.some(({ kind }) => kind === null);
-      if (isMixed && (await mayGradePrograms()))
-        return await this.gradePrograms(await formOf(sourcesAmong(all), "file"), signal);
-      this.finish(graded);
+      if (isPrograms && !canBuild) {
+        if (!proposal.logs) throw refusal("No logs", NO_PROGRAMS);
+        showToast(NO_PROGRAMS, "Only the logs are graded", "bad");
+        settings.work = "logs";
+      }
+      if (!proposal.programs && !proposal.logs) throw refusal("No logs", NO_LOGS);
+      await this.grade(files, settings, signal);
     });
+  }
+
+  /** Show the settings form for `draft`. */
+  reopen(): void {
+    this.phase = { name: "confirming", refusal: null };
+  }
+
+  /** Grade `draft` with the settings in the form. If the server refuses, the form opens again. */
+  async confirm(): Promise<void> {
+    const { files, settings } = this.draft!;
+    await this.attempt((signal) => this.grade(files, settings, signal));
   }
 
   /** Grade a single log again as the given scenario. `log` is the file, or the replay id of a log on the server. */
   async retryAs(scenario: string, name: string, log: File | string): Promise<void> {
     await this.attempt(async (signal) => {
       this.label = name;
+      this.draft = null;
       const form = new FormData();
       form.append("log", typeof log === "string" ? await readLog(log) : log, name);
       form.append("conf", scenario);
-      await this.gradeLogs(form, signal);
+      this.finish(await this.send("/grade-log", form, signal));
     });
   }
 
@@ -124,22 +137,21 @@ class Upload {
     }
   }
 
-  private send<T>(path: string, form: FormData, signal: AbortSignal): Promise<T> {
+  private send<T>(path: string, form: FormData, signal: AbortSignal, next: "reading" | "grading" = "grading"): Promise<T> {
     signal.throwIfAborted();
     return sendFiles(
       path,
       form,
-      (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: "grading" }),
+      (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: next }),
       signal,
     );
   }
 
-  private async gradeLogs(form: FormData, signal: AbortSignal): Promise<void> {
-    this.finish(await this.send("/grade-log", form, signal));
-  }
-
-  private async gradePrograms(form: FormData, signal: AbortSignal): Promise<void> {
-    let grading: ProgramGrading = await this.send("/grade-program", form, signal);
+  private async grade(files: readonly FileWithPath[], settings: Settings, signal: AbortSignal): Promise<void> {
+    const [path, fields] = requestOf(files, settings);
+    const form = await this.form(fields, signal);
+    if (settings.work === "logs") return this.finish(await this.send(path, form, signal));
+    let grading: ProgramGrading = await this.send(path, form, signal);
     while (grading.state === "running") {
       this.phase = { name: "building", done: grading.done, of: grading.total };
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
@@ -147,12 +159,13 @@ class Upload {
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));
     }
     if (grading.state !== "done")
-      throw new ApiError(problem(NO_STATUS, "Not graded", grading.error ?? "The grading was cancelled."));
+      throw refusal("Not graded", grading.error ?? "The grading was cancelled.");
     this.finish(await readGrading(grading.job));
   }
 
   private finish(grading: LogGrading): void {
     this.newest = grading;
+    this.draft &&= { ...this.draft, grading: grading.id };
     const isUnclear = grading.sets.length === 1 && grading.sets[0]!.needs_scenario;
     this.unclear = this.singleLog && isUnclear ? { grading: grading.id, file: this.singleLog } : null;
     this.phase = { name: "idle" };
@@ -164,27 +177,31 @@ class Upload {
       error instanceof ApiError
         ? error.problem
         : problem(NO_STATUS, "Could not read the files", error instanceof RangeError ? error.message : UNREADABLE);
-    this.phase = { name: "rejected", problem: reason };
+    this.phase = this.draft ? { name: "confirming", refusal: reason } : { name: "rejected", problem: reason };
   }
 
-  /** Return form data with the files. If any is in a folder, all are packed into one zip to preserve their paths. */
-  private async form(files: readonly FileWithPath[], field: "log" | "file"): Promise<FormData> {
+  /** Return form data with the files of each field. */
+  private async form(fields: Record<string, readonly FileWithPath[]>, signal: AbortSignal): Promise<FormData> {
     const form = new FormData();
-    if (!files.some(({ path }) => path.includes("/"))) {
-      for (const { file } of files) form.append(field, file, file.name);
-      return form;
-    }
-    const folder = folderOf(files);
-    const relativeFiles =
-      folder === null ? files : files.map((entry) => ({ ...entry, path: entry.path.slice(folder.length + 1) }));
-    const of = relativeFiles.length;
-    const { signal } = this.stop;
-    const archive = await zip(relativeFiles, (done) => {
-      signal.throwIfAborted();
-      this.phase = { name: "packing", done, of };
-    });
-    form.append(field, archive, `${folder ?? "dropped"}.zip`);
+    for (const [field, files] of Object.entries(fields))
+      for (const file of await this.pack(files, signal)) form.append(field, file, file.name);
     return form;
+  }
+
+  /** Return the files to send. If any is in a folder, all are packed into one zip to preserve their paths. */
+  private async pack(files: readonly FileWithPath[], signal: AbortSignal): Promise<File[]> {
+    if (!files.some(({ path }) => path.includes("/"))) return files.map(({ file }) => file);
+    if (!this.archives.has(files)) {
+      const folder = folderOf(files);
+      const relativeFiles =
+        folder === null ? files : files.map((entry) => ({ ...entry, path: entry.path.slice(folder.length + 1) }));
+      const archive = await zip(relativeFiles, (done) => {
+        signal.throwIfAborted();
+        this.phase = { name: "packing", done, of: files.length };
+      });
+      this.archives.set(files, new File([archive], `${folder ?? "dropped"}.zip`));
+    }
+    return [this.archives.get(files)!];
   }
 }
 

@@ -316,6 +316,9 @@ export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log
 /** Replace the staff's decisions about the graded class `id`, and return the updated grading. */
 export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGrading> =>
   post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);
+/** Apply or decline the corrections of earlier uploads that the class `id` lacks, and return the updated grading. */
+export const settleOmitted = (id: string, decision: "apply" | "decline"): Promise<LogGrading> =>
+  post(`/grade-log/${encodeURIComponent(id)}/omitted`, { decision });
 /** Fetch the whole `dbg.log` that the replay with this id was built from. */
 export const readLog = (replay: string): Promise<Blob> =>
   fetchResponse(runPath(replay, "dbg.log")).then((answer) => answer.blob());

@@ -1,0 +1,97 @@
+<script lang="ts">
+  /** The form in which staff confirm how a class is graded. Labels name the shell's options, because messages do. */
+  import { plural } from "../run/phrasing";
+  import { ASSIGNMENT_IDS } from "../run/submissions";
+  import type { Problem } from "../wire";
+  import FileField from "./FileField.svelte";
+  import { upload } from "./upload.svelte";
+
+  let { refusal }: { refusal: Problem | null } = $props();
+
+  const { proposal, canBuild, settings } = upload.draft!;
+  const isPrograms = $derived(settings.work === "programs");
+
+  function submit(event: SubmitEvent) {
+    event.preventDefault();
+    void upload.confirm();
+  }
+</script>
+
+<form class="stack" onsubmit={submit}>
+  {#if refusal}<p class="notice bad wrap" role="alert">{refusal.detail || refusal.title}</p>{/if}
+  <p>Found programs from {plural(proposal.programs, "student")}, and logs from {proposal.logs}.</p>
+  <div class="fields">
+    <label>
+      Assignment (--kind)
+      <select bind:value={settings.kind} {@attach (select) => select.focus()}>
+        {#each ASSIGNMENT_IDS as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
+        <option value="both">Both</option>
+        <option value="">Detect from the files</option>
+      </select>
+    </label>
+    <label>
+      Students submit
+      <select bind:value={settings.work}>
+        <option value="programs">Programs</option>
+        <option value="logs">Logs</option>
+      </select>
+    </label>
+    {#if isPrograms && canBuild}
+      <label>
+        Language (--language)
+        <select bind:value={settings.language}>
+          <option value="auto">Follow skeleton and tests</option>
+          <option value="cpp">C++</option>
+          <option value="python">Python</option>
+          <option value="any">C++ or Python</option>
+        </select>
+      </label>
+      <label>
+        Logs in place of a program
+        <select bind:value={settings.logs}>
+          <option value="">Not decided</option>
+          <option value="true">Grade them (--logs)</option>
+          <option value="false">Ignore them (--no-logs)</option>
+        </select>
+      </label>
+    {/if}
+    <label>
+      Attempt that counts (--attempt)
+      <select bind:value={settings.attempt}>
+        <option value="last">The last</option>
+        <option value="best">The best</option>
+      </select>
+    </label>
+  </div>
+  {#if isPrograms && canBuild}
+    <FileField name="Skeleton" hint="your starter code (--skeleton)" button="Choose a zip" many bind:files={settings.skeleton} />
+    {#if !settings.skeleton.length && settings.language !== "python"}
+      <p class="notice doubtful">
+        {#if proposal.needs_skeleton}Submissions without a Makefile need the skeleton.{/if}
+        Without a skeleton, students control the driver of their C++ program, so they can forge their points.
+      </p>
+    {/if}
+    <FileField name="Tests" hint="your own .toml file and its scenarios (--tests)" button="Choose files" many bind:files={settings.tests} />
+  {:else if isPrograms}
+    <p class="notice bad" role="alert">
+      Ringscope cannot build programs here. Run “ringscope grade-program FOLDER” on your own machine, or use a server
+      that was started with --grade-programs.
+    </p>
+  {:else if proposal.programs}
+    <p class="notice doubtful">No program will be run. Choose Logs only if you asked the students to submit logs.</p>
+  {/if}
+  <FileField name="Roster" hint="your platform's list of students (--roster)" button="Choose a table" bind:files={settings.roster} />
+  <FileField name="Corrections" hint="grades changed by hand (--corrections)" button="Choose a table" bind:files={settings.corrections} />
+  <div><button class="primary" disabled={isPrograms && !canBuild}>Grade</button></div>
+</form>
+
+<style>
+  form {
+    --gap: 0.75rem;
+  }
+  .fields {
+    display: grid;
+    grid-template-columns: repeat(auto-fill, minmax(min(13rem, 100%), 1fr));
+    gap: 0.75rem;
+  }
+</style>
