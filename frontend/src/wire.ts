@@ -566,6 +566,23 @@ export interface Grading {
 }
 
 /**
+ * The settings that an upload suggests, and the facts behind them.
+ *
+ * Attributes:
+ *     is_class: Whether staff should confirm the settings. It is false for a student's own work.
+ *     programs: The number of students who submitted a program.
+ *     logs: The number of students who submitted any log, even one that a run left behind.
+ *     needs_skeleton: Whether a program has no Makefile, so that only a skeleton can build it.
+ */
+export interface Proposal {
+  settings: AssignmentSettings;
+  is_class: boolean;
+  programs: number;
+  logs: number;
+  needs_skeleton: boolean;
+}
+
+/**
  * The grades of an upload. Unless they are of a class, newer uploads may replace them.
  *
  * Attributes:
@@ -575,6 +592,12 @@ export interface Grading {
  *     tables: For a class, the file names of the additional reports that can be downloaded.
  *     exports: For each learning platform, such as Canvas, what importing the grades would do.
  *     sheet: For a class, the points of each person, the roster, and the choices of the staff.
+ *     assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
+ *         store them.
+ *     heading: These settings in words.
+ *     warnings: The risks of these settings.
+ *     omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
+ *     declined: Corrections that staff have declined or undone. Later uploads do not need them.
  */
 export interface LogGrading {
   id: string;
@@ -586,6 +609,11 @@ export interface LogGrading {
   tables: readonly string[];
   exports: readonly PlatformTable[];
   sheet: MarkSheet | null;
+  assignment: AssignmentSettings | null;
+  heading: string;
+  warnings: readonly string[];
+  omitted: readonly Correction[];
+  declined: readonly Correction[];
 }
 
 /** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */
@@ -895,7 +923,8 @@ export interface StepResult {
  * The progress of a job that grades programs: `done` of `total` programs are graded.
  *
  * When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
- * used to fetch the programs' graded logs.
+ * used to fetch the programs' graded logs. The grades are not final while `omitted` has
+ * corrections from earlier uploads of the class.
  */
 export interface ProgramGrading {
   job: string;
@@ -905,6 +934,7 @@ export interface ProgramGrading {
   error: string | null;
   book: GradeBook | null;
   exports: readonly PlatformTable[];
+  omitted: readonly Correction[];
 }
 
 /**
@@ -1863,6 +1893,28 @@ export interface Report {
 }
 
 /**
+ * What the students of a class must submit, and how it is graded.
+ *
+ * Attributes:
+ *     work: Whether programs are run, or submitted logs are graded.
+ *     kinds: The graded assignments. It is empty if they are not known yet.
+ *     maxima: The full marks of each of `kinds`. They follow from the edition and the tests.
+ *     skeleton: The name of the folder or archive with the starter code, or "" if there is none.
+ *     tests: The name of the file with the course's own tests, or "" if there is none.
+ *     logs: Whether logs count in place of a program. None means that staff have not decided.
+ */
+export interface AssignmentSettings {
+  work: "logs" | "programs";
+  kinds: readonly ("mp1" | "mp2")[];
+  maxima: Readonly<Record<string, number>>;
+  skeleton: string;
+  tests: string;
+  attempt: "best" | "last";
+  language: "any" | "auto" | "cpp" | "python";
+  logs: boolean | null;
+}
+
+/**
  * The grade for the logs of one submission.
  *
  * Attributes:
@@ -1878,6 +1930,7 @@ export interface Report {
  *     needs_scenario: Whether the error is that the log's scenario is unknown.
  *     maximum: The full marks of the whole assignment, or 0 if unknown.
  *     verdict: An extra pass or fail result, such as a correction by staff, or null.
+ *     files: Each submitted file, with its role or the reason why it was not used.
  */
 export interface LogSetGrade {
   path: string;
@@ -1894,6 +1947,7 @@ export interface LogSetGrade {
   needs_scenario: boolean;
   maximum: number;
   verdict: Check | null;
+  files: readonly FileUse[];
 }
 
 /**
@@ -1938,6 +1992,25 @@ export interface MarkSheet {
   inventory: Inventory;
   settings: AssignmentSettings | null;
   shared_logs: readonly (readonly string[])[];
+}
+
+/**
+ * A decision by staff that overrides a student's points.
+ *
+ * Attributes:
+ *     student: The student's name, id, login or email address.
+ *     points: The new points, or "excused" or "dropped". Points are on Ringscope's scale, usually
+ *         out of 90, whatever the maximum on the learning platform is.
+ *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
+ *         or "dropped" applies to all assignments.
+ *     max: The full marks that `points` refer to, or None if that is not recorded yet.
+ */
+export interface Correction {
+  student: string;
+  points: number | "dropped" | "excused";
+  reason: string;
+  assignment: "mp1" | "mp2" | null;
+  max: number | null;
 }
 
 /**
@@ -3959,6 +4032,22 @@ export interface ToMend {
   shared: number;
 }
 
+/**
+ * What the grader did with one submitted file.
+ *
+ * Attributes:
+ *     path: The path in the student's folder. Archives are shown like folders.
+ *     reason: The role of a used file, or why the file was not used.
+ *     is_own_work: Whether an unused file is a source or a log that might change the points. A
+ *         copy of a used file or of the skeleton's file is not.
+ */
+export interface FileUse {
+  path: string;
+  is_used: boolean;
+  reason: string;
+  is_own_work?: boolean;
+}
+
 /** An existing grade on the learning platform that importing the table would replace. */
 export interface GradeChange {
   student: string;
@@ -4040,28 +4129,6 @@ export interface Inventory {
   missing: readonly string[];
   unknown: readonly string[];
   left: readonly string[];
-}
-
-/**
- * What the students of a class must submit, and how it is graded.
- *
- * Attributes:
- *     work: Whether programs are run, or submitted logs are graded.
- *     kinds: The graded assignments. It is empty if they are not known yet.
- *     maxima: The full marks of each of `kinds`. They follow from the edition and the tests.
- *     skeleton: The name of the folder or archive with the starter code, or "" if there is none.
- *     tests: The name of the file with the course's own tests, or "" if there is none.
- *     logs: Whether logs count in place of a program. None means that staff have not decided.
- */
-export interface AssignmentSettings {
-  work: "logs" | "programs";
-  kinds: readonly ("mp1" | "mp2")[];
-  maxima: Readonly<Record<string, number>>;
-  skeleton: string;
-  tests: string;
-  attempt: "best" | "last";
-  language: "any" | "auto" | "cpp" | "python";
-  logs: boolean | null;
 }
 
 /**
@@ -4516,25 +4583,6 @@ export interface MoodleWords {
 }
 
 /**
- * A decision by staff that overrides a student's points.
- *
- * Attributes:
- *     student: The student's name, id, login or email address.
- *     points: The new points, or "excused" or "dropped". Points are on Ringscope's scale, usually
- *         out of 90, whatever the maximum on the learning platform is.
- *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
- *         or "dropped" applies to all assignments.
- *     max: The full marks that `points` refer to, or None if that is not recorded yet.
- */
-export interface Correction {
-  student: string;
-  points: number | "dropped" | "excused";
-  reason: string;
-  assignment: "mp1" | "mp2" | null;
-  max: number | null;
-}
-
-/**
  * One cell of a dashboard table, which shows a list or dict of each peer as a row.
  *
  * `column` is the entry's key in the dict, or its number in the list.
@@ -4598,22 +4646,6 @@ export interface GradedPerson {
   name: string;
   id: string;
   platform: string;
-}
-
-/**
- * What the grader did with one submitted file.
- *
- * Attributes:
- *     path: The path in the student's folder. Archives are shown like folders.
- *     reason: The role of a used file, or why the file was not used.
- *     is_own_work: Whether an unused file is a source or a log that might change the points. A
- *         copy of a used file or of the skeleton's file is not.
- */
-export interface FileUse {
-  path: string;
-  is_used: boolean;
-  reason: string;
-  is_own_work?: boolean;
 }
 
 /** A possible answer in a lesson file. It is right if the prediction `when` comes true. */
@@ -4810,6 +4842,15 @@ export interface ChooseForClassBody {
   assignments?: readonly ("mp1" | "mp2")[];
   columns?: readonly string[];
   corrections?: readonly Correction[];
+}
+
+/**
+ * Apply or decline the corrections of earlier uploads that a class omits.
+ *
+ * Until then, requests for the reports of the class fail with 409.
+ */
+export interface SettleOmittedCorrectionsBody {
+  decision: "apply" | "decline";
 }
 
 /** Search for runs that violate a guarantee, by adding random faults and operations. */

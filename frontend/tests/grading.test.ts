@@ -200,7 +200,11 @@ describe("dropped files", () => {
 
   it("may include the staff's tables beside a class", () => {
     const [archive, roster, corrections, log] = dropped("class.zip", "grades.csv", "corrections (1).csv", "dbg.log");
-    expect(splitTables([archive!, roster!, corrections!])).toEqual({ files: [archive], roster: [roster], corrections: [corrections] });
+    expect(splitTables([archive!, roster!, corrections!])).toEqual({
+      files: [archive],
+      roster: [roster],
+      corrections: [corrections],
+    });
     expect(splitTables([log!, roster!]).roster).toEqual([]);
   });
 

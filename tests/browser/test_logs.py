@@ -51,6 +51,11 @@ def drop(page: Page, files: Mapping[str, str | bytes]) -> None:
     page.evaluate(DROP, [[n, base64.b64encode(c).decode()] for n, c in content.items()])
 
 
+def confirm(page: Page) -> None:
+    """Confirm the settings of a dropped class."""
+    page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True).click()
+
+
 def without(log: str, *words: str) -> str:
     """Return the log without the lines that contain all words."""
     kept = (line for line in log.split("\n") if not all(word in line for word in words))
@@ -270,7 +275,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     expect(page.get_by_role("dialog")).to_contain_text("ringscope grade-program FOLDER")
     page.keyboard.press("Escape")
     drop(page, {"a.cpp": "int main", "b.cpp": "int main"})
-    expect(page.get_by_role("alert")).to_contain_text("no log or archive among the files")
+    expect(page.get_by_role("alert")).to_contain_text("no log or program among the files")
     expect(page.locator("[data-peer]")).to_have_count(10)
 
 
@@ -294,8 +299,10 @@ def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
         page.goto(address)
         expect(page.get_by_role("main")).to_be_visible()
         drop(page, download({"MP2Node.cpp": "", "Makefile": BROKEN}))
+        confirm(page)
         expect(page.get_by_role("main")).to_contain_text("MP2Node.cpp:3: error")
         drop(page, download(student))
+        confirm(page)
         expect(page.get_by_role("tab", name="Official")).to_contain_text("74 / 90")
 
         names = (
@@ -310,6 +317,7 @@ def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
             archive.writestr("ann_101_504_Makefile", BROKEN)
         roster = b"Student,ID,Section\nAnn,101,A\nBob,102,A\nCy,103,A\n"
         drop(page, {"submissions.zip": content.getvalue(), "grades.csv": roster})
+        confirm(page)
         account = page.get_by_role("region", name="Files and students")
         expect(account).to_contain_text(re.compile(r"no student: a.txt.*Canvas.*Cy \(103\)", re.S))
         with page.expect_download() as saved:
@@ -327,6 +335,7 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     files = {"submissions.zip": content.getvalue(), "grades.csv": roster}
     visit(page, "/grade")
     drop(page, files)
+    confirm(page)
     page.get_by_label("Column for MP2").select_option("Store (7)")
     export = page.get_by_role("region", name="Table for Canvas")
     expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 21.5"])
@@ -338,10 +347,18 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 33.75"])
     with page.expect_download() as saved:
         page.get_by_role("button", name="Download corrections.csv").click()
+    assert "mp2,67.5 of 90,on appeal" in saved.value.path().read_text().replace('"', "")
 
     visit(page, "/grade")
     drop(page, files | {"corrections.csv": saved.value.path().read_bytes()})
-    expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5. on appeal")
+    confirm(page)
+    expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5 of 90. on appeal")
+
+    visit(page, "/grade")
+    drop(page, {"submissions (1).zip": content.getvalue(), "grades.csv": roster})
+    confirm(page)
+    page.get_by_role("button", name="Apply 1 earlier correction").click()
+    expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5 of 90. on appeal")
 
 
 def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
@@ -362,6 +379,7 @@ def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
 ) -> None:
     page = open_page("/")
     drop(page, {"class.zip": zipped({"ada": perfect, "bob": student, "cyd": perfect})})
+    confirm(page)
     expect(page.get_by_role("heading", name="3 submissions")).to_be_visible()
     expect_text(page, "2 of 3 submissions")
     names = page.locator("tbody th")
@@ -431,6 +449,7 @@ def test_a_folder_is_chosen_by_keyboard_and_keeps_its_paths(
     page.keyboard.press("Enter")
     expect(chooser).to_have_attribute("data-asked", "yes")
     chooser.set_input_files(tmp_path / "autumn")
+    confirm(page)
     expect(page.get_by_role("heading", name="2 submissions")).to_be_visible()
     expect(page.locator("tbody th")).to_have_text(["ada", "bob"])
 

@@ -25,7 +25,7 @@ def refuse(route: Route, status: int) -> None:
 
 
 def test_upload_refused_by_a_proxy_is_reported_as_too_large(tab: Page, address: str) -> None:
-    tab.route("**/api/grade-log", lambda route: refuse(route, 413))
+    tab.route("**/api/grade-*", lambda route: refuse(route, 413))
     tab.goto(address)
     with tab.expect_file_chooser() as chooser:
         tab.get_by_text("Choose logs or a zip").first.click()

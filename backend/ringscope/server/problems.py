@@ -28,6 +28,7 @@ ProblemKind = Literal[
     "not-done",
     "not-yours",
     "nothing-to-undo",
+    "omitted-corrections",
     "outdated",
     "shipped-scenario",
     "too-large",

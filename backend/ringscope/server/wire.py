@@ -23,6 +23,7 @@ from ringscope.course.verdict import GradingVerdict
 from ringscope.faults.palette import ConfWord
 from ringscope.grader import (
     AssignmentSettings,
+    Correction,
     FileUse,
     GradeBook,
     MarkSheet,
@@ -304,7 +305,10 @@ class LogGrading(msgspec.Struct, frozen=True):
         sheet: For a class, the points of each person, the roster, and the choices of the staff.
         assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
             store them.
-        warnings: For a class, the risks of these settings.
+        heading: These settings in words.
+        warnings: The risks of these settings.
+        omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
+        declined: Corrections that staff have declined or undone. Later uploads do not need them.
     """
 
     id: str
@@ -317,7 +321,10 @@ class LogGrading(msgspec.Struct, frozen=True):
     exports: Sequence[PlatformTable] = ()
     sheet: MarkSheet | None = None
     assignment: AssignmentSettings | None = None
+    heading: str = ""
     warnings: Sequence[str] = ()
+    omitted: Sequence[Correction] = ()
+    declined: Sequence[Correction] = ()
 
 
 class StoredClass(msgspec.Struct, frozen=True):
@@ -356,7 +363,8 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     """The progress of a job that grades programs: `done` of `total` programs are graded.
 
     When the job has finished, `book` and `exports` hold the grades. The id `job` can then also be
-    used to fetch the programs' graded logs.
+    used to fetch the programs' graded logs. The grades are not final while `omitted` has
+    corrections from earlier uploads of the class.
     """
 
     job: str
@@ -366,6 +374,7 @@ class ProgramGrading(msgspec.Struct, frozen=True):
     error: str | None = None
     book: GradeBook | None = None
     exports: Sequence[PlatformTable] = ()
+    omitted: Sequence[Correction] = ()
 
 
 class LogLines(msgspec.Struct, frozen=True):

@@ -8,7 +8,9 @@
   let { grading, onchange }: { grading: LogGrading; onchange: (grading: LogGrading) => void } = $props();
 
   const settle = (decision: "apply" | "decline") =>
-    settleOmitted(grading.id, decision).then(onchange, (error: Error) => showToast(error.message, "Not changed", "bad"));
+    settleOmitted(grading.id, decision).then(onchange, (error: Error) =>
+      showToast(error.message, "Not changed", "bad"),
+    );
 </script>
 
 {#if grading.problems?.length || grading.remarks?.length}
@@ -16,7 +18,9 @@
     {#each grading.problems ?? [] as problem, index (index)}<p class="notice bad wrap" role="alert">{problem}</p>{/each}
     {#if grading.omitted?.length}
       <div class="row">
-        <button class="primary" onclick={() => settle("apply")}>Apply {plural(grading.omitted.length, "earlier correction")}</button>
+        <button class="primary" onclick={() => settle("apply")}>
+          Apply {plural(grading.omitted.length, "earlier correction")}
+        </button>
         <button onclick={() => settle("decline")}>Decline</button>
       </div>
     {/if}

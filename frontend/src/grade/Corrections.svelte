@@ -43,7 +43,8 @@
     if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
-  const pointsOf = ({ points, max }: Correction) => (typeof points === "number" && max ? `${points} of ${max}` : points);
+  const pointsOf = ({ points, max }: Correction) =>
+    typeof points === "number" && max ? `${points} of ${max}` : points;
 
   function save() {
     const rows = corrections.map((correction) => [
@@ -120,7 +121,8 @@
     </form>
     {#if corrections.length}
       <p class="quiet small">
-        <button onclick={save}>Download corrections.csv</button> Use this file to apply the same corrections in a shell or on another server.
+        <button onclick={save}>Download corrections.csv</button> Use this file to apply the same corrections in a shell or
+        on another server.
       </p>
     {/if}
   </div>

@@ -64,14 +64,26 @@
     </label>
   </div>
   {#if isPrograms && canBuild}
-    <FileField name="Skeleton" hint="your starter code (--skeleton)" button="Choose a zip" many bind:files={settings.skeleton} />
+    <FileField
+      name="Skeleton"
+      hint="your starter code (--skeleton)"
+      button="Choose a zip"
+      many
+      bind:files={settings.skeleton}
+    />
     {#if !settings.skeleton.length && settings.language !== "python"}
       <p class="notice doubtful">
         {#if proposal.needs_skeleton}Submissions without a Makefile need the skeleton.{/if}
         Without a skeleton, students control the driver of their C++ program, so they can forge their points.
       </p>
     {/if}
-    <FileField name="Tests" hint="your own .toml file and its scenarios (--tests)" button="Choose files" many bind:files={settings.tests} />
+    <FileField
+      name="Tests"
+      hint="your own .toml file and its scenarios (--tests)"
+      button="Choose files"
+      many
+      bind:files={settings.tests}
+    />
   {:else if isPrograms}
     <p class="notice bad" role="alert">
       Ringscope cannot build programs here. Run “ringscope grade-program FOLDER” on your own machine, or use a server
@@ -80,8 +92,18 @@
   {:else if proposal.programs}
     <p class="notice doubtful">No program will be run. Choose Logs only if you asked the students to submit logs.</p>
   {/if}
-  <FileField name="Roster" hint="your platform's list of students (--roster)" button="Choose a table" bind:files={settings.roster} />
-  <FileField name="Corrections" hint="grades changed by hand (--corrections)" button="Choose a table" bind:files={settings.corrections} />
+  <FileField
+    name="Roster"
+    hint="your platform's list of students (--roster)"
+    button="Choose a table"
+    bind:files={settings.roster}
+  />
+  <FileField
+    name="Corrections"
+    hint="grades changed by hand (--corrections)"
+    button="Choose a table"
+    bind:files={settings.corrections}
+  />
   <div><button class="primary" disabled={isPrograms && !canBuild}>Grade</button></div>
 </form>
 

@@ -21,7 +21,9 @@
         {#each set.files as file (file)}
           <li class="wrap">
             <span class="mono">{file.path}</span>
-            <span class={file.is_own_work ? "doubtful" : "quiet"}>{file.is_used ? "Used" : "Not used"}: {file.reason}</span>
+            <span class={file.is_own_work ? "doubtful" : "quiet"}>
+              {file.is_used ? "Used" : "Not used"}: {file.reason}
+            </span>
           </li>
         {/each}
       </ul>

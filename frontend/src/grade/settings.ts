@@ -32,5 +32,8 @@ export function requestOf(
     new URLSearchParams(Object.entries(options).filter(([, value]) => value));
   return work === "logs"
     ? [`/grade-log?${query({ kind, attempt })}`, { log: files, roster, corrections }]
-    : [`/grade-program?${query({ kind, attempt, language, logs })}`, { file: files, skeleton, tests, roster, corrections }];
+    : [
+        `/grade-program?${query({ kind, attempt, language, logs })}`,
+        { file: files, skeleton, tests, roster, corrections },
+      ];
 }

@@ -137,7 +137,12 @@ class Upload {
     }
   }
 
-  private send<T>(path: string, form: FormData, signal: AbortSignal, next: "reading" | "grading" = "grading"): Promise<T> {
+  private send<T>(
+    path: string,
+    form: FormData,
+    signal: AbortSignal,
+    next: "reading" | "grading" = "grading",
+  ): Promise<T> {
     signal.throwIfAborted();
     return sendFiles(
       path,
@@ -158,8 +163,7 @@ class Upload {
       grading = await readProgramGrading(grading.job);
       if (signal.aborted) return void (await cancelProgramGrading(grading.job));
     }
-    if (grading.state !== "done")
-      throw refusal("Not graded", grading.error ?? "The grading was cancelled.");
+    if (grading.state !== "done") throw refusal("Not graded", grading.error ?? "The grading was cancelled.");
     this.finish(await readGrading(grading.job));
   }
 

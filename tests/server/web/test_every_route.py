@@ -60,6 +60,7 @@ LOGS = {
 VALUES = {
     "after": 20,
     "choice": 1,
+    "decision": "apply",
     "file": {"mine.conf": CONF},
     "label": "mine",
     "line": "FAIL 3",

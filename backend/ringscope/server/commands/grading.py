@@ -23,6 +23,10 @@ from ringscope.server.commands.scenario_choice import (
 )
 from ringscope.server.commands.table import F, rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
+from ringscope.server.jobs.omitted_corrections import (
+    Decision,
+    StaffDecisions,
+)
 from ringscope.server.jobs.reports import (
     BOOK_REPORTS,
     REPORTS,
@@ -290,10 +294,22 @@ def choose_for_class(
     return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
 
 
+@rest("POST /api/grade-log/<grading>/omitted", open_to="owner")
+def settle_omitted_corrections(
+    server: Services, grading: GradingId, decision: Decision
+) -> Annotated[GzippedGrading, LogGrading]:
+    """Apply or decline the corrections of earlier uploads that a class omits.
+
+    Until then, requests for the reports of the class fail with 409.
+    """
+    return server.log_gradings.settle(grading, decision)
+
+
 @reports("GET /api/grade-log/<grading>", BOOK_REPORTS)
 def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
     """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content
+    StaffDecisions.read(stored).check_complete()
     report = logs_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

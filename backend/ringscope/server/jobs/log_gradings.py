@@ -11,9 +11,16 @@ from ringscope.phrasing import escape_undecoded
 from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.log_grader import LogUpload, grade_logs
+from ringscope.server.jobs.omitted_corrections import (
+    Decision,
+    StaffDecisions,
+    mark_omitted,
+    settle_omitted,
+)
 from ringscope.server.jobs.proposals import propose
 from ringscope.server.jobs.reports import SMALL_REPORT_BYTES
 from ringscope.server.jobs.staff_choices import apply_choices
+from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
@@ -131,11 +138,23 @@ class LogGradings:
         [graded] = [result for result in results if isinstance(result, GradedUpload)]
         logs = [result for result in results if isinstance(result, ArchivedLog)]
         caller = caller or Caller()
-        origin = ClassOrigin.of(names, caller.key)
+        graded, origin = self._mark_omitted(graded, caller), ClassOrigin.of(names, caller.key)
         limits = self._limits.log_gradings, self._limits.log_room
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         self._storage.save(graded, logs, *limits, owner, origin, can_add_class=can_add_class)
         return GzippedGrading(graded.id, graded.content)
+
+    def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
+        # Corrections are secret, so only the classes that the caller may list are compared.
+        classes = self._storage.classes.list_for(caller)
+        while classes and not classes[-1].corrections:
+            classes.pop()
+        if not classes or StaffDecisions.read(graded.content).sheet is None:
+            return graded
+        work = mark_omitted(graded, [self.find(stored.id).content for stored in classes])
+        # This runs in time slices. If it needed a free worker, a finished grading could be lost.
+        [marked] = self._workers.results(work, small=True)
+        return marked
 
     def find(self, grading: str) -> GzippedGrading:
         """Return a stored grading by its id. Raises `ProblemError` if it does not exist."""
@@ -151,7 +170,14 @@ class LogGradings:
         are invalid.
         """
         content, book = self.find(grading).content, self._storage.book(grading)
-        work = apply_choices(content, book, choices)
+        return self._update(apply_choices(content, book, choices), content)
+
+    def settle(self, grading: str, decision: Decision) -> GzippedGrading:
+        """Apply or decline the corrections that a class omits, and return the updated grades."""
+        content, book = self.find(grading).content, self._storage.book(grading)
+        return self._update(settle_omitted(content, book, decision), content)
+
+    def _update(self, work: Task[GradedUpload], content: bytes) -> GzippedGrading:
         [graded] = self._workers.results(work, small=len(content) < SMALL_REPORT_BYTES)
         self._storage.replace(graded)
         return GzippedGrading(graded.id, graded.content)

@@ -16,6 +16,9 @@ from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
+from ringscope.server.jobs.omitted_corrections import (
+    StaffDecisions,
+)
 from ringscope.server.jobs.program_grader import (
     GradedSoFar,
     ProgramRules,
@@ -149,7 +152,14 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
 
     def _load(self, job: str) -> ProgramGrading:
         book = msgspec.json.decode(gzip.decompress(self.book(job)), type=GradeBook)
+        omitted = StaffDecisions.read(self._logs.find(job).content).omitted
         total = len({grade.name for grade in book.grades})
         return ProgramGrading(
-            job, "done", total, total, book=book, exports=platform_tables(book.sheet)
+            job,
+            "done",
+            total,
+            total,
+            book=book,
+            exports=platform_tables(book.sheet),
+            omitted=omitted,
         )

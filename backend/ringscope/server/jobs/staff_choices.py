@@ -2,14 +2,16 @@
 
 import gzip
 import hashlib
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.grader import (
+    Correction,
     CountedWork,
+    EarlierGrading,
     GradeBook,
     GradedLogSet,
     IntakeError,
@@ -20,6 +22,7 @@ from ringscope.grader import (
     read_corrections,
 )
 from ringscope.intake import Roster, read_roster
+from ringscope.phrasing import blank_unprintable
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.storage.class_summary import summarize_class
@@ -64,6 +67,11 @@ def apply_choices(
     `content` is a `LogGrading` and `stored_book` is a `GradeBook`, both as gzipped JSON.
     `stored_book` is empty if logs were graded and not programs.
     """
+    yield with_choices(*load_class(content, stored_book), choices)
+
+
+def load_class(content: bytes, stored_book: bytes) -> tuple[LogGrading, GradeBook | None]:
+    """Decode a stored grading and its book. Raises `ProblemError` if it is not of a class."""
     grading = msgspec.json.decode(gzip.decompress(content), type=LogGrading)
     if grading.sheet is None:
         raise invalid(
@@ -73,13 +81,44 @@ def apply_choices(
     book = None
     if stored_book:
         book = msgspec.json.decode(gzip.decompress(stored_book), type=GradeBook)
+    return grading, book
+
+
+def with_choices(
+    grading: LogGrading, book: GradeBook | None, choices: StaffChoices
+) -> GradedUpload:
+    """Return a class in its stored form, with the staff's choices replaced by `choices`."""
+    assert grading.sheet is not None
     try:
         check_columns(choices, grading.sheet.roster)
     except IntakeError as error:
         raise invalid(str(error)) from None
+    # Releases up to 0.12 stored corrections without an assignment. They keep their old meaning.
+    bound = dict(
+        zip(grading.sheet.choices.corrections, grading.sheet.bound_corrections, strict=True)
+    )
+    choices = replace(choices, corrections=[bound.get(row, row) for row in choices.corrections])
     book = book and replace(book, choices=choices)
     sheet = book.sheet if book else replace(_with_paths(grading), choices=choices)
-    yield to_store(replace(grading, sheet=sheet), book)
+    # A new correction settles an omitted one for the same grade, but a change of exports does not.
+    unfiltered = replace(
+        sheet,
+        choices=replace(choices, assignments=[*sheet.maxima], corrections=sheet.bound_corrections),
+    )
+    omitted = EarlierGrading(sheet.maxima, corrections=grading.omitted).list_omitted(unfiltered)
+    kept = {*sheet.bound_corrections, *omitted}
+    known = dict.fromkeys((*grading.declined, *grading.omitted, *bound.values()))
+    declined = [row for row in known if row not in kept]
+    return to_store(replace(grading, sheet=sheet, omitted=omitted, declined=declined), book)
+
+
+def describe_omitted(omitted: Sequence[Correction]) -> str:
+    """Return the problem of a class that lacks the corrections of an earlier upload."""
+    rows = "; ".join(f"{row.student}: {row.points} ({row.reason})" for row in omitted)
+    return blank_unprintable(
+        f"An earlier upload of this class has corrections that this upload lacks: {rows}. Apply "
+        "or decline them on the class's page before you download grades."
+    )
 
 
 def _with_paths(grading: LogGrading) -> MarkSheet:
@@ -107,15 +146,22 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     """
     pages: dict[str, list[LogSetGrade]] = {}
     if sheet := grading.sheet:
-        exports = platform_tables(sheet)
+        choices = replace(sheet.choices, corrections=sheet.bound_corrections)
+        sheet, book = replace(sheet, choices=choices), book and replace(book, choices=choices)
+        grading, exports = replace(grading, sheet=sheet), platform_tables(sheet)
+        problems = sheet.problems + [line for table in exports for line in table.problems]
         grading = replace(
             grading,
             sets=[*_list_final(grading, book)],
             remarks=book.remarks if book else [*sheet.inventory.remarks, *sheet.remarks],
-            problems=sheet.problems + [line for table in exports for line in table.problems],
+            problems=[*problems, describe_omitted(grading.omitted)]
+            if grading.omitted
+            else problems,
             tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
             exports=exports,
             assignment=sheet.assignment,
+            heading=sheet.assignment.describe() if sheet.assignment else "",
+            warnings=sheet.warnings,
         )
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:

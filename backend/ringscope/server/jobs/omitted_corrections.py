@@ -1,0 +1,88 @@
+"""Keep corrections from being lost when staff upload a class again.
+
+Each upload is stored as a new class. If it lacks corrections of an earlier upload of the same class
+and assignment, they are stored as `LogGrading.omitted`. They are not applied automatically, because
+a student may have submitted better work since. No report is written until staff have decided.
+"""
+
+import gzip
+from collections.abc import Iterator, Sequence
+from typing import Literal
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.grader import Correction, EarlierGrading, MarkSheet
+from ringscope.server.jobs.staff_choices import describe_omitted, load_class, with_choices
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.problems import conflict
+from ringscope.server.storage.log_storage import GradedUpload
+
+Decision = Literal["apply", "decline"]
+
+
+class StaffDecisions(msgspec.Struct, frozen=True):
+    """The fields of a stored `LogGrading` that concern corrections. They are quick to read."""
+
+    id: str
+    sheet: MarkSheet | None = None
+    omitted: Sequence[Correction] = ()
+    declined: Sequence[Correction] = ()
+
+    @classmethod
+    def read(cls, content: bytes) -> "StaffDecisions":
+        """Read the fields from a `LogGrading` that is given as gzipped JSON."""
+        return msgspec.json.decode(gzip.decompress(content), type=cls)
+
+    def check_complete(self) -> None:
+        """Raise `ProblemError` if staff have not yet decided about omitted corrections."""
+        if self.omitted:
+            raise conflict(
+                f"{describe_omitted(self.omitted)} The page is /grade/{self.id}. Without a "
+                'browser, post {"decision": "apply"} or {"decision": "decline"} to '
+                f"/api/grade-log/{self.id}/omitted, and then get the report of that grading.",
+                "omitted-corrections",
+            )
+
+
+@task("logs")
+def mark_omitted(
+    context: TaskContext, graded: GradedUpload, earlier: Sequence[bytes]
+) -> Iterator[GradedUpload]:
+    """Yield the class `graded`, with a record of the corrections that it omits.
+
+    `earlier` has the stored content of the uploader's classes, newest first.
+    """
+    sheet = StaffDecisions.read(graded.content).sheet
+    assert sheet is not None
+    omitted, declined = list[Correction](), set[Correction]()
+    for content in earlier:
+        context.yield_now()
+        stored = StaffDecisions.read(content)
+        if stored.sheet and (known := EarlierGrading.of(stored.sheet)).is_same_class(sheet):
+            rows = [row for row in (*stored.omitted, *known.corrections) if row not in declined]
+            # A correction stays valid if staff stop exporting its assignment.
+            maxima = {row.assignment: row.max or 0 for row in rows if row.assignment}
+            known = replace(known, maxima={**maxima, **known.maxima}, corrections=rows)
+            newer = replace(sheet.choices, corrections=[*omitted, *sheet.choices.corrections])
+            omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
+            declined.update(stored.declined)
+    if omitted:
+        grading, book = load_class(graded.content, graded.book)
+        graded = with_choices(replace(grading, omitted=omitted), book, sheet.choices)
+    yield graded
+
+
+@task("logs")
+def settle_omitted(
+    context: TaskContext, content: bytes, stored_book: bytes, decision: Decision
+) -> Iterator[GradedUpload]:
+    """Yield a stored class again, with its omitted corrections applied or declined."""
+    grading, book = load_class(content, stored_book)
+    assert grading.sheet is not None
+    choices = grading.sheet.choices
+    if decision == "apply":
+        choices = replace(choices, corrections=[*grading.omitted, *choices.corrections])
+    else:
+        grading = replace(grading, declined=[*grading.declined, *grading.omitted])
+    yield with_choices(replace(grading, omitted=()), book, choices)

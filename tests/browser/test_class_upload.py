@@ -1,0 +1,108 @@
+"""Staff confirm the settings of a dropped class, and get the same grades as in a shell."""
+
+import pytest
+from click.testing import CliRunner
+from playwright.sync_api import expect
+from tests.browser.diagnostics import serving
+from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.server.jobs.test_class_settings import (
+    LOGS,
+    PROJECT,
+    ROSTER,
+    SKELETON,
+    SOLUTION,
+    canvas,
+    points_in,
+    zipped,
+)
+
+from ringscope.cli import main
+
+from .test_access import serious_in_both_themes, tab_to
+from .test_logs import confirm, drop
+
+pytestmark = NEEDS_MAKE
+
+
+@pytest.fixture(scope="module")
+def address(tmp_path_factory):
+    with serving(tmp_path_factory.mktemp("server") / "instance", "--grade-programs") as found:
+        yield found
+
+
+def write(folder, files):
+    for name, data in files.items():
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (folder / name).write_bytes(data.encode() if isinstance(data, str) else data)
+
+
+def assert_same_as_shell(page, points, *arguments):
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="For Canvas").click()
+    options = "--roster=grades.csv", "--format=canvas", "--runs=1"
+    shell = CliRunner().invoke(main, ["grade-program", *arguments, *options])
+    assert saved.value.path().read_text() == shell.stdout
+    assert points_in(shell.stdout) == points
+
+
+def test_attached_log_changes_no_grade_of_a_dropped_zip(open_page, tmp_path, monkeypatch):
+    download = canvas(PROJECT, PROJECT, PROJECT) | {"coxcy_103_504_read.log": LOGS["read.log"]}
+    write(tmp_path, files := {"submissions.zip": zipped(download), "grades.csv": ROSTER})
+    monkeypatch.chdir(tmp_path)
+    page = open_page("/grade")
+    drop(page, files)
+    expect(page.get_by_role("dialog")).to_contain_text("students control the driver")
+    confirm(page)
+    expect(page.get_by_role("region", name="Settings")).to_contain_text("Skeleton: none")
+    assert_same_as_shell(page, ["50", "50", "50"], "submissions.zip")
+    page.get_by_text("Submitted files").click()
+    listed = page.get_by_role("list", name="Files of Cox")
+    expect(listed).to_contain_text("MP2Node.cpp Used")
+    expect(listed).to_contain_text("read.log Not used")
+
+
+def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, monkeypatch):
+    folders = {"class/101": SOLUTION, "class/102": SOLUTION | {"MP2Node.cpp": "// delete"}}
+    folders |= {"class/103": LOGS, "starter": SKELETON, "": {"grades.csv": ROSTER}}
+    for folder, files in folders.items():
+        write(tmp_path / folder, files)
+    monkeypatch.chdir(tmp_path)
+    page = open_page("/grade", viewport={"width": 360, "height": 740})
+    page.get_by_label("Choose a folder of logs").set_input_files("class")
+    page.get_by_label("Attempt that counts").select_option("best")
+    page.get_by_label("Roster file").set_input_files("grades.csv")
+    tab_to(page, page.get_by_role("button", name="Grade", exact=True))
+    page.keyboard.press("Enter")
+    dialog = page.get_by_role("dialog", name="Settings for class")
+    expect(dialog.get_by_role("alert")).to_contain_text("--skeleton")
+    expect(dialog.get_by_role("alert")).to_be_in_viewport()
+    expect(page.get_by_label("Attempt that counts")).to_have_value("best")
+    assert dialog.evaluate("dialog => dialog.scrollWidth <= dialog.clientWidth")
+    assert serious_in_both_themes(page) == []
+    page.get_by_label("Skeleton folder").set_input_files("starter")
+    confirm(page)
+    expect(page.get_by_role("region", name="Files and students")).to_contain_text("--logs")
+    assert_same_as_shell(page, ["50", "10"], "class", "--skeleton=starter")
+
+    page.get_by_role("button", name="Grade with other settings").click()
+    page.get_by_label("Logs in place of a program").select_option("true")
+    confirm(page)
+    expect(page.get_by_role("region", name="Settings")).to_contain_text("or logs")
+    assert_same_as_shell(page, ["50", "10", "43"], "class", "--skeleton=starter", "--logs")
+
+
+def test_own_project_is_graded_without_a_question(open_page):
+    page = open_page("/grade")
+    drop(page, {"mine.zip": zipped(PROJECT)})
+    expect(page.get_by_role("tab", name="Official")).to_contain_text("50 / 90")
+
+
+def test_server_without_builds_grades_leftover_logs_only_for_one_student(open_page, shared_address):
+    page = open_page("/nowhere")
+    page.goto(f"{shared_address}/grade")
+    drop(page, {"submissions.zip": zipped(canvas(PROJECT, PROJECT | LOGS))})
+    expect(page.get_by_role("dialog")).to_contain_text("--grade-programs")
+    expect(page.get_by_role("button", name="Grade", exact=True)).to_be_disabled()
+    page.keyboard.press("Escape")
+    drop(page, {"mine.zip": zipped(PROJECT)})
+    expect(page.get_by_role("tab", name="Official")).to_contain_text("40 / 40")

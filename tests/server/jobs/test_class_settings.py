@@ -1,0 +1,174 @@
+"""A class's settings on the server: proposed, stored, and with corrections that are not lost."""
+
+import base64
+import csv
+import io
+import zipfile
+
+import pytest
+from tests.grader.programs.conftest import GOLDEN, NEEDS_MAKE
+from tests.server.conftest import application
+from tests.waiting import PATIENCE
+
+from ringscope.server.limits import ServerLimits
+from ringscope.server.web.factory import Config
+
+pytestmark = pytest.mark.slow
+
+READ, DELETE, MP1 = (
+    (GOLDEN / f"{name}.log").read_bytes() for name in ("read", "delete", "singlefailure")
+)
+#: Its program prints a perfect log for each scenario that MP2Node.cpp names: 40 points for `read`,
+#: and 7 for `delete`. The course gives 3 more for an empty log of `create`.
+SKELETON = {
+    "Makefile": "Application:\n\tcp MP2Node.cpp solved\n\tinstall driver.sh Application\n",
+    "driver.sh": "#!/bin/sh\ntest=$(basename $1 .conf)\n"
+    "if grep -qw $test solved; then base64 -d < $test.b64; fi > dbg.log\n",
+    "read.b64": base64.encodebytes(READ).decode(),
+    "delete.b64": base64.encodebytes(DELETE).decode(),
+    "MP2Node.cpp": "",
+    "MP2Node.h": "",
+}
+SOLUTION = {"MP2Node.cpp": "// read delete", "MP2Node.h": "// mine"}
+PROJECT = SKELETON | SOLUTION | {"dbg.log": READ}
+LOGS = {"read.log": READ}
+ROSTER = b'Student,ID,Section\n"Ash, Ann",101,A\n"Bay, Bob",102,A\n"Cox, Cy",103,A\n'
+LATE = {"student": "101", "points": 20, "reason": "Late"}
+
+
+def zipped(files):
+    with zipfile.ZipFile(content := io.BytesIO(), "w", zipfile.ZIP_DEFLATED) as archive:
+        for name, data in files.items():
+            archive.writestr(name, data)
+    return content.getvalue()
+
+
+def canvas(*works):
+    """Return the files of a download in which each student has submitted one zip."""
+    names = "ashann_101_501", "baybob_102_502", "coxcy_103_503"
+    return {f"{name}_work.zip": zipped(work) for name, work in zip(names, works, strict=False)}
+
+
+def post(client, path, headers=None, **fields):
+    data = {
+        field: (io.BytesIO(files), f"{field}.csv")
+        if isinstance(files, bytes)
+        else (io.BytesIO(zipped(files)), f"{field}.zip")
+        for field, files in fields.items()
+    }
+    return client.post(f"/api/{path}", data=data, headers=headers)
+
+
+def upload(client, work=LOGS, **more):
+    return post(client, "grade-log", log=canvas(work, work), **more).json
+
+
+def change(client, grading, part, headers=None, **body):
+    answer = client.post(f"/api/grade-log/{grading['id']}/{part}", json=body, headers=headers)
+    assert answer.status_code == 200, answer.text
+    return answer.json
+
+
+def points_in(table):
+    return [row[-1] for row in csv.reader(table.splitlines()) if row[1].isdigit()]
+
+
+@pytest.mark.parametrize(
+    ("files", "work", "is_class", "needs_skeleton"),
+    [
+        (canvas(PROJECT, PROJECT, PROJECT), "programs", True, False),
+        (canvas(PROJECT, PROJECT | LOGS), "programs", True, False),
+        (canvas(PROJECT, LOGS), "programs", True, False),
+        (canvas(SOLUTION, SOLUTION), "programs", True, True),
+        (canvas(SOLUTION, SOLUTION, LOGS), "programs", True, True),
+        ({"ann/MP2Node.cpp": "", "bob/MP2Node.cpp": ""}, "programs", True, True),
+        (canvas(LOGS, LOGS, PROJECT), "logs", True, False),
+        (PROJECT, "programs", False, False),
+        (PROJECT | LOGS, "logs", False, False),
+        ({"old/read.log": READ, "new/read.log": READ}, "logs", False, False),
+    ],
+)
+def test_settings_are_proposed(shared_client, files, work, is_class, needs_skeleton):
+    proposal = post(shared_client, "grade-proposal", file=files).json
+    assert (proposal["settings"]["work"], proposal["settings"]["kinds"]) == (work, ["mp2"])
+    assert (proposal["is_class"], proposal["needs_skeleton"]) == (is_class, needs_skeleton)
+
+
+def test_class_of_logs_keeps_its_settings_and_files(client):
+    grading = post(client, "grade-log?attempt=best", log=canvas(LOGS | {"a.txt": "x"}, LOGS)).json
+    grading = change(client, grading, "choices", corrections=[LATE])
+    settings = grading["assignment"]
+    assert (settings["work"], settings["maxima"], settings["attempt"]) == (
+        "logs",
+        {"mp2": 90},
+        "best",
+    )
+    assert grading["sheet"]["choices"]["corrections"] == [LATE | {"assignment": "mp2", "max": 90}]
+    for report in "report.html", "junit.xml":
+        assert "MP2 (90 points)" in client.get(f"/api/grade-log/{grading['id']}/{report}").text
+    used = {file["path"].split("/")[-1]: file["is_used"] for file in grading["sets"][0]["files"]}
+    assert used == {"read.log": True, "a.txt": False}
+
+
+@pytest.mark.parametrize(("decision", "points"), [("apply", "20"), ("decline", "43")])
+def test_class_uploaded_again_has_no_table_until_staff_decide(client, decision, points):
+    change(client, upload(client), "choices", corrections=[LATE])
+    assert post(client, "grade-log/canvas.csv", log=canvas(LOGS, LOGS, LOGS)).status_code == 409
+    again = upload(client)
+    table = f"/api/grade-log/{again['id']}/canvas.csv"
+    assert (len(again["problems"]), client.get(table).status_code) == (1, 409)
+    assert "Late" not in client.get(f"/api/grade-log/{again['sets'][1]['page']}").text
+    assert change(client, again, "choices", assignments=["mp2"])["omitted"]
+    assert change(client, again, "omitted", decision=decision)["problems"] == []
+    assert points_in(client.get(table).text) == [points, "43"]
+    assert bool(upload(client)["omitted"]) == (decision == "apply")
+
+
+def test_only_the_newest_decision_about_a_grade_is_offered(client):
+    change(client, upload(client), "choices", corrections=[LATE])
+    second = change(client, upload(client), "choices", corrections=[LATE | {"points": 30}])
+    assert second["omitted"] == []
+    third = upload(client)
+    assert [row["points"] for row in third["omitted"]] == [30]
+    change(client, change(client, third, "omitted", decision="apply"), "choices", corrections=[])
+    assert upload(client)["omitted"] == []
+
+
+@pytest.mark.parametrize(
+    ("student", "before", "after"),
+    [("Ash, Ann (101)", {"roster": ROSTER}, {}), ("ashann (101)", {}, {"roster": ROSTER})],
+)
+def test_correction_is_found_when_a_roster_changes_the_names(client, student, before, after):
+    change(client, upload(client, **before), "choices", corrections=[LATE | {"student": student}])
+    again = change(client, upload(client, **after), "omitted", decision="apply")
+    assert points_in(client.get(f"/api/grade-log/{again['id']}/canvas.csv").text)[0] == "20"
+
+
+def test_corrections_do_not_reach_another_assignment(client):
+    excused = {"student": "102", "points": "excused", "reason": "Ill"}
+    first = upload(client, {"singlefailure.log": MP1})
+    change(client, first, "choices", corrections=[LATE, excused])
+    table = post(client, "grade-log/canvas.csv", log=canvas(LOGS, LOGS))
+    assert points_in(table.text) == ["43", "43"]
+
+
+def test_corrections_are_not_offered_to_another_user_of_a_shared_server(client):
+    staff, student = ({"Via": "proxy", "Ringscope-Guest": key * 16} for key in "ab")
+    change(client, upload(client, headers=staff), "choices", staff, corrections=[LATE])
+    assert upload(client, headers=student)["omitted"] == []
+    assert upload(client, headers=staff)["omitted"]
+
+
+@NEEDS_MAKE
+def test_class_of_programs_keeps_its_settings_and_corrections(tmp_path):
+    limits = ServerLimits(grades_programs=True, program_isolation=False)
+    path, files = f"grade-program?runs=1&wait={PATIENCE}", canvas(PROJECT, PROJECT)
+    with application(Config(tmp_path, limits=limits)) as client:
+        first = {"id": post(client, path, file=files).json["job"]}
+        assert change(client, first, "choices", corrections=[LATE])["warnings"]
+        job = post(client, path, file=files, skeleton=SKELETON).json
+        table = f"/api/grade-program/{job['job']}/canvas.csv"
+        assert (len(job["omitted"]), client.get(table).status_code) == (1, 409)
+        again = change(client, {"id": job["job"]}, "omitted", decision="apply")
+        assert (again["assignment"]["skeleton"], again["warnings"]) == ("skeleton.zip", [])
+        assert points_in(client.get(table).text) == ["20", "50"]
