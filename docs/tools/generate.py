@@ -204,8 +204,12 @@ The client with the most runs loses its oldest unwatched run. |
 | stored scenarios | {stored_scenarios} | The server refuses to store more. |
 | stored lectures | {lectures:,} | The oldest are deleted. |
 | lessons with a short address | {lessons:,} | The server refuses to store more. |
-| stored uploads of logs | {log_gradings}, with {log_room:,} bytes in total | \
-The oldest are deleted. |
+| the staff's classes | {class_room:,} bytes in total | \
+A new class is refused (409) until you delete one. |
+| all guests' classes | {guest_classes:,}, with {guest_class_room:,} bytes in total | \
+A guest's new class is refused (409). |
+| other uploads of logs or programs | {log_gradings}, with {log_room:,} bytes in total | \
+The oldest are deleted. Guests' uploads are counted separately. |
 | connections | {connections:,} | The client with the most connections loses a connection. |
 
 ## Requests and answers

@@ -14,6 +14,7 @@
   import ChooseLogs from "./ChooseLogs.svelte";
   import ClassView from "./ClassView.svelte";
   import { staff } from "./staff.svelte";
+  import StoredClasses from "./StoredClasses.svelte";
   import SubmissionView from "./SubmissionView.svelte";
   import { upload } from "./upload.svelte";
 
@@ -67,6 +68,7 @@
       </p>
       <ChooseLogs primary />
     </section>
+    <StoredClasses />
     <section class="stack kinds" aria-labelledby="kinds-title">
       <h2 id="kinds-title">What can be graded</h2>
       <dl>
@@ -93,7 +95,8 @@
         </dd>
       </dl>
       <p class="quiet small">
-        Logs stay {IS_SITE ? "in this browser" : "on this server"}. The oldest logs are deleted when space is needed.
+        Logs stay {IS_SITE ? "in this browser" : "on this server"}. A class stays until you delete it. Of the other
+        uploads, the oldest are deleted when space is needed.
       </p>
       {#if IS_SITE}<NeedsServer what="Grading C++ programs" />{/if}
     </section>

@@ -2,6 +2,7 @@
 import type {
   BranchBody,
   CheckedConf,
+  ClassList,
   Comparison,
   ConfWord,
   DebugCommand,
@@ -313,6 +314,9 @@ export const cancelProgramGrading = (job: string): Promise<null> => call(`/grade
 export const readReport = (of: "grade-log" | "grade-program", id: string, file: string): Promise<Blob> =>
   fetchResponse(`/${of}/${encodeURIComponent(id)}/${file}`).then((answer) => answer.blob());
 export const readGrading = (id: string): Promise<LogGrading> => call(`/grade-log/${encodeURIComponent(id)}`);
+export const deleteGrading = (id: string): Promise<null> =>
+  call(`/grade-log/${encodeURIComponent(id)}`, { method: "DELETE" });
+export const listClasses = (): Promise<ClassList> => call("/classes");
 /** Replace the staff's decisions about the graded class `id`, and return the updated grading. */
 export const chooseForClass = (id: string, choices: StaffChoices): Promise<LogGrading> =>
   post(`/grade-log/${encodeURIComponent(id)}/choices`, choices);

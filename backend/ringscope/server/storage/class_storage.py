@@ -57,10 +57,12 @@ class ClassStorage:
         """Return the classes that `caller` may know of, newest first.
 
         A class's id opens all its grades. So a client gets only the classes that were uploaded with
-        its key, unless it is known to be staff.
+        its key, unless it is known to be staff. A guest never gets a class of the staff, who may
+        have used the same browser before.
         """
-        condition = "(owner = '' AND ?) OR (uploader != '' AND uploader = ?)"
-        return self._list(condition, caller.is_staff, caller.key)
+        if caller.is_staff:
+            return self._list("owner IN ('', ?)", caller.key)
+        return self._list("owner = ? AND uploader = ? AND uploader != ''", caller.owner, caller.key)
 
     def list_of_guests(self) -> list[StoredClass]:
         """Return the classes of all guests, newest first."""
