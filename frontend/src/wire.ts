@@ -4556,6 +4556,7 @@ export interface CountedWork {
  *     modified: The time when the grade in Moodle last changed, as Moodle wrote it.
  *     grades: The existing grades on the platform, by column heading. "" means not graded yet.
  *     is_locked: Whether Moodle prevents changes to the grade.
+ *     is_late: Whether Moodle's worksheet marks the submission as late.
  */
 export interface Enrolled {
   name: string;
@@ -4566,6 +4567,7 @@ export interface Enrolled {
   modified: string;
   grades: Readonly<Record<string, string>>;
   is_locked: boolean;
+  is_late: boolean;
 }
 
 /**

@@ -2,7 +2,6 @@
 
 import os
 import random
-import stat
 import zipfile
 from collections.abc import Callable, Sequence
 from io import BytesIO
@@ -281,12 +280,6 @@ def test_backslashes_in_a_zip_separate_folders(in_zip: InZip) -> None:
     assert (log_set.path, content(log_set.logs["create"])) == ("ann", b"one")
 
 
-def link(name: str) -> zipfile.ZipInfo:
-    member = zipfile.ZipInfo(name)
-    member.external_attr = (stat.S_IFLNK | 0o777) << 16
-    return member
-
-
 @pytest.mark.parametrize(
     ("member", "message"),
     [
@@ -296,12 +289,9 @@ def link(name: str) -> zipfile.ZipInfo:
         ("\\\\host\\create.log", "points outside the archive"),
         ("C:/create.log", "points outside the archive"),
         ("c:create.log", "points outside the archive"),
-        (link("create.log"), "is a link"),
     ],
 )
-def test_paths_and_links_that_lead_out_of_a_zip_are_errors(
-    member: str | zipfile.ZipInfo, message: str, in_zip: InZip
-) -> None:
+def test_paths_that_lead_out_of_a_zip_are_errors(member: str, message: str, in_zip: InZip) -> None:
     with pytest.raises(IntakeError, match=message):
         in_zip(zip_of([(member, b"x"), ("read.log", b"x")]))
 

@@ -20,7 +20,7 @@ from collections import Counter
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import lru_cache
-from io import SEEK_CUR, SEEK_SET, BufferedReader, RawIOBase
+from io import SEEK_CUR, SEEK_SET, BufferedReader, BytesIO, RawIOBase
 from typing import IO, Any, BinaryIO, NamedTuple
 
 from ringscope.intake.decoding import encoding_of_names
@@ -112,7 +112,10 @@ class _Archive(NamedTuple):
 
 
 class ArchiveMember(NamedTuple):
-    """A file or folder in an archive. `place` is its index in the archive's directory."""
+    """A file or folder in an archive. `place` is its index in the archive's directory.
+
+    `is_broken_link` marks a link whose target is not in the archive. It cannot be opened.
+    """
 
     archive: _Archive
     place: int
@@ -120,11 +123,14 @@ class ArchiveMember(NamedTuple):
     size: int
     is_folder: bool
     is_executable: bool
+    is_broken_link: bool = False
 
     def open(self) -> BinaryIO:
         """Open the member for reading. Raises `IntakeError` for a folder or a damaged archive."""
         if self.is_folder:
             raise IntakeError(f"{self.path}/ is a folder, not a file")
+        if self.is_broken_link:
+            raise IntakeError(f"{self.path} is a link to something outside the archive")
         problem = f"{self.path or 'it'} cannot be unpacked"
         with _report_damage_as(problem):
             opened = _as_zip(self.archive)
@@ -145,11 +151,12 @@ def is_archive(file: UserFile, name: str) -> bool:
 def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMember], list[str]]:
     """Return an archive's members, except hidden ones, and a note if a zip's encoding was guessed.
 
-    A compressed file such as `dbg.log.gz` has one member, whose path is empty.
+    A compressed file such as `dbg.log.gz` has one member, whose path is empty. A link to a file in
+    the archive becomes a copy of that file, and a link to one of its folders is left out.
 
     Raises:
         IntakeError: If the archive is unreadable, encrypted or exceeds `allowance`, or if a path
-            leads outside it. A zip is also refused if it has a link or a duplicate name.
+            leads outside it. A zip is also refused if it has a duplicate name.
     """
     format_name = format_of(head_of(file)) or "a zip"
     if format_name in _UNSUPPORTED_FORMATS:
@@ -173,11 +180,35 @@ def list_members(file: UserFile, allowance: Allowance) -> tuple[list[ArchiveMemb
             members.append(
                 ArchiveMember(archive, index, path, entry.file_size, is_folder, is_executable)
             )
+    if any(map(_is_link, entries)):
+        members = [*_follow_links(members, entries, allowance)]
     for name, times in Counter(member.path for member in members).items():
         if times > 1:
             raise IntakeError(f"it has {times} entries called {_quote(name)}")
     guess = f"does not state the encoding of its file names, so they were read as {encoding}"
     return members, [] if encoding == "UTF-8" else [guess]
+
+
+def _is_link(entry: zipfile.ZipInfo) -> bool:
+    return stat.S_ISLNK(entry.external_attr >> 16)
+
+
+def _follow_links(
+    members: list[ArchiveMember], entries: list[zipfile.ZipInfo], allowance: Allowance
+) -> Iterator[ArchiveMember]:
+    targets = {member.path: member for member in members if not _is_link(entries[member.place])}
+    for member in members:
+        if member.is_folder or not _is_link(entries[member.place]):
+            yield member
+            continue
+        with member.open() as stream:
+            linked = unicodedata.normalize("NFC", stream.read(MAX_PATH).decode(errors="replace"))
+        path = posixpath.normpath(posixpath.join(posixpath.dirname(member.path), linked))
+        if (target := targets.get(path)) is None:
+            yield member._replace(is_broken_link=True)
+        elif not target.is_folder:
+            allowance.take(0, target.size)
+            yield target._replace(path=member.path)
 
 
 # --- names ----------------------------------------------------------------------------------------
@@ -225,7 +256,6 @@ def _stated_name(entry: zipfile.ZipInfo) -> str | None:
 def _check_entry(entry: zipfile.ZipInfo, name: str) -> None:
     for is_wrong, reason in (
         (len(name) > MAX_PATH, f"has a name of more than {MAX_PATH:,} characters"),
-        (stat.S_ISLNK(entry.external_attr >> 16), "is a link"),
         (entry.flag_bits & _ENCRYPTED, "is encrypted"),
         (entry.compress_type not in _METHODS, "uses a compression method that is not supported"),
     ):
@@ -362,7 +392,7 @@ def _tar_entries(
 ) -> Iterator[tuple[zipfile.ZipInfo, IO[bytes] | None]]:
     """Yield a zip entry for each folder and file of a tar, with the file's content or None.
 
-    A link to a file in the same tar becomes a copy of that file. Other links are skipped.
+    A link to a file in the same tar becomes a copy of that file. Other links stay links.
     """
     with tarfile.open(fileobj=stream, mode="r:", encoding="utf-8") as tar:
         members: dict[str, tarfile.TarInfo] = {}  # If a name occurs twice, the later member wins.
@@ -382,3 +412,7 @@ def _tar_entries(
                 entry = zipfile.ZipInfo(name.decode(encoding))
                 entry.external_attr = (source.mode & 0o777) << 16
                 yield entry, tar.extractfile(source)
+            elif member.issym():
+                entry = zipfile.ZipInfo(name.decode(encoding))
+                entry.external_attr = stat.S_IFLNK << 16
+                yield entry, BytesIO(member.linkname.encode(errors="replace")[:MAX_PATH])

@@ -50,6 +50,9 @@ _ADDRESSEE = re.compile(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)
 _NO = re.compile(
     r"(?i)no|nein|non|não|nee|nej|nei|nie|ne|nem|nu|ei|hayır|нет|ні|否|いいえ|아니[오요]"
 )
+#: The heading of Moodle's column "Status", and its words for a late submission ("2 days late").
+_STATUS_HEADINGS = ("status", "statut", "estado", "stato")
+_LATE = re.compile(r"(?i)\d \w+ (late|zu spät|en retard|tarde|te laat|in ritardo)\b")
 _TITLE = re.compile(
     r"(?i)^#|:$|\b(roster|students|participants|class list|export(ed)?|cs ?425|mp ?[12]"
     r"|(fall|spring|summer|winter) 20\d\d)\b"
@@ -64,6 +67,7 @@ class Enrolled(msgspec.Struct, frozen=True):
         modified: The time when the grade in Moodle last changed, as Moodle wrote it.
         grades: The existing grades on the platform, by column heading. "" means not graded yet.
         is_locked: Whether Moodle prevents changes to the grade.
+        is_late: Whether Moodle's worksheet marks the submission as late.
     """
 
     name: str
@@ -74,6 +78,7 @@ class Enrolled(msgspec.Struct, frozen=True):
     modified: str = ""
     grades: Mapping[str, str] = {}
     is_locked: bool = False
+    is_late: bool = False
 
 
 class MoodleWords(msgspec.Struct, frozen=True):
@@ -154,6 +159,7 @@ def _parse(text: str) -> Roster:
     # state.
     after = columns["maximum"] if platform == "Moodle" else None
     locks = slice(0) if after is None else slice(after + 1, after + 3)
+    statuses = [n for n, heading in enumerate(headings) if heading in _STATUS_HEADINGS]
     students, maxima, words = [], {titles[column]: "" for column in graded}, MoodleWords()
     for row in rows:
         cell = {field: "" if column is None else row[column] for field, column in columns.items()}
@@ -182,7 +188,8 @@ def _parse(text: str) -> Roster:
                 student_id, maxima = re.sub(r"\D", "", student_id), {words.grade: cell["maximum"]}
             details = cell["group"], cell["section"], cell["modified"], grades
             is_locked = any(map(_NO.fullmatch, row[locks]))
-            students.append(Enrolled(name, student_id, aliases, *details, is_locked))
+            is_late = platform == "Moodle" and any(_LATE.search(row[n]) for n in statuses)
+            students.append(Enrolled(name, student_id, aliases, *details, is_locked, is_late))
     return Roster(students, platform, maxima, words)
 
 

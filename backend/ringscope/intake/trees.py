@@ -20,6 +20,7 @@ from ringscope.intake.archives import (
     list_members,
 )
 from ringscope.intake.files import DiskFile, IntakeError, UserFile, is_of_the_machine
+from ringscope.intake.links import LINK_PROBLEM, list_links_to_work
 
 #: The maximum number of files in an input folder. No real class submits this many.
 MAX_FILES = 500_000
@@ -77,7 +78,7 @@ class FileTree:
     """Files and folders, by relative path. Paths use `/` and stay within the root, which is "".
 
     Attributes:
-        problems: The reason why a nested archive or a linked folder was not opened, by path. Each
+        problems: The reason why a nested archive or a link was not opened, by path. Each
             of these paths is listed as an empty folder.
         notes: Sentences about assumptions that apply to a folder and its content, by path.
         students: The owner of each student folder. `by_student` fills this in.
@@ -279,12 +280,19 @@ def _unpack(
     if not members:
         tree.add(folder)
     added: dict[str, UserFile] = {}
+    links = []
     for member in members:
         member_path = (
             f"{folder}/{member.path}".lstrip("/") if member.path else _unpacked_path(tree, path)
         )
+        if member.is_broken_link:
+            links.append(member_path)
+            continue
         tree.add(member_path, None if member.is_folder else member)
         if not member.is_folder:
             added[member_path] = member
+    for link in list_links_to_work(links, added):
+        tree.add(link)
+        tree.problems[link] = LINK_PROBLEM
     for member_path, _ in _archives(added):
         _open_nested_archive(tree, member_path, allowance, depth + 1)

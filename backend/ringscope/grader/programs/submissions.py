@@ -491,7 +491,8 @@ class _Layout:
         closed = [
             f"{basename(archive)} was not opened: {why}"
             for archive, why in self.tree.problems.items()
-            if home in upwards(archive) and not (is_project and path in upwards(archive))
+            if home in upwards(archive)
+            if basename(archive) in SUBMITTED_FILES or not (is_project and path in upwards(archive))
         ]
         return Submission(
             name=without_extension(shown),

@@ -289,7 +289,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         decided: dict[Member, dict[Assignment, Correction]] = {}
         problems, unclear = [], set()
         for correction in self.choices.corrections:
-            found = (index.find_by_name(correction.student) for index in self._indexes)
+            found = [index.find_by_name(correction.student) for index in self._indexes]
+            found.append(self._indexes[0].find_by_email(correction.student))
             marks = [self._people[index][0] for index in next(filter(None, found), ())]
             is_group = bool(group := self._list_members(correction.student))
             marks = group or marks
@@ -361,6 +362,32 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return [RosterIndex(Roster(people)), RosterIndex(Roster(folders))]
 
     @cached_property
+    def _unmatched_work(self) -> dict[Member, list[PersonMark]]:
+        """For each enrolled person, the unmatched submissions that are named like the person's.
+
+        For example, GitHub Classroom calls a student's second repository `kv-ann-1`.
+        """
+        unknown, found = {*self.inventory.unknown}, defaultdict(list)
+        for mark in self.marks:
+            if label_of(mark.who) in unknown and not mark.id and mark.who not in self.decisions.of:
+                for index in self._indexes:
+                    for position in index.list_mentioned_in(basename(mark.name)):
+                        person, enrolled = self._people[position]
+                        if enrolled.name:
+                            found[person.who].append(mark)
+        return found
+
+    def _describe_unmatched_work(self, mark: PersonMark, kind: Assignment | None) -> str:
+        for other in self._unmatched_work.get(mark.who, ()):
+            is_better = kind and other.points.get(kind, 0) > mark.points.get(kind, 0)
+            if is_better or not other.is_certain:
+                return (
+                    f"{basename(other.name)} matches nobody on the roster, but may be better work "
+                    "by this student; if so, put it in place of this submission"
+                )
+        return ""
+
+    @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
         """The final grades by person and assignment.
 
@@ -404,6 +431,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 if unknown_work and unknown_work.doubt
                 else ""
             )
+            doubt = doubt or self._describe_unmatched_work(mark, kind)
             if earned is not None and earned >= full_marks:
                 doubt = ""  # An ungraded submission cannot be better than full marks.
             earned = None if doubt else 0 if work is unknown_work and not earned else earned
