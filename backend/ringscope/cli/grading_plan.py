@@ -63,6 +63,10 @@ def list_assignments(kind: Any, skeleton: Path | None) -> list[Assignment]:
     return ["mp1", "mp2"] if kind == "both" else [kind]
 
 
+def _join_options(names: Sequence[str]) -> str:
+    return join_words(f"--{name.replace('_', '-')}" for name in names)
+
+
 class GradingPlan:
     """What one command grades, with which settings and corrections, and for which grade book.
 
@@ -80,7 +84,7 @@ class GradingPlan:
     def __init__(
         self, folders: Sequence[Path], rules: Mapping[str, Any], given: Collection[str]
     ) -> None:
-        self._folders, self._nearby = folders, NearbyBooks(folders)
+        self._folders, self._given, self._nearby = folders, {*given}, NearbyBooks(folders)
         self.book = StoredBook(rules["book"]) if rules["book"] else None
         self._read_first(rules)
         kinds = list_assignments(rules["kind"], rules["skeleton"])
@@ -168,7 +172,7 @@ class GradingPlan:
     def list_notes(self) -> Iterator[str]:
         """Yield sentences about what the command takes from stored books, or does not take."""
         if self.book and self._reused:
-            names = join_words(f"--{name.replace('_', '-')}" for name in self._reused)
+            names = _join_options(self._reused)
             yield (
                 f"Using {names} from {self.book.assignment}. To grade without an option, delete "
                 "its line there."
@@ -186,6 +190,14 @@ class GradingPlan:
         This can still raise `IntakeError`, because only a run shows the assignment of a node.
         """
         warnings = [*filter(None, [self._check_books(sheet)])]
+        for other in self._nearby.list_others(self.book, sheet) if self.is_class else ():
+            stored = {} if other.kinds.isdisjoint(sheet.assignments) else other.options
+            names = stored.keys() - {"kind", "corrections"}
+            if lacking := sorted(n for n in names - self._given if stored[n] != self.rules[n]):
+                warnings.append(
+                    f"Warning: {other.folder} grades this assignment and class with other values "
+                    f'of {_join_options(lacking)}. To use them, pass --book "{other.folder}".'
+                )
         if self.book and (removed := self.book.grading.list_omitted(sheet)):
             warnings.append(
                 "Warning: the last grading had corrections that are no longer in the table. They "

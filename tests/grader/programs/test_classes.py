@@ -179,6 +179,7 @@ def test_error_for_a_missing_source_file_lists_the_files_found(tmp_path):
     with pytest.raises(IntakeError, match=r"MP1Node.cpp was not submitted; found: MP1Node\(1\)"):
         files_to_build(bob.files, "mp1", {"mp1": {}})
 
+
 def test_submission_in_a_language_that_the_course_does_not_accept_is_refused(tmp_path, skeleton):
     def problems(**options):
         found = found_in(tmp_path, "ann/ bob/store.py", **options)

@@ -111,6 +111,16 @@ class NearbyBooks:
         yield from (Path(f"{self._stem}-grades"), Path(f"{longer}-grades"))
         yield from (Path(f"{longer}-{number}-grades") for number in count(2))
 
+    def list_others(self, book: StoredBook | None, sheet: MarkSheet) -> list[StoredBook]:
+        """Return the books of the class of `sheet` except `book`, those of its assignment first."""
+        others = (
+            other
+            for other in self._books
+            if other.kinds and other.grading.is_same_class(sheet)
+            if book is None or other.folder.resolve() != book.folder.resolve()
+        )
+        return sorted(others, key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+
     def collect_corrections(
         self, book: StoredBook | None, table: Path | None, sheet: MarkSheet
     ) -> list[Correction]:
@@ -118,13 +128,11 @@ class NearbyBooks:
 
         A book of both assignments also gets the corrections of the named book of one assignment.
         """
-        books = [other for other in self._books if other.grading.is_same_class(sheet)]
-        books.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+        books = self.list_others(book, sheet)
         rows = [
             row
             for other in books
-            if other in self.named and other.kinds and other.kinds < {*sheet.assignments}
-            if book and other.folder.resolve() != book.folder.resolve()
+            if book and other in self.named and other.kinds < {*sheet.assignments}
             for row in _read_book(other)
         ]
         if book:
@@ -142,10 +150,7 @@ class NearbyBooks:
         self, book: StoredBook | None, sheet: MarkSheet
     ) -> tuple[StoredBook, list[Correction]] | None:
         """Return a book other than `book` and its corrections that `sheet` leaves out, if any."""
-        for other in self._books:
-            is_own = book and other.folder.resolve() == book.folder.resolve()
-            if is_own or not other.kinds or not other.grading.is_same_class(sheet):
-                continue
+        for other in self.list_others(book, sheet):
             try:
                 rows = _read_book(other)
             except IntakeError as error:

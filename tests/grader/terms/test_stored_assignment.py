@@ -1,0 +1,161 @@
+"""A grade book keeps its assignment, and corrections stay with that assignment and its maximum."""
+
+import csv
+import tomllib
+from pathlib import Path
+from xml.etree import ElementTree
+
+import pytest
+from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grader.terms.course import (
+    correct,
+    download,
+    grade,
+    set_up,
+    snapshot,
+    solution,
+    starter,
+)
+
+pytestmark = [NEEDS_MAKE, pytest.mark.slow]
+BOOK = Path("submissions-grades")
+MP1, PERFECT, WEAK = solution("mp1"), solution("mp2"), solution("mp2", 2)
+
+
+@pytest.fixture(autouse=True)
+def course(tmp_path, monkeypatch):
+    set_up(tmp_path)
+    monkeypatch.chdir(tmp_path)
+
+
+def grade_mp1(*words):
+    return grade(download(ann=MP1, bob=MP1), "--skeleton=mp1", *words)
+
+
+def grade_mp2(*words, name="submissions.zip"):
+    return grade(download(name, ann=PERFECT, bob=WEAK), "--skeleton=mp2", *words)
+
+
+def forget_assignment():
+    """Leave only the files that a book of release 0.12 has."""
+    for name in "assignment.toml", "files.csv", ".ringscope-book/grading.json":
+        (BOOK / name).unlink()
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_next_assignment_gets_its_own_book_without_the_corrections(is_old):
+    grade_mp1()
+    if is_old:
+        forget_assignment()
+    correct("ann,,40,Late", "bob,,excused,Ill")
+    before = snapshot(BOOK)
+    assert grade_mp2()[1:3] == ({"ann": "90", "bob": "10"}, "submissions-mp2-grades")
+    assert grade_mp2(f"--book={BOOK}")[:2] == (2, None)
+    assert snapshot(BOOK) == before
+    assert grade_mp1()[1:3] == ({"ann": "40", "bob": "EX"}, BOOK.name)
+
+
+def test_another_class_gets_its_own_book():
+    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2", roster=())
+    result = grade(download(cyd=PERFECT, dan=WEAK), "--skeleton=mp2", roster=())
+    assert result.book == "submissions-mp2-grades"
+
+
+def test_own_table_of_corrections_does_not_reach_the_next_assignment():
+    correct("ann,,40,Late", table="fixes.csv")
+    assert grade_mp1("--corrections=fixes.csv").cells["ann"] == "40"
+    assert grade_mp1().cells["ann"] == "40"
+    assert grade_mp2("--corrections=fixes.csv")[:2] == (2, {"ann": "90", "bob": "10"})
+
+
+def test_correction_in_the_book_of_the_other_assignment_stops_the_command():
+    grade_mp1()
+    correct("bob,mp2,70,Appeal")
+    assert grade_mp2()[:2] == (2, None)
+
+
+def test_export_applies_the_books_corrections_and_leaves_the_book_unchanged():
+    grade_mp2()
+    correct("bob,mp2,70,Appeal")
+    before = snapshot(BOOK)
+    assert grade("submissions.zip", "--format=canvas").cells == {"ann": "90", "bob": "70"}
+    assert snapshot(BOOK) == before
+
+
+def test_download_with_a_new_name_stops_until_staff_choose_the_book():
+    grade_mp2()
+    correct("bob,mp2,70,Appeal")
+    name = "submissions (1).zip"
+    assert grade_mp2(name=name)[:2] == (2, None)
+    assert grade_mp2(f"--book={BOOK}", name=name).cells["bob"] == "70"
+    apart = grade_mp2("--book=apart", name=name)
+    assert (apart.cells["bob"], BOOK.name in apart.stderr) == ("10", True)
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_correction_is_in_doubt_until_it_is_entered_for_the_new_maximum(is_old):
+    grade_mp2()
+    if is_old:
+        forget_assignment()
+    correct("bob,,90,Full marks")
+    assert grade_mp2("--tests=mp2.toml")[:2] == (2, {"ann": "67.5"})
+    correct("bob,mp2,90,Another reason")
+    assert grade_mp2("--regrade")[:2] == (2, {"ann": "67.5"})
+    correct("bob,,90 of 120,As before")
+    assert grade_mp2()[:2] == (1, {"ann": "67.5", "bob": "67.5"})
+
+
+def test_stored_options_apply_until_staff_delete_them():
+    grade_mp2("--tests=mp2.toml")
+    text = (BOOK / "assignment.toml").read_text("utf-8")
+    stored = tomllib.loads(text)
+    assert (stored["maximum"], stored["options"]["skeleton"]) == ({"mp2": 120}, "../mp2")
+    assert grade("submissions.zip").cells["ann"] == "67.5"
+    Path("mp2.toml").unlink()
+    assert grade("submissions.zip")[:2] == (2, None)
+    (BOOK / "assignment.toml").write_text(text.replace("tests =", "test ="), "utf-8")
+    assert grade("submissions.zip")[:2] == (2, None)
+    (BOOK / "assignment.toml").write_text(text.replace("tests =", "#"), "utf-16", newline="\r\n")
+    assert grade("submissions.zip").cells["ann"] == "90"
+
+
+def test_new_book_warns_of_the_options_that_the_earlier_book_has():
+    grade_mp2("--tests=mp2.toml")
+    assert "--tests" in grade_mp2(name="submissions (1).zip").stderr
+
+
+def test_class_reports_begin_with_the_assignment():
+    line = grade_mp2().stdout.splitlines()[0]
+    assert line.startswith("Assignment: MP2 (90 points).")
+    for name in "index.html", "junit.xml":
+        assert line in (BOOK / name).read_text("utf-8")
+    assert ElementTree.parse(BOOK / "junit.xml").getroot().get("errors") == "0"
+    assert grade_mp2("--format=csv").stderr.startswith(line)
+    for _ in range(2):  # Ringscope must recognise its own report to replace it.
+        assert grade_mp2("--format=markdown", "--out=report.md").exit_code == 1
+    assert Path("report.md").read_text("utf-8").splitlines()[2].startswith("Assignment: MP2")
+
+
+@pytest.mark.parametrize("options", [(), ("--skeleton=mp2",)])
+def test_book_of_one_student_warns_only_without_a_skeleton(options):
+    grade(download(ann=starter("mp2") | PERFECT), *options)
+    assert ("control the driver" in (BOOK / "index.html").read_text("utf-8")) == (not options)
+
+
+def test_book_lists_every_file():
+    grade(download(ann=PERFECT | {"=notes.txt": "Hello"}), "--skeleton=mp2")
+    rows = csv.DictReader((BOOK / "files.csv").read_text("utf-8").splitlines())
+    assert {Path(row["file"]).name: row["used"] for row in rows if row["reason"]} == {
+        "MP2Node.cpp": "yes",
+        "MP2Node.h": "yes",
+        "=notes.txt": "no",
+    }
+
+
+def test_correction_for_a_group_applies_to_each_member():
+    Path("roster.csv").write_text(
+        "Student,ID,SIS Login ID,Section,Group,MP2 (501)\nPoints Possible,,,,,90\n"
+        "ann,101,ann,A,Otters,\nbob,102,bob,A,Owls,\ncyd,103,cyd,A,Owls,\n"
+    )
+    correct("Owls,mp2,70,Appeal")
+    assert grade_mp2().cells == {"ann": "90", "bob": "70", "cyd": "70"}
