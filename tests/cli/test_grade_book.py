@@ -66,8 +66,8 @@ def test_grade_book_of_a_canvas_download_meets_the_canvas_import_rules(invoke):
     hand_in("leeann_101_9001_mp1")
     written(Path("class"), {"müllerzoë_LATE_102_9002_report.pdf": "", "dan_104_link.html": ""})
     result = invoke(*ONCE)
-    assert (result.exit_code, "a download from Canvas" in result.output) == (1, True)
-    expected = {(101, "MP1"): 90, (102, "MP1"): 0, (104, "MP1"): 0}
+    assert (result.exit_code, "a download from Canvas" in result.output) == (2, True)
+    expected = {(101, "MP1"): 90, (102, "MP1"): 0}  # Dan's link is left to staff.
     assert imported_by_canvas(book("canvas.csv"), (101, 102, 104)) == expected
     assert book("excel.csv") == "\ufeff" + book("grades.csv")
     assert book("grades.csv").startswith("student,id,late,total,max,mp1,counted,error,notes,")
@@ -280,7 +280,7 @@ def test_grade_log_applies_corrections(invoke):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("options", "points", "code"), [
-    ((), 90, 1), (("--no-logs",), 0, 1),
+    ((), None, 2), (("--logs",), 90, 1), (("--no-logs",), 0, 1),
     (("--skeleton", "skeleton"), None, 2), (("--skeleton", "skeleton", "--logs"), 90, 0),
 ])  # fmt: skip
 def test_program_and_log_submissions_share_one_grade_table(invoke, options, points, code):

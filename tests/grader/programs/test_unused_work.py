@@ -3,8 +3,10 @@
 from pathlib import Path
 
 import pytest
+from click.testing import CliRunner
 from tests.grader.programs.conftest import GOLDEN, LIMITS, NEEDS_MAKE
 
+from ringscope.cli import main
 from ringscope.grader import Batch, BatchOptions, GradeBook, counting_logs, find_class
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow]
@@ -103,6 +105,7 @@ def test_renaming_or_moving_a_source_never_gives_a_lower_certain_grade(grade, na
     ({"mp2-regen-data/mp2/MP2Node.cpp": "// another edition"}, 3, set()),
     ({"old/MP2Node.cpp": SOLUTION["MP2Node.cpp"]}, None, {"MP2Node.cpp"}),
     ({"Log.h": "class Log { int mine; };"}, 3, {"Log.h"}),
+    (under("backup", STARTER | {"MP2Node.h": "class MP2Node { int newer; };"}), 3, set()),
     ({"scratch.cpp": "int main() {}"}, 3, {"scratch.cpp"}),
     ({"store.py": NODE}, 3, {"store.py"}),
     ({"final.cpp": SOLUTION["MP2Node.cpp"]}, None, {"final.cpp"}),
@@ -140,6 +143,22 @@ def test_work_that_cannot_be_run_is_left_to_staff(grade):
         has_skeleton=False,
     )
     assert points_of(book) == [None, None, None, None, 0, 3]
+
+
+def test_a_node_that_beats_the_students_cpp_counts_only_if_staff_allow_it(grade, tmp_path):
+    CliRunner().invoke(main, ["new", "store", str(tmp_path / "store.py"), "--example"])
+    node = {"store.py": (tmp_path / "store.py").read_text()}
+    students = under("mp2", STARTER) | node, node, STARTER | WEAK
+    book = grade(*students, has_skeleton=False)
+    assert points_of(book) == [None, 90, 3]
+    assert any("Python node: S11" in remark for remark in book.remarks)
+    assert points_of(grade(*students, has_skeleton=False, language="any")) == [90, 90, 3]
+
+
+@pytest.mark.parametrize("place", ["ring (1).py", "ring.py.txt", "lib/more/ring.py"])
+def test_a_node_that_misses_a_misplaced_module_is_in_doubt(grade, place):
+    book = grade({"store.py": f"import ring\n{NODE}", place: "SIZE = 512\n"}, has_skeleton=False)
+    assert (points_of(book), own_work_of(book.grades[0])) == ([None], {Path(place).name})
 
 
 def test_a_leftover_log_beside_misnamed_sources_is_no_grade(grade):

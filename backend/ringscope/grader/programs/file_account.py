@@ -76,6 +76,12 @@ class FileAccount:
 
     def is_starter_code(self, source: SourceFile) -> bool:
         """Return whether the student wrote nothing in this file."""
+        # A spare copy of the template may be from another edition than the skeleton.
+        graded = self.find_source(source.name)
+        if source.name in SUBMITTED_FILES and graded not in (None, source):
+            unit = self.sources.get(f"{source.path.removesuffix('.h')}.cpp")
+            if unit and unit.is_blank:
+                return True
         return (bool(source.text) and source.content in self._given_contents) or source.is_blank
 
     def is_for_other_assignment(self, source: SourceFile) -> bool:

@@ -95,9 +95,12 @@ def _list_possible_solutions(account: FileAccount) -> Iterator[str]:
         source = account.sources.get(path)
         if not (source and source.language) or path in account.used:
             continue
-        if not work.home.is_accepted(source.language) or account.is_starter_code(source):
+        if not work.home.is_accepted(source.language):
             continue
-        if use.is_own_work:
+        if account.is_starter_code(source):  # Even the template earns points if it is built.
+            mains = [SOLUTION[kind]] if kind else SOLUTION.values()
+            is_possible = not (account.used or source.roles.isdisjoint(mains))
+        elif use.is_own_work:
             is_possible = _can_be_solution(account, source, expected, gaps)
         elif source.language == "python":
             is_possible = work.is_node and bool(account.not_found)
@@ -192,10 +195,10 @@ def _describe_doubt(account: FileAccount, paths: Sequence[str]) -> str:
         return "there are source files but no Makefile; use --skeleton to add the course's Makefile"
     else:
         roles = sorted({role for source in sources for role in source.roles})
-        names = join_words(roles) if roles else SOLUTION[kind or "mp2"]
+        names = join_words(roles) if roles else f"{SOLUTION[kind or 'mp2']} or an included header"
         advice = (
-            f"put the right files directly into the graded folder, with the expected names (such "
-            f"as {names}), and remove the other versions"
+            f"put the version that counts directly into the graded folder, as {names}, and remove "
+            "any other version"
         )
     unused = f"{join_words(paths, _MAX_FILES_LISTED)} {verb(len(paths), 'is', 'are')} not graded"
     return blank_unprintable(f"{unused}, but may belong to the solution; {advice}")

@@ -7,14 +7,12 @@ from posixpath import basename
 
 from msgspec.structs import replace
 
-from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.grade import grade_log_set
 from ringscope.grader.logs.log_sets import NO_LOGS, LogSet, log_sets_among
 from ringscope.grader.programs.batch import BatchOptions, log_path
 from ringscope.grader.programs.program_grade import ProgramGrade, Spread
 from ringscope.grader.programs.submissions import MAKEFILES, SOLUTION, Submission, is_whole_class
 from ringscope.intake import UserFile
-from ringscope.phrasing import blank_unprintable
 
 _BY_LOGS = "The grade is based on the submitted logs. No program was run."
 _UNDECIDED = (
@@ -97,17 +95,12 @@ def _grade_by_logs(
         return replace(unbuilt, kind=graded.kind or unbuilt.kind, doubt=graded.problem)
     _save_logs(logs.with_logs(graded.counted), unbuilt.name, options)
     points = min(graded.section.total, graded.section.max)
-    counted = {
-        blank_unprintable(path): f"the log of {test}"
-        for path, file in submission.home.files.items()
-        for test, log in {**logs.logs, **graded.counted}.items()
-        if log == file
-    }
+    uses = {use.path.removeprefix(f"{submission.name}/"): use for use in graded.files}
     doubt = unbuilt.doubt if _has_unused_sources(unbuilt, submission) else submission.doubt
     return replace(
         unbuilt,
         files=tuple(
-            FileUse(use.path, True, counted[use.path]) if use.path in counted else use
+            use if use.is_own_work else replace(uses.get(use.path, use), path=use.path)
             for use in unbuilt.files
         ),
         kind=graded.kind,
