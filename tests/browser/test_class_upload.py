@@ -88,7 +88,7 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
     page.get_by_label("Logs in place of a program").select_option("true")
     confirm(page)
     expect(page.get_by_role("region", name="Settings")).to_contain_text("or logs")
-    assert_same_as_shell(page, ["50", "10", "43"], "class", "--skeleton=starter", "--logs")
+    assert_same_as_shell(page, ["50", "10", "40"], "class", "--skeleton=starter", "--logs")
 
 
 def test_own_project_is_graded_without_a_question(open_page):

@@ -313,7 +313,7 @@ def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
         )
         with zipfile.ZipFile(content := io.BytesIO(), "w") as archive:
             for name in names:
-                archive.writestr(name, "")
+                archive.writestr(name, f"// {name}")
             archive.writestr("ann_101_504_Makefile", BROKEN)
         roster = b"Student,ID,Section\nAnn,101,A\nBob,102,A\nCy,103,A\n"
         drop(page, {"submissions.zip": content.getvalue(), "grades.csv": roster})
