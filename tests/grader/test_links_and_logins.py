@@ -55,6 +55,14 @@ def test_a_link_in_place_of_the_solution_is_a_doubt(tmp_path: Path, pack: Pack, 
     assert (bool(ann.doubt), bob.doubt) == (not link.startswith("venv"), "")
 
 
+@pytest.mark.posix("symbolic links")
+def test_a_solution_that_links_out_of_the_class_folder_is_a_doubt(tmp_path: Path) -> None:
+    written(tmp_path / "bob", PROJECT)
+    (written(tmp_path / "ann", {"Makefile": "all:"}) / "MP2Node.cpp").symlink_to("/gone")
+    assert [bool(work.doubt) for work in find_class([tmp_path], None).submissions] == [True, False]
+    assert not find_class([tmp_path / "ann"], None).submissions[0].doubt
+
+
 @pytest.mark.parametrize("link", ["create.log", "dbg.log", "store.py"])
 def test_a_link_in_place_of_a_log_or_node_is_reported(tmp_path: Path, link: str) -> None:
     written(tmp_path, {"w.zip": zip_with_links({"tools/plot.py": ""}, {link: "/gone"})})

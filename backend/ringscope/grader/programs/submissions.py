@@ -19,6 +19,7 @@ from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.programs.node_files import NodeFiles
 from ringscope.intake import (
+    DiskFile,
     FileTree,
     IntakeError,
     Roster,
@@ -494,6 +495,13 @@ class _Layout:
             if home in upwards(archive)
             if basename(archive) in SUBMITTED_FILES or not (is_project and path in upwards(archive))
         ]
+        # Only staff who grade several students need a doubt. A student sees the failed build.
+        if not self._student and len(self.programs[""]) > len(self.programs[home]):
+            closed += (
+                f"{name} is a link to a file outside the folder; replace the link with its target"
+                for name in SUBMITTED_FILES
+                if isinstance(file := files.get(name), DiskFile) and file.is_outside
+            )
         return Submission(
             name=without_extension(shown),
             folder=origin if origin.name == path and origin.is_file() else origin / shown,
