@@ -35,7 +35,7 @@ from ringscope.course.official import Assignment
 from ringscope.grader.causes import defects
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.programs.crash import find_crash
-from ringscope.grader.programs.file_account import FileAccount
+from ringscope.grader.programs.file_account import FileAccount, StarterCode
 from ringscope.grader.programs.janitor import Janitor
 from ringscope.grader.programs.machine_failures import (
     MIN_FREE_BYTES,
@@ -251,6 +251,7 @@ class Batch:
             raise GraderError(refusal)
         self._submissions, self._options, self._jobs, self._wait = submissions, options, jobs, wait
         self._skeleton = read_skeleton(options.skeleton)
+        self._starter = StarterCode(self._skeleton)
         self._staff_mp1 = read_staff_mp1(options.staff_mp1)
         check_assignment(options.kind, options.maxima, self._skeleton)
         self._is_class = is_whole_class(submissions)
@@ -365,7 +366,7 @@ class Batch:
             if other.home is work.home and work.home.files and other.name != work.name
         ]
         return account_for_files(
-            FileAccount(grade, work, others, self._skeleton),
+            FileAccount(grade, work, others, self._starter),
             is_class=self._is_class and not work.home.is_named,
             is_kind_fixed=kind is not None,
         )

@@ -30,6 +30,26 @@ _TOOL_FOLDER = re.compile(
 _NOT_FOUND = re.compile("No such file|file not found|No rule to make|No module named|ImportError")
 
 
+class StarterCode:
+    """The sources and build scripts of a `skeleton`, which are read once for a whole class."""
+
+    def __init__(self, skeleton: Skeleton) -> None:
+        self.skeleton = skeleton
+        self.sources = {
+            kind: {name: SourceFile(name, file) for name, file in files.items()}
+            for kind, files in skeleton.items()
+        }
+        self.build_files, self.contents = set[str](), set[str]()
+        for given in self.sources.values():
+            scripts = (name for name in list_makefile_words(given) if name.endswith(".sh"))
+            self.build_files |= given.keys() & {*MAKEFILES, *scripts}
+            self.contents.update(
+                file.content
+                for file in given.values()
+                if file.language or file.name in self.build_files
+            )
+
+
 class FileAccount:
     """The use of a student's files for the `grade` of the submission `work`.
 
@@ -47,14 +67,14 @@ class FileAccount:
         grade: ProgramGrade,
         work: Submission,
         others: Sequence[Submission],
-        skeleton: Skeleton,
+        starter: StarterCode,
     ) -> None:
+        self._starter, skeleton = starter, starter.skeleton
         self.grade, self.work, self.others, self.skeleton = grade, work, others, skeleton
         submitted = work.home.files or work.files
         self.sources = {path: SourceFile(path, file) for path, file in submitted.items()}
         self._paths = {id(file): path for path, file in submitted.items()}
-        given = skeleton.get(work.kind) or next(iter(skeleton.values()), {})
-        self.given = {name: SourceFile(name, file) for name, file in given.items()}
+        self.given = starter.sources.get(work.kind) or next(iter(starter.sources.values()), {})
         messages = grade.reason, grade.error, *grade.compiler, *(grade.notes * work.is_node)
         self.not_found = "\n".join(filter(_NOT_FOUND.search, messages))
         self.used = {
@@ -82,7 +102,7 @@ class FileAccount:
             unit = self.sources.get(f"{source.path.removesuffix('.h')}.cpp")
             if unit and unit.is_blank:
                 return True
-        return (bool(source.text) and source.content in self._given_contents) or source.is_blank
+        return (bool(source.text) and source.content in self._starter.contents) or source.is_blank
 
     def is_for_other_assignment(self, source: SourceFile) -> bool:
         """Return whether the file is in a separate folder with the other assignment's solution."""
@@ -132,7 +152,7 @@ class FileAccount:
         """Return why a file was not used, and whether it is the student's own work."""
         if source.file.size > MAX_FILE:
             return f"larger than {MAX_FILE >> 20} MB", bool(source.language)
-        if not (source.language or source.name in self._build_files):
+        if not (source.language or source.name in self._starter.build_files):
             return "not source code", False
         if self.is_starter_code(source):
             return "starter code, or empty", False
@@ -147,16 +167,6 @@ class FileAccount:
         if not self.work.home.is_accepted(source.language):
             return "not in the assignment's language", True
         return "not part of the program" if self.used else "no program could be built", True
-
-    @cached_property
-    def _build_files(self) -> set[str]:
-        named = {name for name in list_makefile_words(self.given) if name.endswith(".sh")}
-        return self.given.keys() & {*MAKEFILES, *named}
-
-    @cached_property
-    def _given_contents(self) -> set[str]:
-        given = (SourceFile(*item) for files in self.skeleton.values() for item in files.items())
-        return {file.content for file in given if file.language or file.name in self._build_files}
 
     @cached_property
     def _used_contents(self) -> set[str]:

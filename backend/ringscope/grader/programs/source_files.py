@@ -2,7 +2,7 @@
 
 import re
 from functools import cached_property
-from pathlib import PurePosixPath
+from posixpath import basename
 
 from ringscope.grader.programs.staff_mp1 import has_blank_mp1
 from ringscope.intake import UserFile
@@ -31,8 +31,8 @@ class SourceFile:
 
     def __init__(self, path: str, file: UserFile) -> None:
         self.path, self.file = path, file
-        self.name = PurePosixPath(path).name
-        self._endings = PurePosixPath(path.lower()).suffixes
+        self.name = basename(path)
+        self._endings = [f".{part}" for part in self.name.lower().split(".")[1:]]
 
     @cached_property
     def text(self) -> str:
@@ -101,6 +101,8 @@ class SourceFile:
         """Whether the file is empty, or is any edition's template of a solution."""
         if not self.content:
             return bool(self.text) or not self.file.size
-        if "MP1Node.cpp" in self.defined:
+        if "Node::" not in self.content:
+            return False
+        if "MP1Node::recvCallBack" in self.content and "MP2Node::" not in self.content:
             return has_blank_mp1({"MP1Node.cpp": self.file})
         return len(_EMPTY_STORE_METHOD.findall(self.code)) == 2 and "log->log" not in self.code

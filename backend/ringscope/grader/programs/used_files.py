@@ -28,8 +28,14 @@ def find_used_files(work: Submission, skeleton: Skeleton, *, is_built: bool) -> 
     elif skeleton:
         code = {*files}
     else:
-        units = _list_compiled(sources, is_built=is_built)
-        code = {name for unit in units for name in included(unit, files, lambda n: sources[n].text)}
+        code = set()
+        unread = {**sources}
+
+        def read_once(name: str) -> str:
+            return unread.pop(name).text if name in unread else ""
+
+        for unit in _list_compiled(sources, is_built=is_built):
+            code.update(included(unit, files, read_once))
     return {
         name: "part of the program" if name in code else "copied with the program"
         for name, source in sources.items()
