@@ -8,11 +8,10 @@ import re
 from collections.abc import Collection
 from posixpath import basename, dirname
 
-from ringscope.course.official import TESTS
 from ringscope.intake.archives import ARCHIVE_ENDING
 
 LINK_PROBLEM = "it is a link to something outside the archive; replace the link with its target"
-_LOG_NAMES = "|".join(test for tests in TESTS.values() for test in tests)
+_LOG_NAMES = r"create|delete|read|update|\w+failure"
 _GRADED_NAME = re.compile(rf"(?i)mp[12]node\.(cpp|h)|mp[12][^.]*|makefile|({_LOG_NAMES})\.log")
 _WORK_ENDINGS = (".cpp", ".py", ".log")
 
