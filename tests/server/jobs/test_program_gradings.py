@@ -138,7 +138,7 @@ def test_grades_of_programs_logs_and_corrections_are_merged_into_one_table(
     table = "Student,ID,Section,Store (7)\nPoints Possible,,,90\nBob,102,A,\nCy,103,A,12\n"
     roster = {"grades.csv": table}
     sent = form(file=files, roster=roster, corrections={"c.csv": "id,points,reason\n102,30,oral"})
-    done = client.post(f"/api/grade-program?wait={PATIENCE}&column=Store", data=sent).json
+    done = client.post(f"/api/grade-program?wait={PATIENCE}&column=Store&logs=true", data=sent).json
     assert [(change["before"], change["after"]) for change in done["exports"][0]["changes"]] == [
         ("12", "40")
     ]
