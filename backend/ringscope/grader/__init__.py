@@ -16,7 +16,7 @@ from ringscope.intake import IntakeError, UserFile, ZipLimits
 from ringscope.lazy import lazy_names
 
 if TYPE_CHECKING:
-    from ringscope.grader.assignment import AssignmentSettings, CountedAttempt
+    from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
     from ringscope.grader.autograder import PLATFORMS, autograder_zip
     from ringscope.grader.causes.summary import ToMend, what_to_mend
     from ringscope.grader.confirming.grading import (
@@ -187,6 +187,7 @@ __all__ = [
     "is_for_the_course",
     "is_readable_by_programs",
     "kind_title",
+    "list_common_kinds",
     "log_path",
     "logged_run",
     "name_with_staff_mp1",
