@@ -139,7 +139,7 @@ class GradingPlan:
             logs=rules["logs"],
         )
         self.found = find_class(
-            self._folders, skeleton, rules["student"], language, rules["roster"], self.settings
+            self._folders, skeleton, rules["student"], language, rules["roster"]
         )
 
     def _check_books(self, sheet: MarkSheet) -> str:

@@ -139,9 +139,7 @@ class ServerLimits:
     log_patience: float = 20.0  # time per log set
     log_bytes: int = 16_000_000  # the lines of a larger log are not stored
     log_kept: int = 32_000_000  # compressed size of the stored logs of one upload
-    log_gradings: int = (
-        200  # stored uploads other than classes; beyond this, the oldest are deleted
-    )
+    log_gradings: int = 200  # stored uploads except classes; older ones are deleted
     log_room: int = 500_000_000  # total size of these uploads
     log_lines: int = 500  # lines of a log in one response
     replays: int = 12  # replays of logs in memory

@@ -13,7 +13,6 @@ from posixpath import basename, commonpath
 from typing import NamedTuple
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.assignment import Language as Language
 from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
@@ -134,7 +133,6 @@ def find_class(
     student: str | None = None,
     language: Language = "auto",
     roster: Path | None = None,
-    settings: AssignmentSettings | None = None,
 ) -> FoundClass:
     """Find the submissions in `folders`, and the student who submitted each.
 
@@ -254,7 +252,6 @@ def class_in(
     student: str | None = None,
     language: Language = "auto",
     roster: Roster | None = None,
-    settings: AssignmentSettings | None = None,
 ) -> FoundClass:
     """Find all submissions in `tree`, and the student who submitted each.
 

@@ -137,6 +137,11 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         return replace(self, choices=choices)
 
     @property
+    def heading(self) -> list[str]:
+        """The first lines of a report, which state the assignment. Empty if this is no class."""
+        return self.sheet.heading if self.inventory else []
+
+    @property
     def remarks(self) -> list[str]:
         """Notes for staff about the class, such as missing submissions and applied corrections."""
         if self.inventory is None:
@@ -434,9 +439,9 @@ BOOK_FORMATS: dict[str, Callable[[GradeBook, TextIO], None]] = {
     "moodle": lambda book, out: write_platform_table(book.sheet, "moodle", out),
     "html": write_book_page,
     "junit": lambda book, out: write_junit(
-        book.sets, out, "grade-program", book.problems, book.inventory and book.sheet
+        book.sets, out, "grade-program", book.problems, book.heading
     ),
-    "markdown": lambda book, out: write_markdown(book.sets, out, book.inventory and book.sheet),
+    "markdown": lambda book, out: write_markdown(book.sets, out, book.heading),
     "gradescope": lambda book, out: book.write_gradescope(book.rows[0], out),
     "prairielearn": _write_prairielearn,
     "github": lambda book, out: write_github(book.list_scored_sets(book.rows[0]), out),

@@ -14,26 +14,22 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
-from ringscope.grader.assignment import AssignmentSettings, CountedAttempt, list_common_kinds
+from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grader.inventory import Inventory
-from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.counted_attempt import (
-    OtherAttempt,
-    find_other_attempt,
-    split_replaced,
     with_uncounted_files,
 )
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
-from ringscope.grader.reports.shared_logs import describe_shared_logs, find_shared_logs
+from ringscope.grader.reports.person_mark import CountedWork as CountedWork
+from ringscope.grader.reports.person_mark import PersonMark as PersonMark
+from ringscope.grader.reports.remarks import list_remarks
+from ringscope.grader.reports.shared_logs import find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
-from ringscope.phrasing import join_words
 
-#: The maximum number of files that a remark lists.
-_MAX_FILES_LISTED = 8
 _UNCLEAR_CORRECTION = (
     "a correction by staff was not applied, because it is not clear which student or assignment "
     "it is for"
@@ -66,97 +62,6 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             kind = next((kind for kind in TESTS if title and kind == before.strip().lower()), None)
             titles[kind] = (title if kind else column).strip()
         return titles
-
-
-class CountedWork(msgspec.Struct, frozen=True):
-    """The submission that determines a person's grade for one assignment.
-
-    Attributes:
-        max: The full marks of the tests that it was graded with, or 0 if unknown.
-        doubt: The reason why one of the person's submissions could not be graded, or "".
-        submissions: The number of the person's submissions for this assignment.
-        unused: The person's own sources or logs that were not used for the grade.
-        is_last: Whether it counts because it has replaced all other submissions.
-        other: An attempt that staff should know about, or None.
-    """
-
-    path: str = ""
-    max: int = 0
-    doubt: str = ""
-    submissions: int = 1
-    unused: Sequence[str] = ()
-    is_last: bool = False
-    other: OtherAttempt | None = None
-
-
-class PersonMark(msgspec.Struct, frozen=True):
-    """One person's points for each assignment, before any correction by staff.
-
-    Attributes:
-        is_certain: Whether all of the person's submissions could be graded.
-        has_other: Whether the person also submitted work that fits no assignment. It earns nothing.
-        paths: The paths of the person's submissions.
-        folders: The student or group names under which they were submitted.
-        counted: The submission that counts, by assignment. The key "" means an unknown assignment.
-            Release 0.11 did not store this field.
-        has_identical_logs: Whether identical logs were graded for different scenarios.
-    """
-
-    name: str
-    id: str
-    platform: str
-    points: Mapping[Assignment, int | float] = {}
-    is_certain: bool = True
-    has_other: bool = False
-    paths: Sequence[str] = ()
-    folders: Sequence[str] = ()
-    counted: Mapping[str, CountedWork] = {}
-    has_identical_logs: bool = False
-
-    @classmethod
-    def of(
-        cls,
-        who: Member,
-        graded: Sequence[tuple[Student, GradedLogSet]],
-        attempt: CountedAttempt = "last",
-    ) -> "PersonMark":
-        """Collect the points of the person `who`, from one `attempt` for each assignment.
-
-        If a submission could not be graded, the reason is recorded for staff to resolve.
-        """
-        grades, replaced = split_replaced(graded, attempt)
-        grades.sort(key=_rank_key, reverse=True)
-        points, counted = {}, dict[str, CountedWork]()
-        for kind in dict.fromkeys(grade.kind for grade in grades):
-            best, *_ = of_kind = [grade for grade in grades if grade.kind == kind]
-            worst = of_kind[-1] if best.sections else best
-            doubt = f"{worst.path}: " * (worst is not best) + str(worst.problem)
-            doubt = "" if worst.sections else doubt
-            unused = [file.path for file in best.files if file.is_own_work and not file.is_used]
-            earlier = [grade for grade in replaced if kind in (None, grade.kind or kind)]
-            other = find_other_attempt(best, of_kind, earlier) if attempt == "last" else None
-            count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
-            counted[kind or ""] = CountedWork(
-                best.path, best.maximum, doubt, count, unused, is_last, other
-            )
-            if kind and best.sections:  # The oldest scripts can give more than full marks.
-                points[kind] = min(best.section.total, best.section.max)
-        is_certain = all(grade.sections for grade in grades)
-        has_other = any(grade.sections and not grade.kind for grade in grades)
-        names = [grade.path for grade in grades + replaced], [student.name for student, _ in graded]
-        notes = (note for grade in grades for note in grade.notes)
-        has_identical_logs = any(note.startswith(IDENTICAL_LOGS) for note in notes)
-        return cls(*who, points, is_certain, has_other, *names, counted, has_identical_logs)
-
-    @property
-    def who(self) -> Member:
-        """The name, id and platform of the person who has this mark."""
-        return Member(self.name, self.id, self.platform)
-
-
-def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:
-    is_graded = bool(grade.sections)
-    return is_graded, grade.section.total, not grade.problem, not grade.has_failed, grade.path
 
 
 def _describe_old_scale(correction: Correction, full_marks: int) -> str:
@@ -439,7 +344,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             # Zero points mean the same on every scale.
             scales = None, full_marks, kind and self.maxima.get(kind)
             if correction and correction.given and correction.max not in scales:
-                earned, correction, doubt = None, None, _describe_old_scale(correction, full_marks)
+                doubt = _describe_old_scale(correction, full_marks)
+                earned = correction = None
             if mark.who in self.decisions.unclear:
                 earned, correction, doubt = None, None, _UNCLEAR_CORRECTION
             source = work.path, kind if kind in works else None
@@ -518,53 +424,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """The first lines of a class report: the assignment's settings, and any `warnings`."""
         return [self.assignment.describe(), *self.warnings] if self.assignment else []
 
-    def _describe_other_assignments(self) -> Iterator[str]:
-        for kind in self.assignments if len(self.assignments) == 1 else ():
-            if names := [
-                label_of(who) for who, finals in self.final_grades.items() if kind not in finals
-            ]:
-                yield (
-                    f"These students have no grade for {kind.upper()}, because their work looks "
-                    f"like the other assignment: {'; '.join(names)}. If that is wrong, use "
-                    f"--kind {kind}, name any logs after their scenarios, or enter a correction."
-                )
-
-    def _describe_unused_work(self) -> Iterator[str]:
-        for mark in self.marks:
-            for final in self.final_grades.get(mark.who, {}).values():
-                work = mark.counted.get(final.source[1] or "", CountedWork())
-                if work.other and final.earned is not None and not final.correction:
-                    title = f", {final.kind.upper()}" if final.kind else ""
-                    yield f"{label_of(mark.who)}{title}. {work.other.describe(final.earned)}"
-                has_lost = final.earned is not None and final.earned < final.max
-                if has_lost and work.unused and not final.correction:
-                    yield (
-                        f"Warning: {label_of(mark.who)} has {final.earned} of {final.max} points, "
-                        "and some of this student's own work was not used: "
-                        f"{join_words(work.unused, _MAX_FILES_LISTED)}. If it should count, enter "
-                        "a correction."
-                    )
-
     @property
     def remarks(self) -> list[str]:
         """Notes for staff about applied corrections, logs that may be copies, and unused work."""
-        remarks = (
-            f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
-            f"{final.notes[0]}"
-            for who, grades in self.final_grades.items()
-            for kind, final in grades.items()
-            if kind and final.correction
-        )
-        warnings = (
-            f"Warning: {label_of(mark.who)} has identical logs for different scenarios. They are "
-            "graded, but one may be a copy."
-            for mark in self.marks
-            if mark.has_identical_logs
-        )
-        return [
-            *dict.fromkeys(remarks),
-            *warnings,
-            *describe_shared_logs(self.shared_logs),
-            *self._describe_other_assignments(),
-            *self._describe_unused_work(),
-        ]
+        return list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)

@@ -181,7 +181,7 @@ def _read(
     )
     chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
     roster, choices = uploaded_tables(upload.files, chosen)
-    found = class_in(tree("file"), origin, given, rules.student, language, roster, settings)
+    found = class_in(tree("file"), origin, given, rules.student, language, roster)
     submissions = found.submissions
     if len(submissions) > upload.most:
         raise invalid(
