@@ -234,6 +234,7 @@ export const logSet = (path: string, over: Partial<LogSetGrade> = {}): LogSetGra
   needs_scenario: false,
   maximum: 0,
   verdict: null,
+  files: [],
   ...over,
 });
 

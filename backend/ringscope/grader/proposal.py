@@ -58,12 +58,12 @@ def propose_settings(
     logs = [log_set for log_set in log_class.sets if log_set.problem != NO_LOGS]
     found = max(
         _find_classes(uploaded_tree(files, limits), roster),
-        key=lambda found: len(_kinds_by_student(filter(_is_program, found.submissions))),
+        key=lambda found: len({w.student.key for w in found.submissions if _is_program(w)}),
         default=FoundClass([]),
     )
     programs = [*filter(_is_program, found.submissions)]
     with_program, with_logs = _kinds_by_student(programs), _kinds_by_student(logs)
-    is_class = found.students > 1 or log_class.inventory is not None
+    is_class = len(with_program) > 1 or log_class.inventory is not None
     if is_class:
         # Projects often contain logs, so logs prevail only if most of their owners have no program.
         is_by_logs = not programs or len(with_logs) > 2 * len(with_program)

@@ -94,7 +94,7 @@
   {/if}
   <FileField
     name="Roster"
-    hint="your platform's list of students (--roster)"
+    hint="the list of students (--roster)"
     button="Choose a table"
     bind:files={settings.roster}
   />

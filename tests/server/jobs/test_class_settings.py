@@ -33,6 +33,7 @@ SOLUTION = {"MP2Node.cpp": "// read delete", "MP2Node.h": "// mine"}
 PROJECT = SKELETON | SOLUTION | {"dbg.log": READ}
 LOGS = {"read.log": READ}
 ROSTER = b'Student,ID,Section\n"Ash, Ann",101,A\n"Bay, Bob",102,A\n"Cox, Cy",103,A\n'
+NODE = "import ringscope as rs\nclass Store(rs.Node):\n    pass\n"
 LATE = {"student": "101", "points": 20, "reason": "Late"}
 
 
@@ -83,6 +84,9 @@ def points_in(table):
         (canvas(SOLUTION, SOLUTION, LOGS), "programs", True, True),
         ({"ann/MP2Node.cpp": "", "bob/MP2Node.cpp": ""}, "programs", True, True),
         (canvas(LOGS, LOGS, PROJECT), "logs", True, False),
+        ({"ann/MP2Node.cpp": "", "bob/read.log": READ}, "programs", True, True),
+        ({"store.py": NODE, "runs/read/dbg.log": READ}, "logs", False, False),
+        ({"src/Makefile": "", "src/MP2Node.cpp": "", "logs/read.log": READ}, "logs", False, False),
         (PROJECT, "programs", False, False),
         (PROJECT | LOGS, "logs", False, False),
         ({"old/read.log": READ, "new/read.log": READ}, "logs", False, False),
@@ -150,6 +154,15 @@ def test_corrections_do_not_reach_another_assignment(client):
     change(client, first, "choices", corrections=[LATE, excused])
     table = post(client, "grade-log/canvas.csv", log=canvas(LOGS, LOGS))
     assert points_in(table.text) == ["43", "43"]
+
+
+@pytest.mark.parametrize(("assignment", "points"), [("", "43"), ("mp2", "20")])
+def test_reused_table_of_corrections_keeps_its_assignment(client, assignment, points):
+    table = "student,assignment,points,reason\n101,{},20,Late\n"
+    upload(client, {"singlefailure.log": MP1}, corrections=table.format("").encode())
+    second = upload(client, corrections=table.format(assignment).encode())
+    assert bool(second["problems"]) == (not assignment)
+    assert points_in(client.get(f"/api/grade-log/{second['id']}/canvas.csv").text)[0] == points
 
 
 def test_corrections_are_not_offered_to_another_user_of_a_shared_server(client):

@@ -7,6 +7,7 @@ a student may have submitted better work since. No report is written until staff
 
 import gzip
 from collections.abc import Iterator, Sequence
+from itertools import product
 from typing import Literal
 
 import msgspec
@@ -55,22 +56,50 @@ def mark_omitted(
     """
     sheet = StaffDecisions.read(graded.content).sheet
     assert sheet is not None
-    omitted, declined = list[Correction](), set[Correction]()
+    history = []
     for content in earlier:
         context.yield_now()
         stored = StaffDecisions.read(content)
         if stored.sheet and (known := EarlierGrading.of(stored.sheet)).is_same_class(sheet):
-            rows = [row for row in (*stored.omitted, *known.corrections) if row not in declined]
-            # A correction stays valid if staff stop exporting its assignment.
-            maxima = {row.assignment: row.max or 0 for row in rows if row.assignment}
-            known = replace(known, maxima={**maxima, **known.maxima}, corrections=rows)
-            newer = replace(sheet.choices, corrections=[*omitted, *sheet.choices.corrections])
-            omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
-            declined.update(stored.declined)
-    if omitted:
+            history.append((stored, known))
+    recorded = [row for _, known in history for row in known.corrections]
+    rows = [*_recall_origins(graded.entered, recorded, sheet)]
+    choices = replace(sheet.choices, corrections=rows)
+    omitted = _list_omitted(replace(sheet, choices=choices), history)
+    if omitted or rows != [*graded.entered]:
         grading, book = load_class(graded.content, graded.book)
-        graded = with_choices(replace(grading, omitted=omitted), book, sheet.choices)
+        graded = with_choices(replace(grading, omitted=omitted), book, choices)
     yield graded
+
+
+def _recall_origins(
+    entered: Sequence[Correction], recorded: Sequence[Correction], sheet: MarkSheet
+) -> Iterator[Correction]:
+    """Return the `entered` rows, with the assignment and maximum that they had when last uploaded.
+
+    Otherwise a table that leaves them out would apply MP1's late penalty to MP2.
+    """
+    origins: dict[Correction, Correction] = {}
+    for row in sorted(recorded, key=lambda row: row.assignment not in sheet.assignments):
+        for kind, full_marks in product((None, row.assignment), (None, row.max)):
+            origins.setdefault(replace(row, assignment=kind, max=full_marks), row)
+    return (origins.get(row, row) for row in entered)
+
+
+def _list_omitted(
+    sheet: MarkSheet, history: Sequence[tuple[StaffDecisions, EarlierGrading]]
+) -> list[Correction]:
+    """Return the newest correction of each grade that `sheet` omits, unless it was declined."""
+    omitted, declined = list[Correction](), set[Correction]()
+    for stored, known in history:
+        rows = [row for row in (*stored.omitted, *known.corrections) if row not in declined]
+        # A correction stays valid if staff stop exporting its assignment.
+        maxima = {row.assignment: row.max or 0 for row in rows if row.assignment}
+        known = replace(known, maxima={**maxima, **known.maxima}, corrections=rows)
+        newer = replace(sheet.choices, corrections=[*omitted, *sheet.choices.corrections])
+        omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
+        declined.update(stored.declined)
+    return omitted
 
 
 @task("logs")

@@ -145,6 +145,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     For a class, the result includes a separate result page for each student or group.
     """
     pages: dict[str, list[LogSetGrade]] = {}
+    entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
         choices = replace(sheet.choices, corrections=sheet.bound_corrections)
         sheet, book = replace(sheet, choices=choices), book and replace(book, choices=choices)
@@ -179,7 +180,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         for page, grades in pages.items()
     }
     content, stored_book = _compress(grading), _compress(book) if book else b""
-    return GradedUpload(grading.id, content, stored, stored_book, summarize_class(content))
+    return GradedUpload(grading.id, content, stored, stored_book, summarize_class(content), entered)
 
 
 def graded_set(grade: LogSetGrade) -> GradedLogSet:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 import msgspec
 
-from ringscope.grader import LoggedRun
+from ringscope.grader import Correction, LoggedRun
 from ringscope.runs.engine import RunGrade
 from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
 from ringscope.server.storage.class_summary import ClassSummary
@@ -72,6 +72,7 @@ class GradedUpload(msgspec.Struct, frozen=True, tag=True):
         pages: If a whole class was graded, each student's own `LogGrading`, by result page id.
         book: The `GradeBook` if programs were graded, and otherwise empty.
         summary: Its entry in the list of classes, or None if it is not a class.
+        entered: The corrections before their assignment and maximum were filled in. Not stored.
     """
 
     id: str
@@ -79,6 +80,7 @@ class GradedUpload(msgspec.Struct, frozen=True, tag=True):
     pages: Mapping[str, bytes] = {}
     book: bytes = b""
     summary: ClassSummary | None = None
+    entered: Sequence[Correction] = ()
 
 
 class GzippedGrading(NamedTuple):
