@@ -190,13 +190,15 @@ class GradingPlan:
         This can still raise `IntakeError`, because only a run shows the assignment of a node.
         """
         warnings = [*filter(None, [self._check_books(sheet)])]
-        for other in self._nearby.list_others(self.book, sheet) if self.is_class else ():
+        others = self._nearby.list_others(self.book, sheet) if self.is_class else []
+        for other in filter(None, (self.book, *others)):
             stored = {} if other.kinds.isdisjoint(sheet.assignments) else other.options
             names = stored.keys() - {"kind", "corrections"}
             if lacking := sorted(n for n in names - self._given if stored[n] != self.rules[n]):
                 warnings.append(
-                    f"Warning: {other.folder} grades this assignment and class with other values "
-                    f'of {_join_options(lacking)}. To use them, pass --book "{other.folder}".'
+                    f"Warning: this command leaves out {_join_options(lacking)}, with which "
+                    f"{other.folder} was graded. The points may differ. To get the same points, "
+                    "repeat the command with the same options."
                 )
         if self.book and (removed := self.book.grading.list_omitted(sheet)):
             warnings.append(

@@ -33,6 +33,8 @@ from ringscope.teaching.lessons.toml_spelling import read_toml
 
 ASSIGNMENT_FILE, RECORD_FILE = "assignment.toml", "grading.json"
 _PATH_OPTIONS = ("skeleton", "tests", "staff_mp1", "corrections")
+#: These options change points, but staff have always turned them off by leaving them out.
+_NOT_REUSED = ("staff_mp1", "count")
 _TEMPLATE = """\
 # The assignment of this grade book. Ringscope computes these three lines.
 assignments = {kinds}
@@ -43,6 +45,9 @@ maximum = {{ {maxima} }}
 # You may change or delete a line. Paths start in this folder.
 [options]
 {options}
+
+# The following options are not reused. If a later command leaves one out, it prints a warning.
+{others}
 """
 
 
@@ -119,7 +124,8 @@ class StoredBook:
 
     def get_missing_options(self, given: Iterable[str]) -> dict[str, Any]:
         """Return the stored options that are not `given`. Raises `IntakeError` for a lost file."""
-        missing = {name: value for name, value in self.options.items() if name not in given}
+        skipped = {*given, *_NOT_REUSED}
+        missing = {name: value for name, value in self.options.items() if name not in skipped}
         for name, value in missing.items():
             if isinstance(value, Path) and not value.exists():
                 raise IntakeError(
@@ -160,14 +166,16 @@ class StoredBook:
         grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
         record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading)
         replace_file(self.results / RECORD_FILE, msgspec.json.encode(record))
+        lines = {
+            name: f"{name} = {self._format_value(options[name])}"
+            for name in _Options.__struct_fields__
+            if options.get(name) not in (None, "auto")
+        }
         text = _TEMPLATE.format(
             kinds=json.dumps([*grading.maxima]),
             maxima=", ".join(f"{kind} = {points}" for kind, points in grading.maxima.items()),
-            options="\n".join(
-                f"{name} = {self._format_value(options[name])}"
-                for name in _Options.__struct_fields__
-                if options.get(name) not in (None, "auto")
-            ),
+            options="\n".join(line for name, line in lines.items() if name not in _NOT_REUSED),
+            others="\n".join(line for name, line in lines.items() if name in _NOT_REUSED),
         )
         replace_file(self.assignment, text.encode(errors="replace"))
 
