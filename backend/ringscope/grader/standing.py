@@ -28,7 +28,7 @@ from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
 from ringscope.grader.confirming.result import Confirmation
-from ringscope.grader.logs.grade import MAX_EXPLAINED, grade_official
+from ringscope.grader.logs.official_grade import MAX_EXPLAINED, grade_official
 from ringscope.grader.parallel_grading import grade_at_once
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.scenario import Scenario, ScenarioError

@@ -2,7 +2,6 @@
 
 import os
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from functools import cache
 from hashlib import sha256
 from statistics import mean, median
 from typing import Literal, NamedTuple
@@ -11,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
-from ringscope.course.official import Assignment, evaluate_rules
+from ringscope.course.official import Assignment
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, LogEvidence, LostPoints, Section
 from ringscope.grader.causes import defects
@@ -22,11 +21,12 @@ from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
 from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF, FoundLog
 from ringscope.grader.logs.log_sets import open_log
+from ringscope.grader.logs.official_grade import MAX_EXPLAINED as MAX_EXPLAINED
+from ringscope.grader.logs.official_grade import grade_official as grade_official
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.strict import grade_strict
 from ringscope.intake import IntakeError, RestoredLog, UserFile
 from ringscope.phrasing import capitalize, escape_undecoded, join_words
-from ringscope.scenario import Scenario, load_scenario, shipped
 from ringscope.system.signals import TimeLimitError, time_limit
 
 Rubric = Literal["official", "strict", "both"]
@@ -36,8 +36,6 @@ KIND_TITLES: dict[Assignment, str] = {"mp1": "MP1 membership", "mp2": "MP2 key-v
 #: The CPU time limit for grading one log set, in seconds. A typical set takes 0.1 seconds. The
 #: official rules use keys as regular expressions, and some of those would run forever.
 TIME_LIMIT = 60
-#: A log with more than this many relevant lines gets its points, but is not searched for causes.
-MAX_EXPLAINED = 250_000
 
 
 class GradedLogSet(msgspec.Struct, frozen=True):
@@ -166,33 +164,6 @@ def grade_log_set(
     )
 
 
-def grade_official(
-    log: CourseLog, scenario: Scenario | None = None, edition: EditionName = EDITION_OF_LOGS
-) -> Section:
-    """Grade a log by the course's official rules.
-
-    If `scenario` is None, the course's scenario for `log.test` is used. The result says which
-    points were lost. Call `explain_section` to add the likely mistakes in the student's code.
-    """
-    results = evaluate_rules(scenario or _course_scenario(log.test), log.printed, edition)
-    checks = [result.with_explanation for result in results]
-    if log.test == "create" and not any(check.evidence for check in checks):
-        # The course's rule awards its points even for an empty log. We keep the points, but do not
-        # count the check as passed.
-        reason = (
-            "The log has no create operations. The course's rule still gives the points, but the "
-            "check does not count as passed."
-        )
-        why = LostPoints(
-            "The log must show the test's create operations.", "create operations", "none"
-        )
-        checks = [
-            replace(c, passed=False, reason=reason, explanation=why) if c.passed else c
-            for c in checks
-        ]
-    return Section.of(checks)
-
-
 def with_causes(section: Section, log: CourseLog) -> Section:
     """Return the graded checks in `section`, with the likely cause added to each loss of points.
 
@@ -221,11 +192,6 @@ def without_points(
     return Section.of(
         [Check(c.id, c.title, 0, c.max, False, reason, explanation=why) for c in checks]
     )
-
-
-@cache
-def _course_scenario(test: str) -> Scenario:
-    return load_scenario(shipped()[test])
 
 
 def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSet:
