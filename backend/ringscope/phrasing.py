@@ -183,6 +183,8 @@ def escape_unprintable(text: str) -> str:
 
 def blank_unprintable(text: str) -> str:
     """Replace each unprintable character in `text` with a space, and strip trailing spaces."""
+    if text.isprintable():
+        return text.rstrip()
     return "".join(char if char.isprintable() else " " for char in text).rstrip()
 
 

@@ -3,7 +3,7 @@
 The course's programs are seeded from the clock, so a single run can pass or fail by chance. For
 each submission, `Batch` takes these steps:
 
-1. Copy the files into a sandbox. If the results for the same files are cached, use those.
+1. If the results for the same files are cached, use those. If not, copy the files into a sandbox.
 2. Build the program, or load the Python node.
 3. Run the scenarios several times, and grade the log of each run.
 4. If a C++ program crashed, rebuild it with sanitizers to find the line.
@@ -98,6 +98,7 @@ from ringscope.grader.programs.unused_work import account_for_files, doubt_bette
 from ringscope.grader.programs.workspace import (
     IncompleteError,
     files_to_build,
+    files_to_copy,
     install_scenarios,
     skeleton_notes,
     write_files,
@@ -444,11 +445,8 @@ class Batch:
         self, files: Files, submission: Submission, folder: Path
     ) -> list[ProgramResults]:
         """Return the cached results for these files, or else build and run them."""
-        work = new_sandbox(folder / "build")
-        folder.chmod(0o711)
-        write_files(files, work)
         results = self._options.results
-        stored = results / self._cache_key(submission, work) if results else None
+        stored = results / self._cache_key(submission, files) if results else None
         if stored and not self._options.keep:
             with suppress(OSError, msgspec.DecodeError):
                 found = _decode_results(stored.read_bytes())
@@ -459,6 +457,9 @@ class Batch:
                 ):
                     self._recalled.add(folder)
                     return found
+        work = new_sandbox(folder / "build")
+        folder.chmod(0o711)
+        write_files(files, work)
         if submission.is_node:
             found = self._try_node(submission, folder)
         else:
@@ -473,7 +474,7 @@ class Batch:
                 replace_file(stored, msgspec.json.encode(found))
         return found
 
-    def _cache_key(self, submission: Submission, work: Path) -> str:
+    def _cache_key(self, submission: Submission, files: Files) -> str:
         """Return the cache key: a hash of the files, options and tools that affect the results."""
         options = self._options
         rules = __version__, options.runs, options.limits, options.edition, options.tests
@@ -484,9 +485,11 @@ class Batch:
         # Two nodes may have the same files, so the name of the main file is hashed too.
         if submission.is_node and len(submission.files) > 1:
             digest.update(next(iter(submission.files)).encode(errors="surrogateescape"))
-        for path in sorted(filter(Path.is_file, work.rglob("*"))):
-            digest.update(repr((path.relative_to(work), path.stat().st_size)).encode())
-            digest.update(path.read_bytes())
+        for path in sorted(files_to_copy(files), key=Path):
+            with files[path].open() as file:
+                content = file.read()
+            digest.update(repr((Path(path), len(content))).encode())
+            digest.update(content)
         return digest.hexdigest()
 
     def _try_program(self, submission: Submission, files: Files, folder: Path) -> ProgramResults:

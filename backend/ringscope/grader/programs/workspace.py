@@ -67,9 +67,8 @@ def files_to_build(own: Files, kind: Assignment | None, skeleton: Skeleton) -> F
     files = _regular_files(given) | {name: own[name] for name in SUBMITTED_FILES if name in own}
     # Take only source files from the student, and in particular never a Makefile.
     extra = {name: file for name, file in own.items() if name.endswith(_SOURCES)}
-    extra = {
-        name: file for name, file in extra.items() if basename(name) not in map(basename, given)
-    }
+    given_names = {*map(basename, given)}
+    extra = {name: file for name, file in extra.items() if basename(name) not in given_names}
     extra |= {name: own[name] for name in SUBMITTED_FILES if name in own}
     roots = extra.keys() & SUBMITTED_FILES
     needed = {name for root in roots for name in included_files(root, extra)}
