@@ -45,7 +45,7 @@ def test_only_the_listed_commands_change_state_without_a_token_or_ownership() ->
         "start", "branch", "check_conf", "play_lesson", "grade_logs", "start_hunt", "cancel_hunt",
         "grade_programs", "cancel_program_grading",
         "run_experiment", "vote", "watch", "unwatch", "seek", "follow_files", "edit_lesson",
-        "recognize_file", "preview",
+        "recognize_file", "preview", "propose_grading",
     }  # fmt: skip
 
 

@@ -148,6 +148,19 @@ def test_correction_is_found_when_a_roster_changes_the_names(client, student, be
     assert points_in(client.get(f"/api/grade-log/{again['id']}/canvas.csv").text)[0] == "20"
 
 
+@pytest.mark.parametrize(("decision", "points"), [("apply", "30"), ("decline", "20")])
+def test_old_table_does_not_undo_a_newer_correction(client, decision, points):
+    table = b"student,assignment,points,reason\n101,,20,Late\n"
+    first = upload(client, corrections=table)
+    change(client, first, "choices", corrections=[LATE | {"points": 30}])
+    for _ in range(2):
+        again = upload(client, corrections=table)
+        assert [row["points"] for row in again["omitted"]] == [30]
+    change(client, again, "omitted", decision=decision)
+    assert points_in(client.get(f"/api/grade-log/{again['id']}/canvas.csv").text)[0] == points
+    assert bool(upload(client, corrections=table)["omitted"]) == (decision == "apply")
+
+
 def test_corrections_do_not_reach_another_assignment(client):
     excused = {"student": "102", "points": "excused", "reason": "Ill"}
     first = upload(client, {"singlefailure.log": MP1})

@@ -86,20 +86,32 @@ def _recall_origins(
     return (origins.get(row, row) for row in entered)
 
 
+def _list_applied(stored: StaffDecisions) -> list[Correction]:
+    decided = stored.sheet.decisions.of if stored.sheet else {}
+    return [row for rows in decided.values() for row in rows.values()]
+
+
 def _list_omitted(
     sheet: MarkSheet, history: Sequence[tuple[StaffDecisions, EarlierGrading]]
 ) -> list[Correction]:
     """Return the newest correction of each grade that `sheet` omits, unless it was declined."""
+    # An uploaded table may still have a row that staff have replaced on the page since.
+    replaced = set[Correction]()
+    for stored, known in reversed(history):
+        replaced.update(stored.declined, known.corrections)
+        replaced.difference_update(() if stored.omitted else _list_applied(stored))
+    entered = {*sheet.bound_corrections}
+    current = entered - replaced
     omitted, declined = list[Correction](), set[Correction]()
     for stored, known in history:
-        rows = [row for row in (*stored.omitted, *known.corrections) if row not in declined]
+        rows = [row for row in (*known.corrections, *stored.omitted) if row not in declined]
         # A correction stays valid if staff stop exporting its assignment.
         maxima = {row.assignment: row.max or 0 for row in rows if row.assignment}
         known = replace(known, maxima={**maxima, **known.maxima}, corrections=rows)
-        newer = replace(sheet.choices, corrections=[*omitted, *sheet.choices.corrections])
+        newer = replace(sheet.choices, corrections=[*omitted, *current])
         omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
         declined.update(stored.declined)
-    return omitted
+    return [row for row in omitted if row not in entered]
 
 
 @task("logs")
@@ -111,7 +123,7 @@ def settle_omitted(
     assert grading.sheet is not None
     choices = grading.sheet.choices
     if decision == "apply":
-        choices = replace(choices, corrections=[*grading.omitted, *choices.corrections])
+        choices = replace(choices, corrections=[*choices.corrections, *grading.omitted])
     else:
         grading = replace(grading, declined=[*grading.declined, *grading.omitted])
     yield with_choices(replace(grading, omitted=()), book, choices)

@@ -101,9 +101,10 @@ def with_choices(
     book = book and replace(book, choices=choices)
     sheet = book.sheet if book else replace(_with_paths(grading), choices=choices)
     # A new correction settles an omitted one for the same grade, but a change of exports does not.
+    earlier = {(row.student, row.points) for row in bound}
+    new = [row for row in sheet.bound_corrections if (row.student, row.points) not in earlier]
     unfiltered = replace(
-        sheet,
-        choices=replace(choices, assignments=[*sheet.maxima], corrections=sheet.bound_corrections),
+        sheet, choices=replace(choices, assignments=[*sheet.maxima], corrections=new)
     )
     omitted = EarlierGrading(sheet.maxima, corrections=grading.omitted).list_omitted(unfiltered)
     kept = {*sheet.bound_corrections, *omitted}
