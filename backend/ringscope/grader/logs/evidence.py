@@ -52,9 +52,13 @@ _LEFTOVER = "it lies among source files, and is not named after a scenario"
 
 
 class Evidence(NamedTuple):
-    """The logs of one student that are candidates for being graded in one scenario."""
+    """The logs of one student that are candidates for being graded in one scenario.
+
+    `outranked` are the logs with a less exact name, such as read_fixed.log beside read.log.
+    """
 
     logs: tuple[FoundLog, ...] = ()
+    outranked: tuple[FoundLog, ...] = ()
 
     @property
     def state(self) -> Literal["present", "missing", "unreadable", "duplicate"]:
@@ -372,7 +376,8 @@ def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
             rival.rank > log.rank and rival.folder in upwards(log.folder) for rival in rivals
         )
     }
-    return Evidence(tuple(reversed(last_runs.values())))
+    outranked = {log.path: log for log in rivals if log.is_named and log.path not in last_runs}
+    return Evidence(tuple(reversed(last_runs.values())), tuple(outranked.values()))
 
 
 def _describe_choice(

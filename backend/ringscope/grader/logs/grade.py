@@ -254,11 +254,12 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
 
 def _choose_log(log_set: LogSet, test: str, rubric: Rubric, edition: EditionName) -> FoundLog:
     """Return the best log of a scenario. In a class, raise `IntakeError` if the points differ."""
-    logs = log_set.evidence[test].logs
+    candidates, outranked = log_set.evidence[test]
+    logs = [*candidates, *(outranked if log_set.owner else ())]
     if len(logs) == 1:
         return logs[0]
     points = [_count_points(log_set, test, rubric, edition, log.file) for log in logs]
-    if log_set.owner and len({*points}) > 1:
+    if log_set.owner and min(points[: len(candidates)]) < max(points):
         rivals = sorted(f"{log.name} earns {n:g}" for log, n in zip(logs, points, strict=True))
         raise IntakeError(
             f"{test}: there are logs with different points ({join_words(rivals, 5)}); remove the "

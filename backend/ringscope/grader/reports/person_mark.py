@@ -83,6 +83,12 @@ class PersonMark(msgspec.Struct, frozen=True):
             unused = [file.path for file in best.files if file.is_own_work and not file.is_used]
             earlier = [grade for grade in replaced if kind in (None, grade.kind or kind)]
             other = find_other_attempt(best, of_kind, earlier) if attempt == "last" else None
+            # Students also upload a report or a forgotten file, and do not mean it as an attempt.
+            if other and other.is_earlier and best.problem and not doubt:
+                doubt = (
+                    f"the last attempt has no program that builds, but {other.path} earns "
+                    f"{other.points:g} points; remove the attempt that should not count"
+                )
             count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
             counted[kind or ""] = CountedWork(
                 best.path, best.maximum, doubt, count, unused, is_last, other
