@@ -371,6 +371,7 @@ def _grade(
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
     else:
         warn_of_unbound(book.sheet)
+        plan.save_receipt(book.sheet)
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
     return book

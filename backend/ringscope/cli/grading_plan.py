@@ -101,7 +101,9 @@ class GradingPlan:
             self._read({**rules, **stored})
             self._preview = preview_class(self.found, self.settings.kinds)
         table = self.rules["corrections"]
-        corrections = self._nearby.collect_corrections(self.book, table, self._preview)
+        corrections = self._nearby.collect_corrections(
+            self.book, table, self._preview, is_given="corrections" in given
+        )
         self.choices = StaffChoices(self.settings.kinds, rules["columns"], corrections)
         check_columns(self.choices, self.found.roster)
         choices = replace(self._preview.choices, corrections=corrections)
@@ -190,6 +192,13 @@ class GradingPlan:
         This can still raise `IntakeError`, because only a run shows the assignment of a node.
         """
         warnings = [*filter(None, [self._check_books(sheet)])]
+        warnings += self._nearby.list_warnings(self.book, sheet) if self.is_class else ()
+        for kind, before in self.book.grading.maxima.items() if self.book else ():
+            if sheet.maxima.get(kind, before) != before:
+                warnings.append(
+                    f"Warning: the maximum of {kind.upper()} has changed from {before} to "
+                    f"{sheet.maxima[kind]}. If that is a mistake, check --tests and --edition."
+                )
         others = self._nearby.list_others(self.book, sheet) if self.is_class else []
         for other in filter(None, (self.book, *others)):
             stored = {} if other.kinds.isdisjoint(sheet.assignments) else other.options
@@ -205,14 +214,20 @@ class GradingPlan:
                 "Warning: the last grading had corrections that are no longer in the table. They "
                 f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}."
             )
-        if self.book and (absent := self.book.grading.count_absent(sheet)):
+        if self.book and (absent := self.book.grading.count_left_out(sheet)):
             warnings.append(
                 f"Warning: this command leaves out {pluralize(absent, 'student')} of the last "
-                "grading. To grade everybody, pass all downloads and the roster."
+                "grading. To grade everybody, pass all downloads."
             )
         return warnings
 
     def save(self, sheet: MarkSheet) -> None:
         """Store the assignment and the graded class `sheet` in the book."""
         assert self.book is not None
-        self.book.save(sheet, self._preview.assignments, self.rules)
+        self.book.save_record(sheet, self._preview.assignments)
+        self.book.save_assignment(sheet, self.rules)
+
+    def save_receipt(self, sheet: MarkSheet) -> None:
+        """Remember the corrections that were passed to a command that writes no book."""
+        if self.is_class and "corrections" in self._given:
+            self._nearby.save_receipt(sheet)

@@ -6,16 +6,22 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from click.testing import CliRunner
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.terms.course import (
+    POINTS,
     correct,
     download,
     grade,
+    read_cells,
     set_up,
     snapshot,
     solution,
     starter,
 )
+from tests.intake.forms import golden, zipped
+
+from ringscope.cli import main
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow]
 BOOK = Path("submissions-grades")
@@ -122,6 +128,57 @@ def test_stored_options_apply_until_staff_delete_them():
 def test_new_book_warns_of_the_options_that_the_earlier_book_has():
     grade_mp2("--tests=mp2.toml")
     assert "--tests" in grade_mp2(name="submissions (1).zip").stderr
+
+
+def test_corrections_without_a_book_keep_their_assignment_and_maximum():
+    correct("ann,,40,Late", table="fixes.csv")
+    export = "--format=canvas", "--corrections=fixes.csv"
+    assert grade_mp1(*export).cells["ann"] == "40"
+    assert "ann (40)" in grade_mp1("--format=canvas").stderr
+    assert grade_mp1(*export, "--tests=mp1.toml")[:2] == (2, {"bob": "67.5"})
+    assert grade_mp2(*export)[:2] == (2, {"ann": "90", "bob": "10"})
+
+
+def test_grade_log_remembers_the_corrections_of_each_assignment():
+    def grade_logs(kind, *words):
+        name = download(ann={f"{test}.log": golden(test) for test in POINTS[kind]})
+        return CliRunner().invoke(main, ["grade-log", name, "--format=canvas", *words])
+
+    correct("ann,,40,Late", table="fixes.csv")
+    assert read_cells(grade_logs("mp1", "--corrections=fixes.csv").stdout) == {"ann": "40"}
+    assert "ann (40)" in grade_logs("mp1").stderr
+    result = grade_logs("mp2", "--corrections=fixes.csv")
+    assert (result.exit_code, read_cells(result.stdout)) == (2, {"ann": "90"})
+
+
+def test_one_table_of_corrections_serves_the_whole_term():
+    correct("ann,mp1,40,Late", table="fixes.csv")
+    grade_mp1("--corrections=fixes.csv")
+    correct("ann,mp1,40,Late", "bob,mp2,70,Appeal", table="fixes.csv")
+    assert grade_mp2("--corrections=fixes.csv")[:2] == (1, {"ann": "90", "bob": "70"})
+    correct("ann,mp1,80,Was not so late")
+    assert grade_mp1()[:2] == (1, {"ann": "80", "bob": "90"})
+
+
+def test_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out():
+    grade_mp2("--tests=mp2.toml")
+    forget_assignment()
+    assert "from 120 to 90" in grade_mp2().stderr
+    assert "leaves out 2 students" in grade(download(cyd=PERFECT)).stderr
+
+
+@pytest.mark.parametrize("file", ["report.pdf", "MP2Node.h", "MP2Node.cpp"])
+def test_later_upload_of_a_single_file_is_no_certain_zero(file):
+    Path("late.zip").write_bytes(zipped({f"ann_101_800000_{file}": PERFECT.get(file, "%PDF-1.4")}))
+    assert grade_mp2("late.zip")[:2] == (2, {"bob": "10"})
+
+
+@pytest.mark.parametrize(("good", "bad", "cell"), [("", "_old", "43"), ("_fixed", "", None)])
+def test_log_with_a_longer_name_is_a_doubt_only_if_it_earns_more(good, bad, cell):
+    spoiled = golden("read").replace("success", "lost")
+    name = download(ann={f"read{good}.log": golden("read"), f"read{bad}.log": spoiled})
+    result = CliRunner().invoke(main, ["grade-log", name, "--format=canvas"])
+    assert (read_cells(result.stdout).get("ann"), result.exit_code) == (cell, 1 if cell else 2)
 
 
 def test_class_reports_begin_with_the_assignment():

@@ -29,6 +29,7 @@ from ringscope.grader.reports.person_mark import PersonMark as PersonMark
 from ringscope.grader.reports.remarks import list_remarks
 from ringscope.grader.reports.shared_logs import find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
+from ringscope.intake.tables import plain_key
 
 _UNCLEAR_CORRECTION = (
     "a correction by staff was not applied, because it is not clear which student or assignment "
@@ -62,6 +63,14 @@ class StaffChoices(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
             kind = next((kind for kind in TESTS if title and kind == before.strip().lower()), None)
             titles[kind] = (title if kind else column).strip()
         return titles
+
+
+def _name_work(who: Member, path: str) -> str:
+    """Return the path of a submission, with the student's name if the path does not show it."""
+    if not path:
+        return label_of(who)
+    is_clear = not who.platform or plain_key(who.name) in plain_key(path)
+    return path if is_clear else f"{label_of(who)}, {path}"
 
 
 def _describe_old_scale(correction: Correction, full_marks: int) -> str:
@@ -227,7 +236,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 problems.append(
                     f"{prefix}, because it was entered for {kinds[0].upper()}, and nobody has "
                     f"submitted {kinds[0].upper()}. Write the right assignment in its row, or "
-                    "delete the row."
+                    "move the row to that assignment's corrections."
                 )
             else:
                 for mark in marks:
@@ -406,7 +415,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             if all(correction.given is None for correction in corrections.values())
         }
         doubts = dict.fromkeys(
-            f"{final.source[0] or label_of(who)}: {final.doubt.rstrip('.')}. This grade is in "
+            f"{_name_work(who, final.source[0])}: {final.doubt.rstrip('.')}. This grade is in "
             "doubt. Fix the problem and grade again, or enter a correction."
             for who, grades in self.final_grades.items()
             for final in grades.values()
@@ -427,4 +436,14 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     @property
     def remarks(self) -> list[str]:
         """Notes for staff about applied corrections, logs that may be copies, and unused work."""
-        return list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
+        remarks = list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
+        # In the opposite order, the first correction of each grade would count.
+        choices = replace(self.choices, corrections=self.choices.corrections[::-1])
+        firsts = replace(self, choices=choices).decisions.of
+        overridden = (
+            f"{label_of(who)} has several corrections: {last.points} counts, not {first.points}."
+            for who, corrections in self.decisions.of.items()
+            for kind, last in corrections.items()
+            if (first := firsts[who][kind]).points != last.points
+        )
+        return [*remarks, *dict.fromkeys(overridden)]

@@ -6,11 +6,15 @@ A book is named after the download, but a name proves nothing. So there are thre
 2. A correction keeps the assignment and the maximum for which it was entered.
 3. Corrections in a book with another name are reported, but not applied. That book could be for
    another hand-in of the same assignment, so staff have to decide.
+
+A command that writes no book, such as `grade-log`, leaves a hidden receipt of its corrections
+beside the download. Rules 2 and 3 apply to receipts, too.
 """
 
 import os
 import re
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from glob import glob
 from itertools import count
 from pathlib import Path
@@ -35,6 +39,8 @@ from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import head_of
 from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.phrasing import join_words
+
+_RECEIPTS = ".ringscope-corrections"
 
 
 def preview_class(found: FoundClass, kinds: Sequence[Assignment]) -> MarkSheet:
@@ -93,6 +99,11 @@ class NearbyBooks:
             for folder in sorted(folders)
             if inside.isdisjoint((folder, *folder.parents))  # A student could submit a book.
         ]
+        self._receipts_folder = paths[0].parent / _RECEIPTS
+        homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
+        self._receipts = [
+            StoredBook(home / name) for home in homes for name in sorted(glob("*", root_dir=home))
+        ]
 
     def choose(self, sheet: MarkSheet) -> StoredBook:
         """Return the named book of the assignment and class of `sheet`, or else a new book."""
@@ -122,11 +133,17 @@ class NearbyBooks:
         return sorted(others, key=lambda other: other.kinds.isdisjoint(sheet.assignments))
 
     def collect_corrections(
-        self, book: StoredBook | None, table: Path | None, sheet: MarkSheet
+        self,
+        book: StoredBook | None,
+        table: Path | None,
+        sheet: MarkSheet,
+        *,
+        is_given: bool = True,
     ) -> list[Correction]:
         """Return the corrections for `sheet` from its `book`, and from the staff's own `table`.
 
         A book of both assignments also gets the corrections of the named book of one assignment.
+        The `table` overrides the book only if it `is_given` on the command line.
         """
         books = self.list_others(book, sheet)
         rows = [
@@ -143,8 +160,45 @@ class NearbyBooks:
         if table:
             is_stored = book and book.options.get("corrections") == table.resolve()
             home = book if book and is_stored else StoredBook(table.parent)
-            rows += _read_table(table, home, [book, *books] if book else books)
+            known = [*filter(None, [book]), *books, *self._list_receipts(sheet)]
+            known.sort(key=lambda other: other.kinds.isdisjoint(sheet.assignments))
+            bound = [
+                _bind(row, home, known)
+                for row in read_corrections(table)
+                if not _is_settled_elsewhere(row, sheet, known)
+            ]
+            rows = [*rows, *bound] if is_given else [*bound, *rows]
         return rows
+
+    def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:
+        return [receipt for receipt in self._receipts if receipt.grading.is_same_class(sheet)]
+
+    def save_receipt(self, sheet: MarkSheet) -> None:
+        """Record the corrections of `sheet`, unless the download's folder is read-only."""
+        kinds = sheet.assignments
+        paths = (self._receipts_folder / f"{'-'.join(kinds)}-{number}" for number in count(1))
+        with suppress(OSError):
+            new = StoredBook(next(path for path in paths if not path.exists()))
+            known = (old for old in self._list_receipts(sheet) if old.kinds == {*kinds})
+            next(known, new).save_record(sheet)
+
+    def list_warnings(self, book: StoredBook | None, sheet: MarkSheet) -> Iterator[str]:
+        """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book."""
+        for receipt in self._list_receipts(sheet):
+            if omitted := receipt.grading.list_omitted(sheet):
+                yield (
+                    "Warning: an earlier command had corrections that this command leaves out. "
+                    f"They were for {join_words(f'{r.student} ({r.points})' for r in omitted)}. "
+                    f"Pass them with --corrections. To forget them, delete {receipt.folder}."
+                )
+        for other in self.list_others(book, sheet):
+            if other.kinds.intersection(sheet.assignments):
+                earlier = replace(other.grading, corrections=_read_book(other))
+                for old, new in earlier.list_changed(sheet):
+                    yield (
+                        f"Warning: the correction for {new.student} is {new.points} here, but "
+                        f"{old.points} in the grade book {other.folder}."
+                    )
 
     def find_omitted(
         self, book: StoredBook | None, sheet: MarkSheet
@@ -163,20 +217,28 @@ class NearbyBooks:
 
 
 def _read_book(book: StoredBook) -> list[Correction]:
-    tables = filter(None, (book.corrections, book.options.get("corrections")))
+    tables = filter(None, (book.options.get("corrections"), book.corrections))
     return [row for table in tables for row in _read_table(table, book)]
 
 
-def _read_table(
-    table: Path, home: StoredBook, others: Sequence[StoredBook] = ()
-) -> list[Correction]:
-    """Read corrections, and add the assignment and maximum that any of the books has recorded.
+def _read_table(table: Path, home: StoredBook) -> list[Correction]:
+    return [_bind(row, home) for row in read_corrections(table)] if table.exists() else []
+
+
+def _is_settled_elsewhere(row: Correction, sheet: MarkSheet, books: Sequence[StoredBook]) -> bool:
+    """Return whether `row`, from a table for the whole term, has served another assignment."""
+    return row.assignment not in sheet.maxima and any(
+        row.assignment in book.kinds and book.kinds.isdisjoint(sheet.maxima or book.kinds)
+        for book in books
+        if book.find_recorded(row)
+    )
+
+
+def _bind(row: Correction, home: StoredBook, others: Sequence[StoredBook] = ()) -> Correction:
+    """Add to `row` the assignment and maximum that any of the books has recorded.
 
     Staff entered a new row while they looked at the last grading in `home`, so that grading's
     assignment and maximum apply.
     """
-    return [
-        next(filter(None, (book.find_recorded(row) for book in (home, *others))), None)
-        or row.bind(home.grading.maxima)
-        for row in (read_corrections(table) if table.exists() else ())
-    ]
+    recorded = filter(None, (book.find_recorded(row) for book in (home, *others)))
+    return next(recorded, None) or row.bind(home.grading.maxima)

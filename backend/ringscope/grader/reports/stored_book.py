@@ -151,10 +151,8 @@ class StoredBook:
             recorded[known.student.casefold(), known.points].append(known)
         return recorded
 
-    def save(
-        self, sheet: MarkSheet, kinds: Iterable[Assignment], options: Mapping[str, Any]
-    ) -> None:
-        """Record the grading `sheet`, and the `options` that belong to the assignment.
+    def save_record(self, sheet: MarkSheet, kinds: Iterable[Assignment] = ()) -> None:
+        """Record the class and the corrections of the grading `sheet`.
 
         `kinds` are the assignments that the class seemed to have before it was graded. The next
         command finds the book by them.
@@ -165,15 +163,19 @@ class StoredBook:
         kept = [row for row in self.grading.corrections if row.assignment in others]
         grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
         record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading)
+        self.results.mkdir(0o700, parents=True, exist_ok=True)
         replace_file(self.results / RECORD_FILE, msgspec.json.encode(record))
+
+    def save_assignment(self, sheet: MarkSheet, options: Mapping[str, Any]) -> None:
+        """Write the assignment of `sheet`, and those `options` that belong to it."""
         lines = {
             name: f"{name} = {self._format_value(options[name])}"
             for name in _Options.__struct_fields__
             if options.get(name) not in (None, "auto")
         }
         text = _TEMPLATE.format(
-            kinds=json.dumps([*grading.maxima]),
-            maxima=", ".join(f"{kind} = {points}" for kind, points in grading.maxima.items()),
+            kinds=json.dumps(sheet.assignments),
+            maxima=", ".join(f"{kind} = {sheet.maxima[kind]}" for kind in sheet.assignments),
             options="\n".join(line for name, line in lines.items() if name not in _NOT_REUSED),
             others="\n".join(line for name, line in lines.items() if name in _NOT_REUSED),
         )
