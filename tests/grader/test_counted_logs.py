@@ -58,8 +58,8 @@ def test_log_among_sources_is_graded_for_a_single_student_but_not_for_several(tm
 
 def test_only_logs_that_might_change_the_points_are_unused_own_work(tmp_path):
     files = {
-        "read.log": log_of("read", False), "read (1).log": golden("read"),
-        "read (2).log": log_of("read", False), "node_modules/a/b": "", "node_modules/c": "",
+        "read.log": golden("read"), "read (1).log": log_of("read", False),
+        "read (2).log": golden("read"), "node_modules/a/b": "", "node_modules/c": "",
     }  # fmt: skip
     [graded] = grade_in_class(tmp_path, files)
     assert {file.path: (file.is_used, file.is_own_work) for file in graded.files} == {

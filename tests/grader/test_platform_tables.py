@@ -239,7 +239,7 @@ def test_corrections_can_replace_excuse_drop_and_add_grades():
         "Ann": "75", "Bob": "EX", "Dee": "88",
     }  # fmt: skip
     assert [change.before for change in platform_tables(sheet)[0].changes] == ["EX", "9"]
-    assert (sheet.problems, len(sheet.remarks)) == ([], 4)
+    assert (sheet.problems, len(sheet.remarks)) == ([], 5)  # One is for Ann's replaced row.
 
 
 @pytest.mark.parametrize(("points", "correction"), [
