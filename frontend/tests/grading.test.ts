@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { parseUrl, formatUrl } from "../src/routing/routes";
-import { crc32, folderOf, splitTables, withoutHidden, zip } from "../src/grade/files";
+import { crc32, folderOf, splitTables, withoutBuildOutputs, withoutHidden, zip } from "../src/grade/files";
 import { distribution, failingChecks, filterSubmissions, readOrder, sorted, writeOrder } from "../src/grade/classStats";
 import {
   byLog,
@@ -196,6 +196,11 @@ describe("dropped files", () => {
       [".s/dbg.log", 1],
       [".s/Application", 1],
     ]);
+  });
+
+  it("are sent without the content of build outputs that the grader deletes", () => {
+    const files = dropped("a/Makefile", "a/Application", "a/Log.o", "a/lib/Log.o");
+    expect(withoutBuildOutputs(files).map(({ file }) => file.size)).toEqual([1, 0, 0, 1]);
   });
 
   it("may include the staff's tables beside a class", () => {

@@ -54,12 +54,20 @@ async function readFolder(folder: FileSystemDirectoryEntry): Promise<FileSystemE
 
 const HIDDEN = /(^|\/)(\.|__MACOSX\/)/;
 const ARCHIVE = /\.(zip|tar|tgz)/i;
+const BUILT = /(^|\/)Application$|\.o$/;
 const TABLE = /^[^/]+\.[ct]sv$/i;
 
 /** Leave out hidden files, such as those in `.git`, which the grader never reads. A single file is always kept. */
 export function withoutHidden(files: readonly FileWithPath[]): readonly FileWithPath[] {
   const start = folderOf(files)?.length ?? 0;
   return files.length === 1 ? files : files.filter(({ path }) => !HIDDEN.test(path.slice(start)));
+}
+
+/** Replace the build outputs beside a Makefile with empty files. They are large, and the grader deletes them anyway. */
+export function withoutBuildOutputs(files: readonly FileWithPath[]): readonly FileWithPath[] {
+  const paths = new Set(files.map(({ path }) => path));
+  const isBuilt = (path: string) => BUILT.test(path) && paths.has(path.replace(/[^/]*$/, "Makefile"));
+  return files.map(({ path, file }) => ({ path, file: isBuilt(path) ? new File([], file.name) : file }));
 }
 
 /**

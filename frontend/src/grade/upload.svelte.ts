@@ -13,7 +13,7 @@ import {
 } from "../run/api";
 import { showToast } from "../ui/toasts.svelte";
 import type { LogGrading, Problem, ProgramGrading, Proposal } from "../wire";
-import { type FileWithPath, folderOf, labelOf, splitTables, withoutHidden, zip } from "./files";
+import { type FileWithPath, folderOf, labelOf, splitTables, withoutBuildOutputs, withoutHidden, zip } from "./files";
 import { NO_PROGRAMS, requestOf, type Settings, settingsOf } from "./settings";
 
 export type Phase =
@@ -69,7 +69,7 @@ class Upload {
     if (!["idle", "rejected"].includes(this.phase.name)) return;
     this.draft = null;
     await this.attempt(async (signal) => {
-      const { files, ...tables } = splitTables(withoutHidden(await dropped));
+      const { files, ...tables } = splitTables(withoutBuildOutputs(withoutHidden(await dropped)));
       this.label = labelOf(files);
       this.singleLog = files.length === 1 ? files[0]!.file : null;
       if (!files.length) throw refusal("No logs", NO_LOGS);
