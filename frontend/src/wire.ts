@@ -1902,6 +1902,7 @@ export interface Report {
  *     skeleton: The name of the folder or archive with the starter code, or "" if there is none.
  *     tests: The name of the file with the course's own tests, or "" if there is none.
  *     logs: Whether logs count in place of a program. None means that staff have not decided.
+ *     changed: The names of the settings that differ from the last upload of this class.
  */
 export interface AssignmentSettings {
   work: "logs" | "programs";
@@ -1912,6 +1913,7 @@ export interface AssignmentSettings {
   attempt: "best" | "last";
   language: "any" | "auto" | "cpp" | "python";
   logs: boolean | null;
+  changed: readonly string[];
 }
 
 /**

@@ -36,6 +36,7 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         skeleton: The name of the folder or archive with the starter code, or "" if there is none.
         tests: The name of the file with the course's own tests, or "" if there is none.
         logs: Whether logs count in place of a program. None means that staff have not decided.
+        changed: The names of the settings that differ from the last upload of this class.
     """
 
     work: Literal["programs", "logs"]
@@ -46,6 +47,19 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
     attempt: CountedAttempt = "last"
     language: Language = "auto"
     logs: bool | None = None
+    changed: Sequence[str] = ()
+
+    def list_changes(self, earlier: "AssignmentSettings") -> list[str]:
+        """Return the names of the settings that differ from `earlier`. Files may be renamed."""
+        differences = {
+            "programs or logs": (self.work, self.logs) != (earlier.work, earlier.logs),
+            "maximum": any(earlier.maxima.get(k, n) != n for k, n in self.maxima.items()),
+            "skeleton": bool(self.skeleton) != bool(earlier.skeleton),
+            "tests": bool(self.tests) != bool(earlier.tests),
+            "attempt": self.attempt != earlier.attempt,
+            "language": self.language != earlier.language,
+        }
+        return [name for name, is_different in differences.items() if is_different]
 
     def describe(self) -> str:
         """Return the settings as a paragraph for the top of a report."""
@@ -53,13 +67,20 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
 
     @property
     def warnings(self) -> list[str]:
-        """Sentences about settings that let students choose their own points."""
+        """Sentences about settings that have changed, or that let students forge their points."""
+        warnings = []
+        if self.changed:
+            warnings.append(
+                "Warning: the last upload of this class had other settings "
+                f"({', '.join(self.changed)}). If that is a mistake, grade the class again."
+            )
         if self.work == "logs" or self.skeleton or self.language == "python":
-            return []
+            return warnings
         return [
+            *warnings,
             "Warning: there is no skeleton, so students who submit C++ control the driver "
             "(Application.cpp) and the Makefile. An edited driver can earn full marks. To prevent "
-            "this, grade with your starter code as the skeleton (--skeleton)."
+            "this, grade with your starter code as the skeleton (--skeleton).",
         ]
 
     def _list_sentences(self) -> Iterator[str]:

@@ -3,7 +3,7 @@
 import csv
 import json
 import shutil
-from functools import cached_property
+from functools import cached_property, partial
 from io import BytesIO, StringIO
 from pathlib import Path
 from xml.etree import ElementTree
@@ -100,13 +100,15 @@ class OverRest(Graded):
             "corrections": file(corrections_of(course), "corrections.csv"),
         }
         query = dict(option[2:].split("=") for option in course.options)
+        # Behind a proxy, uploads are not compared, so no course sees another's corrections.
+        post = partial(client.post, data=form, headers={"Via": "proxy"})
         if course.what == "logs":
             form["rubric"] = "official"
-            answer = client.post("/api/grade-log", data=form, query_string=query)
+            answer = post("/api/grade-log", query_string=query)
             job, self._address = answer.json["id"], "grade-log"
         else:
             query |= {"runs": 1, "wait": PATIENCE}
-            answer = client.post("/api/grade-program", data=form, query_string=query)
+            answer = post("/api/grade-program", query_string=query)
             job, self._address = answer.json["job"], "grade-program"
         self._client, self._job = client, job
         grading = client.get(f"/api/grade-log/{job}").json

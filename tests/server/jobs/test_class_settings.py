@@ -161,6 +161,13 @@ def test_old_table_does_not_undo_a_newer_correction(client, decision, points):
     assert bool(upload(client, corrections=table)["omitted"]) == (decision == "apply")
 
 
+def test_upload_warns_if_the_settings_of_its_assignment_have_changed(client):
+    assert post(client, "grade-log?attempt=best", log=canvas(LOGS, LOGS)).json["warnings"] == []
+    assert upload(client, {"singlefailure.log": MP1})["warnings"] == []
+    again = upload(client)
+    assert (again["assignment"]["changed"], len(again["warnings"])) == (["attempt"], 1)
+
+
 def test_corrections_do_not_reach_another_assignment(client):
     excused = {"student": "102", "points": "excused", "reason": "Ill"}
     first = upload(client, {"singlefailure.log": MP1})
@@ -190,11 +197,17 @@ def test_class_of_programs_keeps_its_settings_and_corrections(tmp_path):
     limits = ServerLimits(grades_programs=True, program_isolation=False)
     path, files = f"grade-program?runs=1&wait={PATIENCE}", canvas(PROJECT, PROJECT)
     with application(Config(tmp_path, limits=limits)) as client:
+        report = post(client, "grade-program/canvas.csv?runs=1", file=files)
+        assert "--skeleton" in report.headers["Ringscope-Note"]
         first = {"id": post(client, path, file=files).json["job"]}
         assert change(client, first, "choices", corrections=[LATE])["warnings"]
         job = post(client, path, file=files, skeleton=SKELETON).json
         table = f"/api/grade-program/{job['job']}/canvas.csv"
         assert (len(job["omitted"]), client.get(table).status_code) == (1, 409)
         again = change(client, {"id": job["job"]}, "omitted", decision="apply")
-        assert (again["assignment"]["skeleton"], again["warnings"]) == ("skeleton.zip", [])
+        assert (again["assignment"]["skeleton"], again["assignment"]["changed"]) == (
+            "skeleton.zip",
+            ["skeleton"],
+        )
+        assert len(again["warnings"]) == 1
         assert points_in(client.get(table).text) == ["20", "50"]

@@ -11,6 +11,7 @@ from ringscope.course.junit import grading_as_junit
 from ringscope.course.official import TESTS, Assignment
 from ringscope.grader import Correction, CountedAttempt, Proposal, Rubric, StaffChoices
 from ringscope.scenario import COURSE_SCENARIOS, ScenarioError
+from ringscope.server.commands.forms import add_note
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
     ConfName,
@@ -305,11 +306,22 @@ def settle_omitted_corrections(
     return server.log_gradings.settle(grading, decision)
 
 
+def check_before_report(stored: bytes) -> None:
+    """Raise `ProblemError` if the `stored` grading omits corrections.
+
+    Warnings about its settings become headers, because a table has no place for them.
+    """
+    decisions = StaffDecisions.read(stored)
+    decisions.check_complete()
+    for warning in decisions.sheet.warnings if decisions.sheet else ():
+        add_note(warning)
+
+
 @reports("GET /api/grade-log/<grading>", BOOK_REPORTS)
 def read_log_report(server: Services, grading: GradingId, form: BookFormat) -> str:
     """Get the grades of uploaded logs as a report, in the format that the path names."""
     stored = server.log_gradings.find(grading).content
-    StaffDecisions.read(stored).check_complete()
+    check_before_report(stored)
     report = logs_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

@@ -15,13 +15,11 @@ from ringscope.server.commands.grading import (
     Exported,
     GradingId,
     Wait,
+    check_before_report,
     reports,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import PROGRAMS
-from ringscope.server.jobs.omitted_corrections import (
-    StaffDecisions,
-)
 from ringscope.server.jobs.program_grader import ProgramRules
 from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, book_report
 from ringscope.server.services import Services
@@ -127,7 +125,7 @@ def read_program_grading(server: Services, job: GradingId) -> ProgramGrading:
 def read_program_report(server: Services, job: GradingId, form: BookFormat) -> str:
     """Get the grades of programs as a report, in the format that the path names."""
     stored = server.program_gradings.book(job)
-    StaffDecisions.read(server.log_gradings.find(job).content).check_complete()
+    check_before_report(server.log_gradings.find(job).content)
     report = book_report(stored, form)
     return "".join(server.workers.results(report, small=len(stored) < SMALL_REPORT_BYTES))
 

@@ -35,6 +35,8 @@ from ringscope.server.storage.log_storage import (
 )
 from ringscope.server.wire import LogLines
 
+#: An upload's settings are compared with this many classes, even if they have no corrections.
+_RECENT_CLASSES = 20
 #: An uploaded file: its name, which may include folders, and a function that saves it to a path.
 UploadedFile = tuple[str, Callable[[Path], object]]
 
@@ -147,7 +149,7 @@ class LogGradings:
     def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
         # Corrections are secret, so only the classes that the caller may list are compared.
         classes = self._storage.classes.list_for(caller)
-        while classes and not classes[-1].corrections:
+        while len(classes) > _RECENT_CLASSES and not classes[-1].corrections:
             classes.pop()
         if not classes or StaffDecisions.read(graded.content).sheet is None:
             return graded

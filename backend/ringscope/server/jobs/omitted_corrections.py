@@ -50,7 +50,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
 def mark_omitted(
     context: TaskContext, graded: GradedUpload, earlier: Sequence[bytes]
 ) -> Iterator[GradedUpload]:
-    """Yield the class `graded`, with a record of the corrections that it omits.
+    """Yield the class `graded`, with a record of omitted corrections and changed settings.
 
     `earlier` has the stored content of the uploader's classes, newest first.
     """
@@ -66,10 +66,22 @@ def mark_omitted(
     rows = [*_recall_origins(graded.entered, recorded, sheet)]
     choices = replace(sheet.choices, corrections=rows)
     omitted = _list_omitted(replace(sheet, choices=choices), history)
-    if omitted or rows != [*graded.entered]:
+    changed = _list_changed_settings(sheet, [stored for stored, _ in history])
+    if omitted or changed or rows != [*graded.entered]:
         grading, book = load_class(graded.content, graded.book)
+        settings = sheet.settings and replace(sheet.settings, changed=changed)
+        grading = replace(grading, sheet=replace(sheet, settings=settings))
+        book = book and replace(book, settings=settings)
         graded = with_choices(replace(grading, omitted=omitted), book, choices)
     yield graded
+
+
+def _list_changed_settings(sheet: MarkSheet, history: Sequence[StaffDecisions]) -> list[str]:
+    for stored in history:
+        earlier = stored.sheet.assignment if stored.sheet else None
+        if earlier and sheet.assignment and {*earlier.kinds} & {*sheet.assignments}:
+            return sheet.assignment.list_changes(earlier)
+    return []
 
 
 def _recall_origins(
