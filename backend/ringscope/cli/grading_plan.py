@@ -212,7 +212,8 @@ class GradingPlan:
         if self.book and (removed := self.book.grading.list_omitted(sheet)):
             warnings.append(
                 "Warning: the last grading had corrections that are no longer in the table. They "
-                f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}."
+                f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}. "
+                "To keep them, enter them again, or pass their table with --corrections."
             )
         if self.book and (absent := self.book.grading.count_left_out(sheet)):
             warnings.append(
@@ -226,6 +227,8 @@ class GradingPlan:
         assert self.book is not None
         self.book.save_record(sheet, self._preview.assignments)
         self.book.save_assignment(sheet, self.rules)
+        if self.is_class:
+            self._nearby.save_location(self.book)
 
     def save_receipt(self, sheet: MarkSheet) -> None:
         """Remember the corrections that were passed to a command that writes no book."""

@@ -181,6 +181,29 @@ def test_log_with_a_longer_name_is_a_doubt_only_if_it_earns_more(good, bad, cell
     assert (read_cells(result.stdout).get("ann"), result.exit_code) == (cell, 1 if cell else 2)
 
 
+def test_logs_with_swapped_names_are_a_doubt():
+    swapped = {"read.log": golden("update"), "update.log": golden("read")}
+    name = download(ann=swapped, bob={"read.log": golden("read"), "update.log": golden("read")})
+    result = CliRunner().invoke(main, ["grade-log", name, "--format=canvas"])
+    assert (read_cells(result.stdout), result.exit_code) == ({"bob": "43"}, 2)
+
+
+def test_command_in_another_folder_finds_the_book_of_the_download(monkeypatch):
+    grade_mp2("--book=far/away/mp2")
+    correct("bob,,70,Appeal", table="far/away/mp2/corrections.csv")
+    monkeypatch.chdir("mp1")
+    result = grade("../submissions.zip", "--skeleton=../mp2", "--format=canvas", roster=())
+    assert (*result[:2], "far/away/mp2" in result.stderr) == (2, None, True)
+
+
+def test_old_book_warns_of_the_corrections_that_came_from_another_table():
+    correct("bob,,70,Appeal", table="fixes.csv")
+    grade_mp2("--corrections=fixes.csv")
+    forget_assignment()
+    assert "102 (70)" in grade_mp2("--format=canvas").stderr
+    assert "102 (70)" not in grade_mp2("--corrections=fixes.csv").stderr
+
+
 def test_class_reports_begin_with_the_assignment():
     line = grade_mp2().stdout.splitlines()[0]
     assert line.startswith("Assignment: MP2 (90 points).")

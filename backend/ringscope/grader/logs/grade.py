@@ -19,7 +19,7 @@ from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_c
 from ringscope.grader.file_use import FileUse
 from ringscope.grader.logs.course_log import CourseLog
 from ringscope.grader.logs.evidence import LogSet
-from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF, FoundLog
+from ringscope.grader.logs.log_scenarios import ASSIGNMENT_OF, FoundLog, guess_from_records
 from ringscope.grader.logs.log_sets import open_log
 from ringscope.grader.logs.official_grade import MAX_EXPLAINED as MAX_EXPLAINED
 from ringscope.grader.logs.official_grade import grade_official as grade_official
@@ -199,6 +199,8 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
     notes = [*log_set.notes]
     missing = [test for test, found in log_set.evidence.items() if found.state == "missing"]
     counted, used, digests = {}, {}, []
+    earned: dict[str, float] = {}
+    misnamed: list[tuple[FoundLog, str]] = []
     needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
     for test, found in log_set.evidence.items():
         if found.logs:
@@ -225,10 +227,24 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
             notes += _notes_on_unrestored_file(chosen, test, sections["official"], edition)
         if rubric != "official":
             sections["strict"] = grade_strict(log)
+        deciding = next(iter(sections.values()))
+        earned[test] = deciding.total
+        if log_set.owner and found.logs and deciding.total < deciding.max:
+            likely = guess_from_records(log.records).tests
+            misnamed += ((best, other) for other in likely if test not in likely)
         for name, section in sections.items():
             if test in missing and needs_log:
                 section = without_points(section.checks, defects.A_LOG, "there is no log")
             checks[name] += with_causes(section, log).checks
+    for suspect, test in misnamed:
+        if (
+            test in earned
+            and _count_points(log_set, test, rubric, edition, suspect.file) > earned[test]
+        ):
+            raise IntakeError(
+                f"{suspect.name} looks like a log of {test}, and would earn more there; name each "
+                "log after its scenario"
+            )
     notes += (
         f"{test}: there is no log, so it is graded like an empty log"
         for test in missing

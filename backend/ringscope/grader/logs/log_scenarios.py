@@ -210,12 +210,13 @@ def guess_scenario(file: UserFile, ignore_store: bool = False) -> Guess:
     """
     try:
         with file.open() as stream:
-            return _guess(parse_records(read_log_file(stream).lines), ignore_store)
+            return guess_from_records(parse_records(read_log_file(stream).lines), ignore_store)
     except (IntakeError, OSError) as error:
         return Guess((), getattr(error, "strerror", None) or str(error))
 
 
-def _guess(records: Records, ignore_store: bool) -> Guess:
+def guess_from_records(records: Records, ignore_store: bool = False) -> Guess:
+    """Like `guess_scenario`, for a log that is already parsed."""
     operations, failures = records.of(OperationRecord), records.of(FailedRecord)
     kinds = {operation.kind for operation in operations if not ignore_store}
     for kind in ("update", "read", "delete"):

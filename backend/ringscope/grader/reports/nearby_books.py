@@ -38,9 +38,12 @@ from ringscope.intake import IntakeError
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import head_of
 from ringscope.nodes.loading.files import MAX_SOURCE
+from ringscope.output import replace_file
 from ringscope.phrasing import join_words
 
-_RECEIPTS = ".ringscope-corrections"
+_RECEIPTS = ".ringscope-grading"
+#: The file among the receipts that lists the books which are not beside the download.
+_BOOK_LIST = ".books"
 
 
 def preview_class(found: FoundClass, kinds: Sequence[Assignment]) -> MarkSheet:
@@ -75,7 +78,7 @@ def check_same_assignment(book: StoredBook, sheet: MarkSheet) -> None:
 
 
 class NearbyBooks:
-    """The grade books beside the `inputs`, and up to two levels below the current folder.
+    """The grade books of the `inputs`' folders, and up to two levels below the current folder.
 
     Attributes:
         named: The books in the current folder that are named after one of the inputs.
@@ -83,7 +86,7 @@ class NearbyBooks:
 
     def __init__(self, inputs: Sequence[Path]) -> None:
         paths = [path.resolve() for path in inputs]
-        self._stem, inside = paths[0].stem, {*paths}
+        self._stem, inside, here = paths[0].stem, {*paths}, Path.cwd()
         stems = "|".join(re.escape(path.stem) for path in paths)
         is_named = re.compile(rf"({stems})((-mp[12]|-new)+(-\d+)?)?-grades").fullmatch
         names = sorted(filter(is_named, glob("*-grades", include_hidden=True)))
@@ -93,14 +96,16 @@ class NearbyBooks:
             (root / state).parent.resolve()
             for root, pattern in roots
             for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root)
-        } - {book.folder.resolve() for book in self.named}
+        }
+        homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
+        folders |= {(home / path).resolve() for home in homes for path in _read_book_list(home)}
+        folders -= {book.folder.resolve() for book in self.named}
         self._books = self.named + [
-            StoredBook(Path(os.path.relpath(folder)))
+            StoredBook(folder.relative_to(here) if folder.is_relative_to(here) else folder)
             for folder in sorted(folders)
             if inside.isdisjoint((folder, *folder.parents))  # A student could submit a book.
         ]
         self._receipts_folder = paths[0].parent / _RECEIPTS
-        homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
         self._receipts = [
             StoredBook(home / name) for home in homes for name in sorted(glob("*", root_dir=home))
         ]
@@ -173,6 +178,15 @@ class NearbyBooks:
     def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:
         return [receipt for receipt in self._receipts if receipt.grading.is_same_class(sheet)]
 
+    def save_location(self, book: StoredBook) -> None:
+        """Record beside the download where `book` is, for commands that start in another folder."""
+        home, folder = self._receipts_folder, book.folder.resolve()
+        if folder.parent != home.parent:
+            paths = {*_read_book_list(home), os.path.relpath(folder, home)}
+            with suppress(OSError):
+                home.mkdir(exist_ok=True)
+                replace_file(home / _BOOK_LIST, os.fsencode("\n".join(sorted(paths))))
+
     def save_receipt(self, sheet: MarkSheet) -> None:
         """Record the corrections of `sheet`, unless the download's folder is read-only."""
         kinds = sheet.assignments
@@ -214,6 +228,13 @@ class NearbyBooks:
             if omitted := replace(other.grading, corrections=rows).list_omitted(sheet):
                 return other, omitted
         return None
+
+
+def _read_book_list(home: Path) -> list[str]:
+    try:
+        return os.fsdecode((home / _BOOK_LIST).read_bytes()).splitlines()
+    except OSError:
+        return []
 
 
 def _read_book(book: StoredBook) -> list[Correction]:

@@ -77,13 +77,23 @@ class _Record(msgspec.Struct, frozen=True):
 
 
 class _Line(msgspec.Struct, frozen=True):
-    """The fields of grades.jsonl that identify the assignment and the class."""
+    """The fields of grades.jsonl that show the assignment, the class and its corrections."""
 
     kind: Assignment | None
     max: int
     student: str
     student_id: str
     members: Sequence[GradedPerson] = ()
+    points: float = 0
+    notes: Sequence[str] = ()
+
+    def find_correction(self) -> Correction | None:
+        # A correction from a table outside the book has left no trace but the first note.
+        note, student = "".join(self.notes[:1]), self.student_id or self.student
+        if note.startswith("Corrected by"):
+            return Correction(student, self.points, note, self.kind, self.max or None)
+        is_excused = note.startswith("Excused")
+        return Correction(student, "excused", note, self.kind) if is_excused else None
 
 
 class StoredBook:
@@ -199,4 +209,5 @@ def _recover_record(grades: Path) -> _Record:
         students[names].update([line.kind] if line.kind else [])
     kinds = list_common_kinds(students.values())
     maxima = {kind: max(line.max for line in lines if line.kind == kind) for kind in kinds}
-    return _Record(kinds, EarlierGrading(maxima, [*students]))
+    corrections = [row for line in lines if (row := line.find_correction())]
+    return _Record(kinds, EarlierGrading(maxima, [*students], corrections))
