@@ -80,7 +80,8 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
             *warnings,
             "Warning: there is no skeleton, so students who submit C++ control the driver "
             "(Application.cpp) and the Makefile. An edited driver can earn full marks. To prevent "
-            "this, grade with your starter code as the skeleton (--skeleton).",
+            "this, grade with your starter code as the skeleton (--skeleton), or accept only "
+            "Python nodes (--language python).",
         ]
 
     def _list_sentences(self) -> Iterator[str]:
