@@ -355,7 +355,7 @@ def grade_book(studio: Studio) -> None:
         (studio.folder / "class" / name).mkdir(parents=True)
         (studio.folder / "class" / name / "store.py").write_text(code, "utf-8")
     shutil.make_archive(str(studio.folder / "class"), "zip", studio.folder / "class")
-    studio.command("grade-program", "class.zip", "--runs=1")
+    studio.command("grade-program", "class.zip", "--language=python", "--runs=1")
     studio.page.goto((studio.folder / "class-grades/index.html").as_uri())
     studio.page.set_viewport_size({"width": 1100, "height": 900})
     studio.save("grade-book")
