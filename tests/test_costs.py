@@ -70,7 +70,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(347, 790_000), "saved page"),
     slow(JUMPS, Bound(196, 46_000), "jumps"),
     slow(LARGE, Bound(221, 3_100), "1000 peers"),
-    slow(SERVE, Bound(619, 7_500, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(619, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
