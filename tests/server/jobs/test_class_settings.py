@@ -98,6 +98,16 @@ def test_settings_are_proposed(shared_client, files, work, is_class, needs_skele
     assert (proposal["is_class"], proposal["needs_skeleton"]) == (is_class, needs_skeleton)
 
 
+@pytest.mark.parametrize(("name", "kind"), [("read.log", "mp2"), ("dbg.log", None)])
+def test_empty_log_is_proposed_as_it_is_graded(shared_client, name, kind):
+    """A program that crashes early leaves an empty log. Only its name can show the assignment."""
+    proposal = shared_client.post("/api/grade-proposal", data={"file": (io.BytesIO(), name)}).json
+    [graded] = shared_client.post("/api/grade-log", data={"log": (io.BytesIO(), name)}).json["sets"]
+    assert (proposal["logs"], proposal["programs"], proposal["is_class"]) == (1, 0, False)
+    assert proposal["settings"]["kinds"] == ([kind] if kind else [])
+    assert (graded["kind"], graded["needs_scenario"]) == (kind, kind is None)
+
+
 def test_class_of_logs_keeps_its_settings_and_files(client):
     grading = post(client, "grade-log?attempt=best", log=canvas(LOGS | {"a.txt": "x"}, LOGS)).json
     grading = change(client, grading, "choices", corrections=[LATE])

@@ -50,6 +50,7 @@ MEANT = {
     r"POST /api/(scenarios/check|experiments) empty name": "it is only a caption",
     r"POST /api/(shared-)?lessons empty name": "it is only a caption",
     r"POST /api/grade-(log|program)\S* empty file in (log|file)": "an empty submission is graded",
+    r"POST /api/grade-proposal empty file in file,": "the page needs it to grade an empty log",
 }
 
 
