@@ -595,9 +595,11 @@ export interface Proposal {
  *     assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
  *         store them.
  *     heading: These settings in words.
- *     warnings: The risks of these settings.
+ *     warnings: The risks of these settings, and of hidden corrections.
  *     omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
  *     declined: Corrections that staff have declined or undone. Later uploads do not need them.
+ *     has_hidden_corrections: Whether the assignment had corrections that the uploader may not
+ *         see. They are not in `omitted`, and may be for other students.
  */
 export interface LogGrading {
   id: string;
@@ -614,6 +616,7 @@ export interface LogGrading {
   warnings: readonly string[];
   omitted: readonly Correction[];
   declined: readonly Correction[];
+  has_hidden_corrections: boolean;
 }
 
 /** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */

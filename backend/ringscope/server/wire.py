@@ -306,9 +306,11 @@ class LogGrading(msgspec.Struct, frozen=True):
         assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
             store them.
         heading: These settings in words.
-        warnings: The risks of these settings.
+        warnings: The risks of these settings, and of hidden corrections.
         omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
         declined: Corrections that staff have declined or undone. Later uploads do not need them.
+        has_hidden_corrections: Whether the assignment had corrections that the uploader may not
+            see. They are not in `omitted`, and may be for other students.
     """
 
     id: str
@@ -325,6 +327,7 @@ class LogGrading(msgspec.Struct, frozen=True):
     warnings: Sequence[str] = ()
     omitted: Sequence[Correction] = ()
     declined: Sequence[Correction] = ()
+    has_hidden_corrections: bool = False
 
 
 class StoredClass(msgspec.Struct, frozen=True):

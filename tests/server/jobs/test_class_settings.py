@@ -202,6 +202,21 @@ def test_corrections_are_not_offered_to_another_user_of_a_shared_server(client):
     assert upload(client, headers=staff)["omitted"]
 
 
+@pytest.mark.parametrize("key", [{}, {"Ringscope-Guest": "a" * 16}], ids=["script", "browser"])
+def test_shared_server_warns_of_corrections_that_it_cannot_show(client, key):
+    script, uploader = {"Via": "proxy"}, {"Via": "proxy", **key}
+    first = upload(client, headers=uploader)
+    assert upload(client, headers=script)["warnings"] == []
+    change(client, first, "choices", uploader, corrections=[LATE])
+    again = change(client, upload(client, headers=script), "choices", script, assignments=["mp2"])
+    assert (again["has_hidden_corrections"], again["omitted"]) == (True, [])
+    table = post(client, "grade-log/canvas.csv", script, log=canvas(LOGS, LOGS))
+    assert [table.headers["Ringscope-Note"]] == again["warnings"]
+    assert upload(client, {"singlefailure.log": MP1}, headers=script)["warnings"] == []
+    assert upload(client, headers=uploader)["has_hidden_corrections"] == (not key)
+    assert not upload(client)["has_hidden_corrections"]
+
+
 @NEEDS_MAKE
 def test_class_of_programs_keeps_its_settings_and_corrections(tmp_path):
     limits = ServerLimits(grades_programs=True, program_isolation=False)

@@ -19,9 +19,7 @@ from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
 from ringscope.grader.reports.corrections import Correction
-from ringscope.grader.reports.counted_attempt import (
-    with_uncounted_files,
-)
+from ringscope.grader.reports.counted_attempt import with_uncounted_files
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.person_mark import CountedWork as CountedWork

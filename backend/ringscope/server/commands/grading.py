@@ -309,11 +309,11 @@ def settle_omitted_corrections(
 def check_before_report(stored: bytes) -> None:
     """Raise `ProblemError` if the `stored` grading omits corrections.
 
-    Warnings about its settings become headers, because a table has no place for them.
+    Its warnings become headers, because a table has no place for them.
     """
     decisions = StaffDecisions.read(stored)
     decisions.check_complete()
-    for warning in decisions.sheet.warnings if decisions.sheet else ():
+    for warning in decisions.warnings:
         add_note(warning)
 
 

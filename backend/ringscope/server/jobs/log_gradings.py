@@ -147,13 +147,19 @@ class LogGradings:
         return GzippedGrading(graded.id, graded.content)
 
     def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
+        if graded.summary is None:
+            return graded
         # Corrections are secret, so only the classes that the caller may list are compared.
         classes = self._storage.classes.list_for(caller)
         while len(classes) > _RECENT_CLASSES and not classes[-1].corrections:
             classes.pop()
-        if not classes or StaffDecisions.read(graded.content).sheet is None:
+        has_hidden = self._storage.classes.has_hidden_corrections(
+            caller, graded.summary.assignments
+        )
+        if not (classes or has_hidden) or StaffDecisions.read(graded.content).sheet is None:
             return graded
-        work = mark_omitted(graded, [self.find(stored.id).content for stored in classes])
+        earlier = [self.find(stored.id).content for stored in classes]
+        work = mark_omitted(graded, earlier, has_hidden)
         # This runs in time slices. If it needed a free worker, a finished grading could be lost.
         [marked] = self._workers.results(work, small=True)
         return marked

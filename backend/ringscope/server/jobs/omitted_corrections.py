@@ -29,6 +29,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
     sheet: MarkSheet | None = None
     omitted: Sequence[Correction] = ()
     declined: Sequence[Correction] = ()
+    warnings: Sequence[str] = ()
 
     @classmethod
     def read(cls, content: bytes) -> "StaffDecisions":
@@ -48,11 +49,12 @@ class StaffDecisions(msgspec.Struct, frozen=True):
 
 @task("logs")
 def mark_omitted(
-    context: TaskContext, graded: GradedUpload, earlier: Sequence[bytes]
+    context: TaskContext, graded: GradedUpload, earlier: Sequence[bytes], has_hidden: bool
 ) -> Iterator[GradedUpload]:
     """Yield the class `graded`, with a record of omitted corrections and changed settings.
 
-    `earlier` has the stored content of the uploader's classes, newest first.
+    `earlier` has the stored content of the uploader's classes, newest first. `has_hidden` is true
+    if other classes have corrections for this assignment, which the uploader may not see.
     """
     sheet = StaffDecisions.read(graded.content).sheet
     assert sheet is not None
@@ -67,12 +69,13 @@ def mark_omitted(
     choices = replace(sheet.choices, corrections=rows)
     omitted = _list_omitted(replace(sheet, choices=choices), history)
     changed = _list_changed_settings(sheet, [stored for stored, _ in history])
-    if omitted or changed or rows != [*graded.entered]:
+    if omitted or changed or has_hidden or rows != [*graded.entered]:
         grading, book = load_class(graded.content, graded.book)
         settings = sheet.settings and replace(sheet.settings, changed=changed)
         grading = replace(grading, sheet=replace(sheet, settings=settings))
         book = book and replace(book, settings=settings)
-        graded = with_choices(replace(grading, omitted=omitted), book, choices)
+        grading = replace(grading, omitted=omitted, has_hidden_corrections=has_hidden)
+        graded = with_choices(grading, book, choices)
     yield graded
 
 

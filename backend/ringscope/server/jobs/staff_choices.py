@@ -33,6 +33,11 @@ _GRADES_DIFFER_MESSAGE = (
     "the members of this group have different grades; ask the course staff for the link to your "
     "own grade"
 )
+_HIDDEN_CORRECTIONS_WARNING = (
+    "Warning: an upload from another browser or script has corrections for this assignment. This "
+    "server has no token, so it cannot show them to you. If they are for your class, enter them "
+    "again, or upload the class from that browser."
+)
 
 
 def uploaded_tables(
@@ -152,6 +157,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         sheet, book = replace(sheet, choices=choices), book and replace(book, choices=choices)
         grading, exports = replace(grading, sheet=sheet), platform_tables(sheet)
         problems = sheet.problems + [line for table in exports for line in table.problems]
+        hidden = [_HIDDEN_CORRECTIONS_WARNING] if grading.has_hidden_corrections else []
         grading = replace(
             grading,
             sets=[*_list_final(grading, book)],
@@ -163,7 +169,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
             exports=exports,
             assignment=sheet.assignment,
             heading=sheet.assignment.describe() if sheet.assignment else "",
-            warnings=sheet.warnings,
+            warnings=[*sheet.warnings, *hidden],
         )
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:

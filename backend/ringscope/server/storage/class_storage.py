@@ -9,6 +9,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from ringscope.course.official import Assignment
 from ringscope.phrasing import blank_unprintable
 from ringscope.server.access import Caller
 from ringscope.server.limits import ServerLimits
@@ -63,6 +64,18 @@ class ClassStorage:
         if caller.is_staff:
             return self._list("owner IN ('', ?)", caller.key)
         return self._list("owner = ? AND uploader = ? AND uploader != ''", caller.owner, caller.key)
+
+    def has_hidden_corrections(self, caller: Caller, assignments: Iterable[Assignment]) -> bool:
+        """Return whether `caller` may be staff, but cannot list a corrected class of `assignments`.
+
+        This happens on a shared server without a token. The students are not compared, because the
+        result would show whose grade was corrected.
+        """
+        if caller.is_staff or not caller.trusted:
+            return False
+        hidden = self._list("owner = '' AND (uploader != ? OR uploader = '')", caller.key)
+        corrected = {kind for stored in hidden if stored.corrections for kind in stored.assignments}
+        return not corrected.isdisjoint(assignments)
 
     def list_of_guests(self) -> list[StoredClass]:
         """Return the classes of all guests, newest first."""
