@@ -1,5 +1,6 @@
 """Every submitted file is accounted for, and a misplaced solution never gets a certain grade."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -167,3 +168,23 @@ def test_a_leftover_log_beside_misnamed_sources_is_no_grade(grade):
     assert points_of(book) == [90, 90, None]
     assert [use.is_used for use in book.grades[1].files] == [True] * 4
     assert not book.grades[2].built
+
+
+@pytest.mark.parametrize("source", [NODE, NODE.splitlines(keepends=True)], ids=["text", "lines"])
+def test_node_in_a_notebook_is_a_doubt(grade, source):
+    notebook = {"store.ipynb": json.dumps({"cells": [{"source": source}]})}
+    assert points_of(grade(STARTER | SOLUTION, notebook, has_skeleton=False)) == [90, None]
+
+
+def test_windows_shortcut_to_the_solution_is_a_doubt(grade):
+    shortcut = {"MP2Node.cpp.lnk": "L\0\0\0", "MP2Node.h": SOLUTION["MP2Node.h"]}
+    assert points_of(grade(SOLUTION, shortcut)) == [90, None]
+
+
+@pytest.mark.parametrize(("header", "points"), [("mp2node.h", None), ("Absent.h", 0)])
+def test_missing_header_is_a_doubt_if_only_its_capitals_differ(grade, header, points):
+    error = f"MP2Node.cpp:1:1: fatal error: {header}: No such file or directory"
+    broken = SOLUTION | {"Makefile": f"Application:\n\t@echo '{error}' >&2; false\n"}
+    book = grade(STARTER | SOLUTION, broken, has_skeleton=False)
+    assert points_of(book) == [90, points]
+    assert any(book.rows[1].label in remark for remark in book.remarks) == (points == 0)

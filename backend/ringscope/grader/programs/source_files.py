@@ -12,11 +12,13 @@ from ringscope.nodes.cpp.text import without_comments
 
 _HEADER_ENDINGS = {".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp"}
 _UNIT_ENDINGS = {".c", ".cc", ".cpp", ".cxx"}
+_PYTHON_ENDINGS = {".py", ".ipynb"}
 #: How much of a file is read to recognise its language, and to compare it with other files.
 _START_BYTES, _COMPARED_BYTES = 1 << 13, 1 << 20
 _CPP = re.compile(r"(?m)\A\s*/[/*]|^#(include|ifndef|define|pragma)\b|(\)|\}|= \w+);\r?$")
 _PYTHON = re.compile(r"(?m)^((from [\w.]+ )?import \w|(def|class) \w.*:\r?$|[A-Z_]+ = \d)")
-_SUBCLASS = re.compile(r"(?m)^class \w+\((?!object\b|Exception\b|(unittest\.)?TestCase\b)")
+#: In a notebook, the lines of code are inside JSON strings.
+_SUBCLASS = re.compile(r'(?m)(^|"|\\n)class \w+\((?!object\b|Exception\b|(unittest\.)?TestCase\b)')
 _METHOD = re.compile(r"\b(MP[12]Node)::\w+\s*\([^;{}]{0,500}\{")
 _CLASS = re.compile(r"\bclass\s+(MP[12]Node)\b[^;{}]{0,500}\{")
 _SOLUTION_NAME = re.compile(r"(?i)mp([12])[-_ ]?node")
@@ -53,8 +55,8 @@ class SourceFile:
     def language(self) -> str:
         """Either "cpp" or "python", or "" if this is not source code."""
         last = "".join(self._endings[-1:])
-        if last in (".py", *_HEADER_ENDINGS, *_UNIT_ENDINGS):
-            return "python" if last == ".py" else "cpp"
+        if last in (*_PYTHON_ENDINGS, *_HEADER_ENDINGS, *_UNIT_ENDINGS):
+            return "python" if last in _PYTHON_ENDINGS else "cpp"
         head = head_of(self.file, _START_BYTES)
         if found := format_of(head):
             is_document = found in ("a PDF", "an office document", "rich text (RTF)")

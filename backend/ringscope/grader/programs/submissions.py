@@ -270,7 +270,7 @@ def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:
     return IntakeError(
         f"{origin}: cannot find {'an MP1Node.cpp or MP2Node.cpp' if skeleton else 'a Makefile'} "
         "or a Python node here or in any subfolder; pass a submission's folder, or a folder of "
-        f"submissions{hint}"
+        f"submissions{hint}; for a class that submits only logs, use `ringscope grade-log`"
     )
 
 

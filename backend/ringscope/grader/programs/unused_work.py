@@ -18,7 +18,7 @@ from ringscope.nodes.cpp.hand_in import is_framework_file
 from ringscope.phrasing import blank_unprintable, join_words, verb
 
 #: The files in which learning platforms and browsers save a link or a typed text.
-_LINK = re.compile(r"(?i)(link|text|onlinetext)\.html|.*\.(url|webloc)")
+_LINK = re.compile(r"(?i)(link|text|onlinetext)\.html|.*\.(url|webloc|lnk)")
 _MAX_FILES_LISTED = 8
 
 
@@ -45,6 +45,7 @@ def account_for_files(account: FileAccount, *, is_class: bool, is_kind_fixed: bo
         if (paths := [use.path for use in own_work if (use.reason == REPLACED) == is_replaced])
     ]
     doubt = _describe_doubt(account, rivals) if rivals else _describe_link(account)
+    doubt = doubt or _describe_wrong_case(account)
     # Outside a class, only an obviously misnamed solution is a doubt. An autograder always scores.
     is_obvious = any(
         name.removesuffix(".cpp").lower() in basename(path).lower()
@@ -128,8 +129,9 @@ def _can_be_solution(
     work, grade = account.work, account.grade
     if source.language == "python":
         if work.is_node:
-            is_test = source.name.startswith("test_")
-            return bool(account.not_found) or (source.is_like_node and not is_test)
+            # Beside a node, tests and notebooks are the student's tools for working on it.
+            is_tool = source.name.startswith("test_") or source.name.endswith(".ipynb")
+            return bool(account.not_found) or (source.is_like_node and not is_tool)
         return "ringscope" in source.text
     if account.find_source(source.name) is source and source.name in SUBMITTED_FILES:
         # This file is in the right place, so something else kept the program from being built.
@@ -202,6 +204,19 @@ def _describe_doubt(account: FileAccount, paths: Sequence[str]) -> str:
         )
     unused = f"{join_words(paths, _MAX_FILES_LISTED)} {verb(len(paths), 'is', 'are')} not graded"
     return blank_unprintable(f"{unused}, but may belong to the solution; {advice}")
+
+
+def _describe_wrong_case(account: FileAccount) -> str:
+    """Return a doubt if the build lacks a file that macOS and Windows would have found."""
+    names = {*map(basename, (*account.work.files, *account.given))}
+    by_lowercase = {name.lower(): name for name in sorted(names)}
+    for wanted in re.findall(r"[\w.-]+", account.not_found):
+        if "." in wanted and wanted not in names and (name := by_lowercase.get(wanted.lower())):
+            return (
+                f"the build needs {wanted}, but the file is called {name}; this works only on "
+                "systems that ignore capital letters, so write the name in the same way everywhere"
+            )
+    return ""
 
 
 def _describe_link(account: FileAccount) -> str:

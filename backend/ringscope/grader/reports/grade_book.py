@@ -168,6 +168,11 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
                 f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
                 "--language cpp to reject nodes, or --language any to accept them."
             )
+        if unbuilt := [row.label for row in rows if _has_unbuilt_zero(row)]:
+            remarks.append(
+                "Warning: these students have 0 points, because no program could be built or "
+                f"loaded: {'; '.join(unbuilt)}. Check the reasons before you publish the grades."
+            )
         return remarks + self.sheet.remarks
 
     @property
@@ -284,6 +289,13 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             for grade in self.grades
         ]
         return replace(self, grades=grades)
+
+
+def _has_unbuilt_zero(row: StudentRow) -> bool:
+    return any(
+        final.earned == 0 and not (final.correction or row.grades[kind].built)
+        for kind, final in row.finals.items()
+    )
 
 
 def _student_of(grade: ProgramGrade) -> Student:
