@@ -257,7 +257,7 @@ def grade_program(
 
     rules |= {
         "student": student, "logs": logs, "roster": roster, "columns": columns,
-        "corrections": corrections, "language": language, "book": book,
+        "corrections": corrections, "language": language, "book": book, "regrade": regrade,
     }  # fmt: skip
     given = [n for n in rules if context.get_parameter_source(n) is not ParameterSource.DEFAULT]
     with _errors_as_bad_input():

@@ -20,6 +20,7 @@ from ringscope.grader import (
     StoredBook,
     check_columns,
     check_same_assignment,
+    describe_changed_grades,
     find_class,
     preview_class,
     read_own_tests,
@@ -100,6 +101,9 @@ class GradingPlan:
         if self.rules != {**rules, **stored}:
             self._read({**rules, **stored})
             self._preview = preview_class(self.found, self.settings.kinds)
+        self._submitted = preview_class(self.found, []).assignments
+        if self.book and not rules["regrade"]:
+            self._check_download(self.book)
         table = self.rules["corrections"]
         corrections = self._nearby.collect_corrections(
             self.book, table, self._preview, is_given="corrections" in given
@@ -144,6 +148,17 @@ class GradingPlan:
             self._folders, skeleton, rules["student"], language, rules["roster"]
         )
 
+    def _check_download(self, book: StoredBook) -> None:
+        """Raise `IntakeError` if the last assignment's options are used on the next download."""
+        expected = {*book.submitted, *self._preview.assignments}
+        if book.submitted and self._submitted and expected.isdisjoint(self._submitted):
+            found, graded = self._submitted[0].upper(), self._preview.assignments[0].upper()
+            raise IntakeError(
+                f"these submissions look like {found}, but the options would grade them as "
+                f"{graded}, for the grade book {book.folder}. To grade {found}, change --skeleton "
+                f"or --kind. To grade their {graded} in place of the earlier work, pass --regrade."
+            )
+
     def _check_books(self, sheet: MarkSheet) -> str:
         """Raise `IntakeError` if `sheet` is not for the book, or leaves out another's corrections.
 
@@ -154,7 +169,7 @@ class GradingPlan:
         omitted = self._nearby.find_omitted(self.book, sheet) if self.is_class else None
         if omitted and self.book and not self.rules["book"]:
             other, _ = omitted
-            advice = f'pass --book "{other.folder}"'
+            advice = f'pass --book "{other.folder}", or pass their table with --corrections'
             if other.kinds.isdisjoint(sheet.assignments):
                 advice = f"move them to {self.book.corrections}, or pass them with --corrections"
             raise IntakeError(
@@ -209,6 +224,16 @@ class GradingPlan:
                     f"{other.folder} was graded. The points may differ. To get the same points, "
                     "repeat the command with the same options."
                 )
+        # A new book is compared with the other books of its assignment.
+        for other in [self.book] if self.book and self.book.kinds else others:
+            if self.is_class and (changes := other.grading.list_changed_grades(sheet)):
+                warnings.append(describe_changed_grades(changes, f"the grading in {other.folder}"))
+        if self.book and (copied := self._nearby.list_copied(self.book, sheet)):
+            warnings.append(
+                f"Warning: the corrections for {join_words(row.student for row in copied)} in "
+                f"{self.book.corrections} are the same as for the other assignment. If you copied "
+                "them by mistake, delete them. If not, write mp1 or mp2 in the column `assignment`."
+            )
         if self.book and (removed := self.book.grading.list_omitted(sheet)):
             warnings.append(
                 "Warning: the last grading had corrections that are no longer in the table. They "
@@ -225,7 +250,7 @@ class GradingPlan:
     def save(self, sheet: MarkSheet) -> None:
         """Store the assignment and the graded class `sheet` in the book."""
         assert self.book is not None
-        self.book.save_record(sheet, self._preview.assignments)
+        self.book.save_record(sheet, self._preview.assignments, self._submitted)
         self.book.save_assignment(sheet, self.rules)
         if self.is_class:
             self._nearby.save_location(self.book)

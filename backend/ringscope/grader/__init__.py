@@ -76,7 +76,11 @@ if TYPE_CHECKING:
     from ringscope.grader.proposal import Proposal, propose_settings
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
-    from ringscope.grader.reports.earlier_grading import EarlierGrading
+    from ringscope.grader.reports.earlier_grading import (
+        ChangedGrade,
+        EarlierGrading,
+        describe_changed_grades,
+    )
     from ringscope.grader.reports.formats import (
         for_excel,
         kind_title,
@@ -129,6 +133,7 @@ __all__ = [
     "Batch",
     "BatchOptions",
     "BookFolder",
+    "ChangedGrade",
     "CheckRate",
     "Confirmation",
     "Correction",
@@ -176,6 +181,7 @@ __all__ = [
     "confirm_standing",
     "counting_logs",
     "decide_grading",
+    "describe_changed_grades",
     "find_class",
     "find_log_class",
     "find_log_sets",

@@ -1,6 +1,7 @@
 """A grade book keeps its assignment, and corrections stay with that assignment and its maximum."""
 
 import csv
+import re
 import tomllib
 from pathlib import Path
 from xml.etree import ElementTree
@@ -59,6 +60,52 @@ def test_next_assignment_gets_its_own_book_without_the_corrections(is_old):
     assert grade_mp2(f"--book={BOOK}")[:2] == (2, None)
     assert snapshot(BOOK) == before
     assert grade_mp1()[1:3] == ({"ann": "40", "bob": "EX"}, BOOK.name)
+
+
+@pytest.mark.parametrize("files", [PERFECT, PERFECT | solution("mp1", 1)])
+def test_next_download_with_the_old_options_does_not_overwrite_the_book(files):
+    grade_mp1()
+    before, command = snapshot(BOOK), (download(ann=files, bob=files), "--skeleton=mp1")
+    for more in (), [f"--book={BOOK}"], ["--format=canvas"]:
+        assert grade(*command, *more)[:2] == (2, None)
+    assert snapshot(BOOK) == before
+    assert grade(*command, "--regrade").book == grade(*command).book == BOOK.name
+
+
+@pytest.mark.parametrize("is_old", [False, True])
+def test_points_that_differ_from_the_book_are_reported(is_old):
+    def list_changes(result):
+        return re.findall(r"\((\d+)\) from (\d+) to (\d+) in MP2", result.stderr)
+
+    grade(download(ann=PERFECT, bob=PERFECT), "--skeleton=mp2")
+    if is_old:
+        forget_assignment()
+    for result in grade_mp2("--format=canvas"), grade_mp2(name="older.zip"), grade_mp2():
+        assert list_changes(result) == [("102", "90", "10")]
+    assert list_changes(grade_mp2()) == []
+
+
+@pytest.mark.parametrize(
+    ("row", "is_reported"),
+    [("ann,,40,Late", True), ("ann,mp2,40,Late", False), ("ann,,40,Appeal", False)],
+)
+def test_correction_that_is_copied_from_the_other_book_is_reported(row, is_reported):
+    grade_mp1()
+    correct("ann,,40,Late")
+    grade_mp1()
+    correct(row, table=(table := f"{grade_mp2().book}/corrections.csv"))
+    result = grade_mp2()
+    assert (result.cells["ann"], table in result.stderr) == ("40", is_reported)
+
+
+def test_sections_with_one_roster_keep_their_own_corrections():
+    for section, student in ("a", "ann"), ("b", "bob"):
+        grade(download(f"{section}.zip", **{student: WEAK}), "--skeleton=mp2")
+        correct(f"{student},,70,Appeal", table=f"{section}-grades/corrections.csv")
+    assert [grade(name).cells for name in ("a.zip", "b.zip")] == [{"ann": "70"}, {"bob": "70"}]
+    assert grade("a.zip", "b.zip")[:2] == (2, None)
+    both = grade("a.zip", "b.zip", "--corrections=b-grades/corrections.csv")
+    assert both.cells == {"ann": "70", "bob": "70"}
 
 
 def test_another_class_gets_its_own_book():

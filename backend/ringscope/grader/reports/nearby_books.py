@@ -214,6 +214,20 @@ class NearbyBooks:
                         f"{old.points} in the grade book {other.folder}."
                     )
 
+    def list_copied(self, book: StoredBook, sheet: MarkSheet) -> list[Correction]:
+        """Return the rows of `book` that name no assignment, and are in another assignment's book.
+
+        They may have been copied with the table. But a student can also be late twice.
+        """
+        elsewhere = {
+            replace(row, assignment=None, max=None)
+            for other in (*self.list_others(book, sheet), *self._list_receipts(sheet))
+            for row in other.grading.corrections
+            if row.assignment and row.assignment not in sheet.assignments
+        }
+        rows = read_corrections(book.corrections) if elsewhere and book.corrections.exists() else []
+        return [row for row in rows if replace(row, max=None) in elsewhere]
+
     def find_omitted(
         self, book: StoredBook | None, sheet: MarkSheet
     ) -> tuple[StoredBook, list[Correction]] | None:

@@ -74,6 +74,7 @@ class _AssignmentFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 class _Record(msgspec.Struct, frozen=True):
     kinds: Sequence[Assignment] = ()
     grading: EarlierGrading = EarlierGrading()
+    submitted: Sequence[Assignment] = ()
 
 
 class _Line(msgspec.Struct, frozen=True):
@@ -86,6 +87,8 @@ class _Line(msgspec.Struct, frozen=True):
     members: Sequence[GradedPerson] = ()
     points: float = 0
     notes: Sequence[str] = ()
+    doubt: str = ""
+    is_superseded: bool = False
 
     def find_correction(self) -> Correction | None:
         # A correction from a table outside the book has left no trace but the first note.
@@ -101,6 +104,7 @@ class StoredBook:
 
     Attributes:
         kinds: The assignments that the book is for. It is empty for a new book.
+        submitted: The assignments that the last graded files looked like, or empty if unknown.
         grading: The facts about the book's last grading.
         corrections: The path of the book's table of corrections.
     """
@@ -113,6 +117,7 @@ class StoredBook:
         except (OSError, msgspec.DecodeError):
             record = _recover_record(folder / "grades.jsonl")
         self.kinds, self.grading = {*record.kinds}, record.grading
+        self.submitted = {*record.submitted}
 
     @cached_property
     def options(self) -> dict[str, Any]:
@@ -161,18 +166,23 @@ class StoredBook:
             recorded[known.student.casefold(), known.points].append(known)
         return recorded
 
-    def save_record(self, sheet: MarkSheet, kinds: Iterable[Assignment] = ()) -> None:
+    def save_record(
+        self,
+        sheet: MarkSheet,
+        kinds: Iterable[Assignment] = (),
+        submitted: Sequence[Assignment] = (),
+    ) -> None:
         """Record the class and the corrections of the grading `sheet`.
 
         `kinds` are the assignments that the class seemed to have before it was graded. The next
-        command finds the book by them.
+        command finds the book by them. `submitted` are those that the files alone suggest.
         """
         grading = EarlierGrading.of(sheet)
         # A book of both assignments keeps its record of MP1 while only MP2 is graded.
         others = self.kinds - grading.maxima.keys()
         kept = [row for row in self.grading.corrections if row.assignment in others]
         grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
-        record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading)
+        record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading, submitted)
         self.results.mkdir(0o700, parents=True, exist_ok=True)
         replace_file(self.results / RECORD_FILE, msgspec.json.encode(record))
 
@@ -203,11 +213,15 @@ def _recover_record(grades: Path) -> _Record:
     with suppress(OSError, msgspec.DecodeError):
         lines = msgspec.json.Decoder(_Line).decode_lines(grades.read_bytes())
     students: dict[tuple[str, ...], set[Assignment]] = defaultdict(set)
+    earned: dict[tuple[str, ...], dict[Assignment, float]] = defaultdict(dict)
     for line in lines:
         members = (name for member in line.members for name in (member.name, member.id))
         names = tuple(filter(None, (basename(line.student), line.student_id, *members)))
         students[names].update([line.kind] if line.kind else [])
+        if line.kind and not (line.doubt or line.is_superseded or line.find_correction()):
+            earned[names][line.kind] = line.points
     kinds = list_common_kinds(students.values())
     maxima = {kind: max(line.max for line in lines if line.kind == kind) for kind in kinds}
     corrections = [row for line in lines if (row := line.find_correction())]
-    return _Record(kinds, EarlierGrading(maxima, [*students], corrections))
+    points = [earned[names] for names in students]
+    return _Record(kinds, EarlierGrading(maxima, [*students], corrections, earned=points))
