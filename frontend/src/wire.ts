@@ -595,11 +595,12 @@ export interface Proposal {
  *     assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
  *         store them.
  *     heading: These settings in words.
- *     warnings: The risks of these settings, and of hidden corrections.
+ *     warnings: Sentences about risky settings, hidden corrections and changed grades.
  *     omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
  *     declined: Corrections that staff have declined or undone. Later uploads do not need them.
  *     has_hidden_corrections: Whether the assignment had corrections that the uploader may not
  *         see. They are not in `omitted`, and may be for other students.
+ *     changed_grades: The points that differ from the last upload of this class and assignment.
  */
 export interface LogGrading {
   id: string;
@@ -617,6 +618,7 @@ export interface LogGrading {
   omitted: readonly Correction[];
   declined: readonly Correction[];
   has_hidden_corrections: boolean;
+  changed_grades: readonly ChangedGrade[];
 }
 
 /** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */
@@ -2016,6 +2018,14 @@ export interface Correction {
   reason: string;
   assignment: "mp1" | "mp2" | null;
   max: number | null;
+}
+
+/** The points that a student's work earned in an earlier grading and in the current one. */
+export interface ChangedGrade {
+  student: string;
+  assignment: "mp1" | "mp2";
+  before: number;
+  after: number;
 }
 
 /**

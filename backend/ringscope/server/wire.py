@@ -23,6 +23,7 @@ from ringscope.course.verdict import GradingVerdict
 from ringscope.faults.palette import ConfWord
 from ringscope.grader import (
     AssignmentSettings,
+    ChangedGrade,
     Correction,
     FileUse,
     GradeBook,
@@ -306,11 +307,12 @@ class LogGrading(msgspec.Struct, frozen=True):
         assignment: For a class, the settings that it was graded with. Releases up to 0.12 did not
             store them.
         heading: These settings in words.
-        warnings: The risks of these settings, and of hidden corrections.
+        warnings: Sentences about risky settings, hidden corrections and changed grades.
         omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
         declined: Corrections that staff have declined or undone. Later uploads do not need them.
         has_hidden_corrections: Whether the assignment had corrections that the uploader may not
             see. They are not in `omitted`, and may be for other students.
+        changed_grades: The points that differ from the last upload of this class and assignment.
     """
 
     id: str
@@ -328,6 +330,7 @@ class LogGrading(msgspec.Struct, frozen=True):
     omitted: Sequence[Correction] = ()
     declined: Sequence[Correction] = ()
     has_hidden_corrections: bool = False
+    changed_grades: Sequence[ChangedGrade] = ()
 
 
 class StoredClass(msgspec.Struct, frozen=True):

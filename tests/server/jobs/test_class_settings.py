@@ -178,6 +178,34 @@ def test_upload_warns_if_the_settings_of_its_assignment_have_changed(client):
     assert (again["assignment"]["changed"], len(again["warnings"])) == (["attempt"], 1)
 
 
+def test_upload_reports_the_points_that_have_changed(client):
+    upload(client, LOGS | {"delete.log": DELETE})
+    again = post(client, "grade-log", log=canvas(LOGS, LOGS | {"delete.log": DELETE})).json
+    assert again["changed_grades"] == [
+        {"student": "ashann (101)", "assignment": "mp2", "before": 50, "after": 43}
+    ]
+    assert len(again["warnings"]) == 1
+
+
+def test_correction_of_an_earlier_upload_is_offered_to_the_later_ones(client):
+    def list_omitted(grading):
+        stored = client.get(f"/api/grade-log/{grading['id']}").json
+        return [row["points"] for row in stored["omitted"]]
+
+    first, second = upload(client), upload(client)
+    other_assignment = upload(client, {"singlefailure.log": MP1})
+    change(client, first, "choices", corrections=[LATE])
+    assert (list_omitted(second), list_omitted(other_assignment)) == ([20], [])
+    change(client, first, "choices", corrections=[])
+    assert list_omitted(second) == []
+    change(client, second, "choices", corrections=[LATE | {"points": 30}])
+    change(client, first, "choices", corrections=[LATE])
+    assert (list_omitted(first), list_omitted(second)) == ([], [20])
+    change(client, second, "omitted", decision="apply")
+    assert points_in(client.get(f"/api/grade-log/{second['id']}/canvas.csv").text) == ["20", "43"]
+    assert list_omitted(upload(client)) == [20]
+
+
 def test_corrections_do_not_reach_another_assignment(client):
     excused = {"student": "102", "points": "excused", "reason": "Ill"}
     first = upload(client, {"singlefailure.log": MP1})

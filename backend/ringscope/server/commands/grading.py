@@ -1,6 +1,7 @@
 """Commands that grade scenarios over many seeds, and commands that grade uploaded logs."""
 
 from collections.abc import Callable, Mapping, Sequence
+from textwrap import shorten
 from typing import Annotated, Any, Literal
 
 from msgspec import UNSET, Meta, UnsetType
@@ -24,10 +25,7 @@ from ringscope.server.commands.scenario_choice import (
 )
 from ringscope.server.commands.table import F, rest
 from ringscope.server.commands.uploads import CONFS, LOGS, SUBMISSIONS, Conf
-from ringscope.server.jobs.omitted_corrections import (
-    Decision,
-    StaffDecisions,
-)
+from ringscope.server.jobs.omitted_corrections import Decision, StaffDecisions
 from ringscope.server.jobs.reports import (
     BOOK_REPORTS,
     REPORTS,
@@ -72,6 +70,8 @@ Column = Annotated[
         max_length=300, description="column of the Canvas grade book, written as TITLE or mp2=TITLE"
     ),
 ]
+#: A warning may name many students, and proxies refuse large headers.
+_MAX_NOTE_LENGTH = 400
 Exported = Annotated[
     Literal["mp1", "mp2", "both"],
     Meta(description="assignment to grade, and to export in the table for a learning platform"),
@@ -292,7 +292,8 @@ def choose_for_class(
     replace all earlier choices.
     """
     columns = [column for column in columns if column]
-    return server.log_gradings.choose(grading, StaffChoices(assignments, columns, corrections))
+    choices = StaffChoices(assignments, columns, corrections)
+    return server.log_gradings.choose(grading, choices, server.caller)
 
 
 @rest("POST /api/grade-log/<grading>/omitted", open_to="owner")
@@ -314,7 +315,7 @@ def check_before_report(stored: bytes) -> None:
     decisions = StaffDecisions.read(stored)
     decisions.check_complete()
     for warning in decisions.warnings:
-        add_note(warning)
+        add_note(shorten(warning, _MAX_NOTE_LENGTH))
 
 
 @reports("GET /api/grade-log/<grading>", BOOK_REPORTS)

@@ -15,6 +15,7 @@ from ringscope.server.jobs.omitted_corrections import (
     Decision,
     StaffDecisions,
     mark_omitted,
+    offer_corrections,
     settle_omitted,
 )
 from ringscope.server.jobs.proposals import propose
@@ -171,14 +172,31 @@ class LogGradings:
             raise _no_grading(grading)
         return found
 
-    def choose(self, grading: str, choices: StaffChoices) -> GzippedGrading:
+    def choose(
+        self, grading: str, choices: StaffChoices, caller: Caller | None = None
+    ) -> GzippedGrading:
         """Replace the staff's choices, such as corrections, and return the updated grades.
 
-        Raises `ProblemError` if the grading does not exist or is not of a class, or if the choices
-        are invalid.
+        New corrections are offered to the later uploads that `caller` may list. Raises
+        `ProblemError` if the grading does not exist or is not of a class, or if the choices are
+        invalid.
         """
         content, book = self.find(grading).content, self._storage.book(grading)
-        return self._update(apply_choices(content, book, choices), content)
+        updated = self._update(apply_choices(content, book, choices), content)
+        classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
+        for later in classes[: classes.index(grading)] if grading in classes else ():
+            self._offer_corrections(content, updated.content, later)
+        return updated
+
+    def _offer_corrections(self, before: bytes, after: bytes, grading: str) -> None:
+        # Another request may change or delete the class while the task runs.
+        while stored := self._storage.grading(grading):
+            work = offer_corrections(before, after, stored.content, self._storage.book(grading))
+            results = [*self._workers.results(work, small=True)]
+            if self._storage.grading(grading) == stored:
+                for graded in results:
+                    self._storage.replace(graded)
+                return
 
     def settle(self, grading: str, decision: Decision) -> GzippedGrading:
         """Apply or decline the corrections that a class omits, and return the updated grades."""

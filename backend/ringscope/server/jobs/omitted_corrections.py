@@ -51,7 +51,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
 def mark_omitted(
     context: TaskContext, graded: GradedUpload, earlier: Sequence[bytes], has_hidden: bool
 ) -> Iterator[GradedUpload]:
-    """Yield the class `graded`, with a record of omitted corrections and changed settings.
+    """Yield the class `graded`, with its omitted corrections, and changed settings and grades.
 
     `earlier` has the stored content of the uploader's classes, newest first. `has_hidden` is true
     if other classes have corrections for this assignment, which the uploader may not see.
@@ -69,12 +69,16 @@ def mark_omitted(
     choices = replace(sheet.choices, corrections=rows)
     omitted = _list_omitted(replace(sheet, choices=choices), history)
     changed = _list_changed_settings(sheet, [stored for stored, _ in history])
-    if omitted or changed or has_hidden or rows != [*graded.entered]:
+    last = next((known for _, known in history if known.maxima.keys() & sheet.assignments), None)
+    grades = last.list_changed_grades(sheet) if last else []
+    if omitted or changed or grades or has_hidden or rows != [*graded.entered]:
         grading, book = load_class(graded.content, graded.book)
         settings = sheet.settings and replace(sheet.settings, changed=changed)
         grading = replace(grading, sheet=replace(sheet, settings=settings))
         book = book and replace(book, settings=settings)
-        grading = replace(grading, omitted=omitted, has_hidden_corrections=has_hidden)
+        grading = replace(
+            grading, omitted=omitted, has_hidden_corrections=has_hidden, changed_grades=grades
+        )
         graded = with_choices(grading, book, choices)
     yield graded
 
@@ -127,6 +131,31 @@ def _list_omitted(
         omitted[:0] = known.list_omitted(replace(sheet, choices=newer))
         declined.update(stored.declined)
     return [row for row in omitted if row not in entered]
+
+
+@task("logs")
+def offer_corrections(
+    context: TaskContext, before: bytes, after: bytes, content: bytes, stored_book: bytes
+) -> Iterator[GradedUpload]:
+    """Yield the class `content` again, if a change to an earlier upload changes what it omits.
+
+    `before` and `after` are the stored content of that earlier upload.
+    """
+    edited, stored = StaffDecisions.read(after), StaffDecisions.read(content)
+    old_sheet = StaffDecisions.read(before).sheet
+    if not (old_sheet and edited.sheet and stored.sheet):
+        return
+    known, old = EarlierGrading.of(edited.sheet), {*old_sheet.bound_corrections}
+    if not known.is_same_class(stored.sheet):
+        return
+    undone = old.difference(known.corrections)
+    added = replace(known, corrections=[row for row in known.corrections if row not in old])
+    omitted = [row for row in stored.omitted if row not in undone]
+    omitted += added.list_omitted(stored.sheet)
+    omitted += (row for row, _ in added.list_changed(stored.sheet))
+    if omitted != [*stored.omitted]:
+        grading, book = load_class(content, stored_book)
+        yield with_choices(replace(grading, omitted=omitted), book, stored.sheet.choices)
 
 
 @task("logs")

@@ -16,9 +16,7 @@ from ringscope.server.access import Caller
 from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.jobs.log_gradings import LogGradings, UploadedFile, save_files
-from ringscope.server.jobs.omitted_corrections import (
-    StaffDecisions,
-)
+from ringscope.server.jobs.omitted_corrections import StaffDecisions
 from ringscope.server.jobs.program_grader import (
     GradedSoFar,
     ProgramRules,

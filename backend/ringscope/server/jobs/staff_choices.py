@@ -18,6 +18,7 @@ from ringscope.grader import (
     MarkSheet,
     StaffChoices,
     check_columns,
+    describe_changed_grades,
     platform_tables,
     read_corrections,
 )
@@ -157,7 +158,6 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
         sheet, book = replace(sheet, choices=choices), book and replace(book, choices=choices)
         grading, exports = replace(grading, sheet=sheet), platform_tables(sheet)
         problems = sheet.problems + [line for table in exports for line in table.problems]
-        hidden = [_HIDDEN_CORRECTIONS_WARNING] if grading.has_hidden_corrections else []
         grading = replace(
             grading,
             sets=[*_list_final(grading, book)],
@@ -169,7 +169,7 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
             exports=exports,
             assignment=sheet.assignment,
             heading=sheet.assignment.describe() if sheet.assignment else "",
-            warnings=[*sheet.warnings, *hidden],
+            warnings=[*sheet.warnings, *_describe_other_uploads(grading)],
         )
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:
@@ -188,6 +188,13 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     }
     content, stored_book = _compress(grading), _compress(book) if book else b""
     return GradedUpload(grading.id, content, stored, stored_book, summarize_class(content), entered)
+
+
+def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:
+    if grading.has_hidden_corrections:
+        yield _HIDDEN_CORRECTIONS_WARNING
+    if grading.changed_grades:
+        yield describe_changed_grades(grading.changed_grades, "the last upload of this class")
 
 
 def graded_set(grade: LogSetGrade) -> GradedLogSet:
