@@ -149,7 +149,13 @@ class GradingPlan:
         )
 
     def _check_download(self, book: StoredBook) -> None:
-        """Raise `IntakeError` if the last assignment's options are used on the next download."""
+        """Raise `IntakeError` if the download is damaged, or is for the next assignment."""
+        for work in self.found.submissions if book.grading.count_left_out(self._preview) else ():
+            if work.folder in self._folders and work.folder.name in work.home.unopened:
+                raise IntakeError(
+                    f"{work.problem.rstrip('.')}. The grade book {book.folder} stays unchanged, "
+                    "because it would lose students. Download the submissions again."
+                )
         expected = {*book.submitted, *self._preview.assignments}
         if book.submitted and self._submitted and expected.isdisjoint(self._submitted):
             found, graded = self._submitted[0].upper(), self._preview.assignments[0].upper()

@@ -20,7 +20,7 @@ from tests.grader.terms.course import (
     solution,
     starter,
 )
-from tests.intake.forms import golden, zipped
+from tests.intake.forms import golden, written, zipped
 
 from ringscope.cli import main
 
@@ -106,6 +106,23 @@ def test_sections_with_one_roster_keep_their_own_corrections():
     assert grade("a.zip", "b.zip")[:2] == (2, None)
     both = grade("a.zip", "b.zip", "--corrections=b-grades/corrections.csv")
     assert both.cells == {"ann": "70", "bob": "70"}
+
+
+def test_damaged_download_leaves_the_book_unchanged():
+    grade_mp2()
+    before, archive = snapshot(BOOK), Path("submissions.zip")
+    archive.write_bytes(archive.read_bytes()[:200])
+    assert grade(archive.name)[:2] == (2, None)
+    assert snapshot(BOOK) == before
+
+
+def test_book_inside_the_graded_folder_is_found():
+    for student in "ann", "bob":
+        written(Path("class", student), WEAK)
+    grade("class", "--skeleton=mp2", "--book=class/grades")
+    correct("ann,,70,Appeal", table="class/grades/corrections.csv")
+    assert grade("class", "--skeleton=mp2", "--format=canvas")[:2] == (2, None)
+    assert grade("class", "--book=class/grades").cells == {"ann": "70", "bob": "10"}
 
 
 def test_another_class_gets_its_own_book():

@@ -97,13 +97,14 @@ class NearbyBooks:
             for root, pattern in roots
             for state in glob(f"{pattern}/{BOOK_STATE}", root_dir=root)
         }
+        # A student could submit a book. So one inside the inputs counts only if we have listed it.
+        folders = {folder for folder in folders if inside.isdisjoint((folder, *folder.parents))}
         homes = sorted({Path.cwd() / _RECEIPTS, *(path.parent / _RECEIPTS for path in paths)})
         folders |= {(home / path).resolve() for home in homes for path in _read_book_list(home)}
         folders -= {book.folder.resolve() for book in self.named}
         self._books = self.named + [
             StoredBook(folder.relative_to(here) if folder.is_relative_to(here) else folder)
             for folder in sorted(folders)
-            if inside.isdisjoint((folder, *folder.parents))  # A student could submit a book.
         ]
         self._receipts_folder = paths[0].parent / _RECEIPTS
         self._receipts = [
