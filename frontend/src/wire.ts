@@ -4416,6 +4416,7 @@ export interface StepTest {
  *     attempt: A text that sorts a student's attempts by time, or "" if their order is unknown.
  *     task: The assignment of the platform's download that contains the submission, or "".
  *     is_node: Whether the program is a Python node.
+ *     is_starter_code: Whether points were lost with a solution file that is still the template.
  */
 export interface ProgramGrade {
   path: string;
@@ -4455,6 +4456,7 @@ export interface ProgramGrade {
   attempt: string;
   task: string;
   is_node: boolean;
+  is_starter_code: boolean;
 }
 
 /**

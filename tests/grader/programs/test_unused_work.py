@@ -188,3 +188,9 @@ def test_missing_header_is_a_doubt_if_only_its_capitals_differ(grade, header, po
     book = grade(STARTER | SOLUTION, broken, has_skeleton=False)
     assert points_of(book) == [90, points]
     assert any(book.rows[1].label in remark for remark in book.remarks) == (points == 0)
+
+
+def test_staff_are_told_of_a_solution_that_is_still_starter_code(grade):
+    book = grade(WEAK, SOLUTION | {"MP2Node.cpp": STARTER["MP2Node.cpp"]})
+    assert [graded.is_starter_code for graded in book.grades] == [False, True]
+    assert [row.label in " ".join(book.remarks) for row in book.rows] == [False, True]

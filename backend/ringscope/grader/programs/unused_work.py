@@ -34,6 +34,8 @@ def account_for_files(account: FileAccount, *, is_class: bool, is_kind_fixed: bo
         grade = replace(grade, unread=grade.unread or _describe_doubt(account, ungraded))
     if grade.built and grade.points >= grade.max:
         return replace(grade, files=(*uses.values(),))
+    if grade.kind and (main := account.find_source(SOLUTION[grade.kind])):
+        grade = replace(grade, is_starter_code=account.is_starter_code(main))
     rivals = [*_list_possible_solutions(account)]
     own_work = [use for path, use in uses.items() if use.is_own_work or path in rivals]
     notes = [

@@ -168,12 +168,7 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
                 f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
                 "--language cpp to reject nodes, or --language any to accept them."
             )
-        if unbuilt := [row.label for row in rows if _has_unbuilt_zero(row)]:
-            remarks.append(
-                "Warning: these students have 0 points, because no program could be built or "
-                f"loaded: {'; '.join(unbuilt)}. Check the reasons before you publish the grades."
-            )
-        return remarks + self.sheet.remarks
+        return [*remarks, *_describe_missing_work(rows), *self.sheet.remarks]
 
     @property
     def account(self) -> list[str]:
@@ -291,11 +286,24 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         return replace(self, grades=grades)
 
 
-def _has_unbuilt_zero(row: StudentRow) -> bool:
-    return any(
-        final.earned == 0 and not (final.correction or row.grades[kind].built)
+def _describe_missing_work(rows: Sequence[StudentRow]) -> Iterator[str]:
+    """Yield warnings about certain grades that suggest a mistake in handing in the work."""
+    certain = [
+        (row.label, row.grades[kind])
+        for row in rows
         for kind, final in row.finals.items()
-    )
+        if final.earned is not None and not final.correction
+    ]
+    if unbuilt := dict.fromkeys(label for label, grade in certain if not grade.built):
+        yield (
+            "Warning: these students have 0 points, because no program could be built or "
+            f"loaded: {'; '.join(unbuilt)}. Check the reasons before you publish the grades."
+        )
+    if blank := dict.fromkeys(label for label, grade in certain if grade.is_starter_code):
+        yield (
+            "Warning: the solution file of these students is empty, or is still the starter code: "
+            f"{'; '.join(blank)}. They may have submitted the wrong folder or branch."
+        )
 
 
 def _student_of(grade: ProgramGrade) -> Student:
