@@ -102,7 +102,7 @@ class GradingPlan:
             self._read({**rules, **stored})
             self._preview = preview_class(self.found, self.settings.kinds)
         self._submitted = preview_class(self.found, []).assignments
-        if self.book and not rules["regrade"]:
+        if self.book:
             self._check_download(self.book)
         table = self.rules["corrections"]
         corrections = self._nearby.collect_corrections(
@@ -156,6 +156,8 @@ class GradingPlan:
                     f"{work.problem.rstrip('.')}. The grade book {book.folder} stays unchanged, "
                     "because it would lose students. Download the submissions again."
                 )
+        if self.rules["regrade"]:
+            return
         expected = {*book.submitted, *self._preview.assignments}
         if book.submitted and self._submitted and expected.isdisjoint(self._submitted):
             found, graded = self._submitted[0].upper(), self._preview.assignments[0].upper()

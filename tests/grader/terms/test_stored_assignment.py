@@ -112,7 +112,7 @@ def test_damaged_download_leaves_the_book_unchanged():
     grade_mp2()
     before, archive = snapshot(BOOK), Path("submissions.zip")
     archive.write_bytes(archive.read_bytes()[:200])
-    assert grade(archive.name)[:2] == (2, None)
+    assert grade(archive.name)[:2] == grade(archive.name, "--regrade")[:2] == (2, None)
     assert snapshot(BOOK) == before
 
 
