@@ -9,6 +9,9 @@ The tool plants a mistake in each of many copies of correct solutions, and compa
     python -m cpp.mutants grade OUT
     python -m cpp.mutants report OUT
 
+With `generate --framework`, the mutants change files that are not submitted. Each SOLUTION must
+then have a clean template, because the reference builds only the submitted files in it.
+
 Without `--script`, the reference runs the program with the shipped scenarios, and applies the
 official rules to its logs. The output folder holds:
 
@@ -35,7 +38,15 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-from cpp.mutation_operators import OPERATORS, Mutation, list_mutations, read_source, write_source
+from cpp.mutation_operators import (
+    FRAMEWORK_OPERATORS,
+    OPERATORS,
+    Mutation,
+    is_submitted,
+    list_mutations,
+    read_source,
+    write_source,
+)
 from ringscope.course import official
 from ringscope.scenario import load_scenario, shipped
 from waiting import wait_until
@@ -131,6 +142,14 @@ def _list_dependent_files(folder: Path, file: str) -> set[str]:
     return dependent
 
 
+def _rebuild(folder: Path, edited: set[str]) -> bool:
+    for file in {file for name in edited for file in _list_dependent_files(folder, name)}:
+        if file.endswith(".cpp"):
+            (folder / file).with_suffix(".o").unlink(missing_ok=True)
+    (folder / "Application").unlink()
+    return not _run_make(folder).returncode
+
+
 def create_mutant(mutant: Mutant, base: Path, mutation: Mutation) -> bool:
     """Build a solution with a mutation, and save it as `mutant`.
 
@@ -148,16 +167,20 @@ def create_mutant(mutant: Mutant, base: Path, mutation: Mutation) -> bool:
         scratch.rename(base_build)
     shutil.copytree(base_build, scratch)
     write_source(scratch / mutation.file, mutation.apply(read_source(scratch / mutation.file)))
-    for file in _list_dependent_files(scratch, mutation.file):
-        if file.endswith(".cpp"):
-            (scratch / file).with_suffix(".o").unlink(missing_ok=True)
-    program = scratch / "Application"
-    program.unlink()
-    if _run_make(scratch).returncode:
+    edited = {mutation.file, mutation.moved_to} - {""}
+    if mutation.moved_to:
+        header, anchor = scratch / mutation.moved_to, "using namespace"
+        write_source(header, read_source(header).replace(anchor, f"{mutation.old}\n{anchor}", 1))
+    program, lost = scratch / "Application", {file for file in edited if not is_submitted(file)}
+    if not _rebuild(scratch, edited):
         return False
-    if program.read_bytes() == (base_build / program.name).read_bytes():
+    if not lost and program.read_bytes() == (base_build / program.name).read_bytes():
         return False
     shutil.copytree(scratch, mutant.folder, ignore=_IGNORE_PRODUCTS, dirs_exist_ok=True)
+    for file in lost:
+        shutil.copy(base / file, scratch)
+    if lost and not _rebuild(scratch, lost):
+        _write_executable(program, "#!/bin/sh\nexit 127\n")
     mutant.program.parent.mkdir(parents=True, exist_ok=True)
     program.replace(mutant.program)
     mutant.save_result("mutation", asdict(mutation))
@@ -179,13 +202,15 @@ def shuffle_mutations(base: Path, operator: str, seed: int) -> list[Mutation]:
     return sorted(mutations, key=draw_rank)
 
 
-def generate(out: Path, bases: Sequence[Path], count: int, seed: int) -> Iterator[Mutant]:
+def generate(
+    out: Path, bases: Sequence[Path], count: int, seed: int, *, of_framework: bool = False
+) -> Iterator[Mutant]:
     """Create and yield those of the first `count` mutants that `out` does not have yet.
 
     Solutions and operators take turns. If an operator has no mutation left for a solution, the next
     operator is used. Raises `RuntimeError` if no operator has any left.
     """
-    operators = list(OPERATORS)
+    operators = list(FRAMEWORK_OPERATORS if of_framework else OPERATORS)
     tried: set[tuple[Path, Mutation]] = set()
     for index in range(count):
         round_number, base_index = divmod(index, len(bases))
@@ -381,6 +406,9 @@ def _parse_arguments(words: Sequence[str] | None) -> argparse.Namespace:
     generation.add_argument("bases", type=Path, nargs="+", help="Folders of correct solutions.")
     generation.add_argument("--count", type=int, default=150, help="Stop at this many mutants.")
     generation.add_argument("--seed", type=int, default=1, help="Choose mutations by this seed.")
+    generation.add_argument(
+        "--framework", action="store_true", help="Change files that are not submitted."
+    )
     reference.add_argument(
         "--script",
         type=Path,
@@ -409,7 +437,9 @@ def main(words: Sequence[str] | None = None) -> int:
         bases = [base.resolve() for base in arguments.bases]
         if len({base.name for base in bases}) < len(bases):
             sys.exit("Two solutions have the same folder name. Rename or omit one of them.")
-        for mutant in generate(out, bases, arguments.count, arguments.seed):
+        for mutant in generate(
+            out, bases, arguments.count, arguments.seed, of_framework=arguments.framework
+        ):
             print(f"{mutant.name}: {mutant.mutation.describe()}", flush=True)
         return 0
     if not (mutants := list_mutants(out)):

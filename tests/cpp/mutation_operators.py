@@ -45,6 +45,7 @@ class Mutation:
         offset: The number of characters before the change.
         old: The text to replace; empty for an insertion.
         new: The text to put there.
+        moved_to: A file that is not submitted, to which `old` is added; or "".
     """
 
     operator: str
@@ -53,6 +54,7 @@ class Mutation:
     offset: int
     old: str
     new: str
+    moved_to: str = ""
 
     def apply(self, text: str) -> str:
         """Return the changed text of the file."""
@@ -204,6 +206,29 @@ OPERATORS: dict[str, tuple[_FindEdits, _FindEdits | None]] = {
     "change-constant": (_change_constants, _change_named_constants),
     "free-twice": (_free_twice, _delete_fields_at_shutdown),
 }
+#: The operators that change files which the course does not take from the student.
+FRAMEWORK_OPERATORS = ("edit-framework", "move-to-framework")
+_MOVABLE = re.compile(
+    r"^(?:#include <|#define \w+ +\d|(?:static )?const int \w+ =).*", re.MULTILINE
+)
+
+
+def is_submitted(file: str) -> bool:
+    """Return whether the course's script takes this file from the student."""
+    return file.startswith(("MP1Node.", "MP2Node."))
+
+
+def _list_framework_mutations(folder: Path, operator: str) -> Iterator[Mutation]:
+    for path in sorted([*folder.glob("*.cpp"), *folder.glob("*.h")]):
+        text, edits, target = read_source(path), set[_Edit](), ""
+        if operator == "move-to-framework" and is_submitted(path.name):
+            edits, target = {(*m.span(), "") for m in _MOVABLE.finditer(text)}, "stdincludes.h"
+        elif operator == "edit-framework" and not is_submitted(path.name):
+            finders = filter(None, (pair[path.suffix == ".h"] for pair in OPERATORS.values()))
+            edits = {edit for find_edits in finders for edit in find_edits(_Source(text, ""))}
+        for start, end, new in sorted(edits):
+            line = text.count("\n", 0, start) + 1
+            yield Mutation(operator, path.name, line, start, text[start:end], new, target)
 
 
 def read_source(path: Path) -> str:
@@ -218,6 +243,8 @@ def write_source(path: Path, text: str) -> None:
 
 def list_mutations(folder: Path, operator: str) -> list[Mutation]:
     """Return all changes that an operator can make to the student's files, in a fixed order."""
+    if operator in FRAMEWORK_OPERATORS:
+        return [*_list_framework_mutations(folder, operator)]
     mutations = []
     for code_file in sorted(folder.glob("MP[12]Node.cpp")):
         header_file = code_file.with_suffix(".h")

@@ -4,6 +4,7 @@ import json
 import math
 import re
 import shutil
+import subprocess
 from pathlib import Path
 
 import pytest
@@ -11,20 +12,19 @@ from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.cpp.conftest import SOLUTION, edited, line_of
 from tests.server.conftest import application
-from tests.waiting import wait_until
+from tests.waiting import PATIENCE, wait_until
 
 from ringscope.course.campaign import grade_seed
+from ringscope.grader import standing_of
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
-from ringscope.nodes.cpp import hand_in
-from ringscope.nodes.loading.sources import NodeSources
+from ringscope.nodes.cpp.build import DRIVER
+from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.scenario.with_node import course_scenarios, node_code
 from ringscope.server.web.factory import Config
 
 pytestmark = pytest.mark.slow
 OVERDUE = "if (par->getcurrtime() - list"
-REMOVES_LATE = "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 650"
-RUNS_LONGER = "Application.cpp", "TIME 700", "TIME 900"
 FREES_MEMBER = "MP1Node.cpp", "{ return 0; }", "{ delete member; return 0; }"
 MISSES_EVEN_PEERS = "MP1Node.cpp", OVERDUE, OVERDUE.replace("(", "(list[i].id % 2 && ", 1)
 #: Peers go on sending small messages to all that they have ever known.
@@ -117,11 +117,12 @@ def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
 ) -> None:
     monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", 0)  # These runs are slow.
     line = line_of(edited(mp1, *FILLS_NETWORK), "(char *)&empty", "MP1Node.cpp")
-    code, lines = grade(invoke, "multifailure")
+    code, lines = grade(invoke, "multifailure", "--jobs", "2")
     assert code == 1
     assert lines[0] == f"Fix next: Messages to failed peers fill the network (MP1Node.cpp:{line})"
     assert "% of them are GOSSIP messages" in lines[1]
     assert lines[-1].startswith("Failed (20 of 30 points).")
+    assert "some were skipped" in lines[-1]
 
 
 def test_grade_book_blames_the_full_network_and_not_slow_gossip(invoke: Invoke, mp1: Path) -> None:
@@ -161,37 +162,6 @@ def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path)
     assert (code, lines[-1].startswith("Passed (30 of 30 points). All 24 runs")) == (0, True)
     assert "With Ringscope's driver and seed 425, msgdropsinglefailure fails" in output
     assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
-
-
-def test_official_runs_with_a_changed_application_cannot_overrule_lost_points(
-    invoke: Invoke, mp1: Path, monkeypatch
-) -> None:
-    monkeypatch.setattr(
-        hand_in, "_RUN_CONTROL_FILES", ["Application"]
-    )  # The rest is not the course's.
-    (mp1 / "stdincludes.h").touch()
-    edited(mp1, "Framework.h", "using namespace", '#include "stdincludes.h"\nusing namespace')
-    line = line_of(edited(edited(mp1, *REMOVES_LATE), *RUNS_LONGER), "TIME 900", "Application.cpp")
-    code, lines = grade(invoke, "singlefailure")
-    assert (code, lines[-1].startswith("Failed")) == (1, True)
-    assert f"TOTAL_RUNNING_TIME (Application.cpp:{line})" in "\n".join(lines)
-
-
-@pytest.mark.parametrize(
-    ("file", "text", "changes"),
-    [
-        ("Application.h", "#define TOTAL_RUNNING_TIME\t700 // ticks\n#define _H_", []),
-        ("EmulNet.h", "\n#define ENBUFFSIZE 90000", [("EmulNet.h", 2, "ENBUFFSIZE")]),
-        ("Params.cpp", "int Params::getcurrtime() { return globaltime; }", []),
-        ("Log.cpp", "Log::~Log() { par = 0; }", [("Log.cpp", 1, "Log::~Log")]),
-        ("MP1Node.h", "#define TREMOVE 5", []),
-    ],
-)
-def test_only_framework_changes_that_affect_the_run_are_reported(
-    file: str, text: str, changes: list
-) -> None:
-    sources = NodeSources("MP1Node.cpp", {"stdincludes.h": "", file: text})
-    assert [*hand_in.changes_to_run_control(sources)] == changes
 
 
 def test_easier_scenario_in_the_folder_is_not_used(invoke: Invoke, mp1: Path) -> None:
@@ -296,3 +266,46 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         grading = client.get(f"/api/grade/{job}").json
         assert (grading["verdict"], grading["reports"][0]["mp2"]["total"]) == ("failed", 0)
         assert 'verdict="failed"' in client.get(f"/api/grade/{job}/junit.xml").text
+
+
+def test_official_crash_is_added_to_the_cause_of_the_live_run(invoke: Invoke, mp1: Path) -> None:
+    edited(mp1, "MP1Node.cpp", OVERDUE, "if (false) " + OVERDUE)
+    live = standing_of(node_code(edited(mp1, *FREES_MEMBER)))
+    output = "\n".join(grade(invoke, "singlefailure")[1])
+    assert f"Fix next: {live.next.title}" in output
+    assert (output.count("The program crashes ("), output.count("See the run")) == (1, 1)
+
+
+def test_seeded_clocks_ignore_real_time_and_let_waits_end(tmp_path: Path) -> None:
+    (tmp_path / "main.cpp").write_text("""
+        #include <stdio.h>
+        #include <unistd.h>
+        #include <chrono>
+        #include <random>
+        int main() {
+          long start = time(0);
+          while (time(0) < start + 2);
+          sleep(1000);
+          long fine = std::chrono::steady_clock::now().time_since_epoch().count();
+          printf("%ld %ld %u", time(0) - start, fine, std::random_device()());
+        }""")
+    command = [*find_compiler().command, "main.cpp", DRIVER / "clock.cpp"]
+    subprocess.run(command, cwd=tmp_path, check=True)
+    first, again, other = (
+        subprocess.check_output(
+            tmp_path / "a.out", env={"RINGSCOPE_SEED": seed}, timeout=PATIENCE
+        ).split()
+        for seed in "112"
+    )
+    assert (first, first[0]) == (again, b"1002")
+    assert first[2] != other[2]
+
+
+def test_code_that_measures_time_is_graded_by_the_real_clock(invoke: Invoke, mp1: Path) -> None:
+    # With the seeded clock, the loop would take a single microsecond.
+    measure = (
+        "static long took = [] { long start = clock(); for (volatile int i = 0; i < 9000000; i++);"
+        ' return clock() - start; }(); assert(took > 9 || getenv("RINGSCOPE_FROM"));'
+    )
+    edited(mp1, "MP1Node.cpp", "  auto &list", f"  {measure}\n  auto &list")
+    assert grade(invoke, "singlefailure")[0] == 0

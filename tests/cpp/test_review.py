@@ -1,7 +1,6 @@
 """A solution that plays here is told what `make` and the course's script would make of it."""
 
 import json
-import zlib
 from pathlib import Path
 
 import pytest
@@ -9,18 +8,10 @@ from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.cpp.conftest import READ, SOLUTION, edited, line_of
 
-from ringscope.nodes.cpp import hand_in
-from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts
-from ringscope.nodes.loading.sources import NodeSources
 from ringscope.scenario.with_node import node_code
 
 pytestmark = pytest.mark.slow
 RANDOM = READ.replace("{", "{ mt19937 chance;")
-COURSE = {
-    "MP1Node.cpp": '#include "stdincludes.h"\n#include "common.h"\nint a = READ + b.heartbeat;\n',
-    "stdincludes.h": "#include <vector>\n",
-    "common.h": "enum MessageType { CREATE, READ };\nclass Member { long heartbeat; };",
-}
 
 
 def test_review_of_the_sample_solution_finds_only_a_missing_return() -> None:
@@ -39,7 +30,8 @@ def test_solution_with_a_missing_include_runs_with_a_warning(
     assert error[:3] == ("MP2Node.cpp", line_of(folder, "mt19937"), "error")
     result = invoke("run", str(folder), "--out", str(tmp_path))
     assert result.exit_code == 0
-    assert f"`make` fails, so it would earn 0 points. {error}" in result.stderr
+    assert f"`make` fails (MP2Node.cpp:{error.line})" in result.stdout
+    assert result.output.count(error.text) == 1
     assert " and -std=c++11." in result.stderr
 
 
@@ -80,38 +72,6 @@ def test_review_reports_reliance_on_an_include_added_to_the_framework(tmp_path: 
     assert [note.line for note in review.hand_in if "#include" in note.text] == [
         line_of(folder, "mt19937")
     ]
-
-
-@pytest.mark.parametrize(
-    ("more", "lost"),
-    [
-        ({}, []),
-        ({"common.h": "enum More { REPAIR };"}, []),
-        ({"common.h": "enum More { REPAIR };", "MP1Node.cpp": "int c = REPAIR;"}, [4]),
-        ({"common.h": "struct Entry { int age; };", "MP1Node.cpp": "int c = e->age;"}, [4]),
-        ({"common.h": "void f() { int age; }", "MP1Node.cpp": "struct A { int age; }; a.age"}, []),
-        ({"common.h": "enum MsgTypes { JOINREQ };", "MP1Node.cpp": "int c = JOINREQ;"}, []),
-        ({"Pending.h": "", "MP1Node.cpp": '#include "Pending.h"'}, [1]),
-    ],
-)
-def test_review_names_needed_code_that_the_script_does_not_submit(more, lost) -> None:
-    texts = {name: COURSE.get(name, "") + more.get(name, "") for name in COURSE | more}
-    assert [note.line for note in lost_parts(NodeSources("MP1Node.cpp", texts))] == lost
-
-
-@pytest.mark.parametrize(
-    ("file", "text", "lost"),
-    [
-        ("Node.cpp", "#include <map>\r\n/* { */ int  Node::size()\n{ // mine\n return 1; }", []),
-        ("Node.cpp", "int Node::size() { return 1; }\n\nint Node::size() { return 2; }", [3]),
-        ("Node.cpp", "int a;\nbool Node::operator ==(Node &) { if (a) { a--; } return a; }", [2]),
-        ("MP2Node.cpp", "int Node::size() { return 2; }", []),
-    ],
-)
-def test_a_change_in_the_sources_of_the_course_is_named(file, text, lost, monkeypatch) -> None:
-    monkeypatch.setattr(hand_in, "_CHECKSUMS", {f"{zlib.crc32(b'intNode::size(){return1;}'):08x}"})
-    sources = NodeSources("MP1Node.cpp", COURSE | {file: text})
-    assert [note.line for note in lost_changes(sources)] == lost
 
 
 def test_a_store_with_the_makefile_of_mp1_is_not_taken_for_mp1(tmp_path: Path) -> None:

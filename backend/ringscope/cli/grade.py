@@ -22,9 +22,15 @@ from ringscope.cli.grade_report import (
 )
 from ringscope.cli.group import MAX_SEED, BadInput, exit_code_of, jobs_option, main
 from ringscope.cli.parallel import dask_option, open_executor, progress
-from ringscope.cli.scenarios import announce, load, print_code_warnings, takes_runs
+from ringscope.cli.scenarios import (
+    announce,
+    load,
+    mark_as_reported,
+    print_code_warnings,
+    takes_runs,
+)
 from ringscope.course.report import Check, Report
-from ringscope.course.verdict import verdict_of, worst_of
+from ringscope.course.verdict import HAND_IN, verdict_of, worst_of
 from ringscope.intake.values import UnreadableError, read_range
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import usable_cores
@@ -69,8 +75,8 @@ def grade(
 
     If a scenario has faults that you added, or has no course test, its properties must also hold.
 
-    A C++ folder is also built with make, and its own Application is run with 8 seeds. These
-    official runs decide the grade.
+    A C++ folder is also built as it would be submitted, and its Application is run with 8 seeds.
+    These official runs decide the grade.
     """
     from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
@@ -176,6 +182,10 @@ def _print_json(
     scenarios = [run.scenario for run in runs]
     for report in reports:
         click.echo(report_json(report, run_ids(scenarios, report.seed)))
+    for standing in standings:
+        # `_print_first_violation` prints the obstacle.
+        causes = [c for c in (standing.next, *standing.warnings) if c and c.kind == "build"]
+        mark_as_reported(msgspec.structs.replace(standing, next=None, warnings=causes))
     for scenario in {scenario.code: scenario for scenario in reversed(scenarios)}.values():
         print_code_warnings(scenario)
     for standing in standings:
@@ -184,7 +194,12 @@ def _print_json(
 
 
 def _print_first_violation(reports: Sequence[Report]) -> None:
-    broken = ((r.seed, check) for r in reports for check in r.properties if check.passed is False)
+    broken = (
+        (r.seed, check)
+        for r in reports
+        for check in r.properties
+        if check.passed is False or check.id.endswith(HAND_IN)
+    )
     for seed, check in islice(broken, 1):
         click.secho(f"{check.title}, seed {seed}: {check.reason}", fg="red", err=True)
 
@@ -348,6 +363,7 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
 
 
 def _print_lines(standing: "Standing", err: bool) -> None:
+    mark_as_reported(standing)
     heading, *advice = map(escape_unprintable, standing.lines())
     click.secho(heading, bold=True, err=err)
     click.echo("".join(f"{line}\n" for line in advice), err=err)

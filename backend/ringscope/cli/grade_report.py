@@ -11,9 +11,9 @@ import click
 
 from ringscope.cli.group import console_on
 from ringscope.cli.parallel import progress
-from ringscope.cli.scenarios import print_code_warnings
+from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
 from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import all_checks, headline_of, verdict_of, worst_of
+from ringscope.course.verdict import HAND_IN, all_checks, headline_of, verdict_of, worst_of
 from ringscope.phrasing import escape_unprintable, join_words
 
 if TYPE_CHECKING:
@@ -69,10 +69,8 @@ def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None
     Compiler warnings come first, because they name exact lines. Then come the likely causes of lost
     points, from the code's current grade `standing`.
     """
-    causes = (*standing.warnings, standing.next) if standing else ()
-    print_code_warnings(
-        runs[0].scenario, {cause.place for cause in causes if cause and cause.place}
-    )
+    mark_as_reported(standing)
+    print_code_warnings(runs[0].scenario)
     if standing is None:
         return
     lines = [*standing.advice()]
@@ -105,7 +103,7 @@ def print_scenarios(
     live_sections, printed = sections_by_scenario(scenarios, live_report), set[str]()
     for index, scenario in enumerate(scenarios):
         scenario_reports = [
-            _of_scenario(scenario, report, row[index], is_first=index == 0)
+            _of_scenario(scenario, report, row[index])
             for report, row in zip(reports, sections, strict=True)
         ]
         worst, result = worst_of(scenario_reports), verdict_of(scenario_reports)
@@ -128,13 +126,13 @@ def print_scenarios(
             click.echo(f"  {escape_unprintable(line)}")
 
 
-def _of_scenario(scenario: "Scenario", report: Report, section: Section, is_first: bool) -> Report:
+def _of_scenario(scenario: "Scenario", report: Report, section: Section) -> Report:
     """Return a report for `scenario` alone, from its graded `section` and the overall `report`.
 
-    The result keeps `section` in its field `mp1`, whichever assignment the scenario belongs to. If
-    `is_first`, the result also has the checks of the code as a whole, such as its build.
+    The result keeps `section` in its field `mp1`, whichever assignment the scenario belongs to.
+    The result also has the checks of the code as a whole, such as its build.
     """
-    prefixes = [scenario.name, *([scenario.capabilities.name] if is_first else [])]
+    prefixes = scenario.name, scenario.capabilities.name
     properties = [check for check in report.properties if check.id.rpartition(".")[0] in prefixes]
     return Report(
         report.seed,
@@ -152,7 +150,7 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
         lost = [check for check in lost if not check.max]  # The others follow from the error.
     shown, others = 0, []
     for check in lost:
-        is_error = check.id.endswith((".code", ".make"))
+        is_error = check.id.endswith((".code", ".make", HAND_IN))
         if check.reason in printed or (is_error and has_advice):
             continue
         if shown == _MAX_REASONS and check.max:

@@ -400,7 +400,10 @@ ALIASES = {
     "ringscope.nodes.cpp.compiler_warnings": {"slips_in": "likely_typos_in"},
     "ringscope.nodes.cpp.folder": {"without_remarks": "strip_makefile_comments"},
     "ringscope.nodes.cpp.hand_in": {
-        "changes_of_the_run": "changes_to_run_control",
+        "changes_of_the_run": "compat.wrappers.hand_in:changes_to_run_control",
+        "changes_to_run_control": "compat.wrappers.hand_in:changes_to_run_control",
+        "lost_changes": "compat.wrappers.hand_in:lost_changes",
+        "lost_parts": "compat.wrappers.hand_in:lost_parts",
         "is_of_course": "is_framework_file",
     },
     "ringscope.nodes.cpp.positions": {"AskedPositions": "SolutionPositions"},

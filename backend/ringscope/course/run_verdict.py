@@ -23,7 +23,7 @@ from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
 from ringscope.course.rubric import OfficialResult
 from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
-from ringscope.course.verdict import GradingVerdict, deciding_check, summary_of, verdict_of
+from ringscope.course.verdict import HAND_IN, GradingVerdict, deciding_check, summary_of, verdict_of
 from ringscope.exports.debug_log import DebugLog
 from ringscope.history.node_errors import NodeErrors
 from ringscope.phrasing import capitalize
@@ -33,7 +33,14 @@ from ringscope.tolerance.report import FaultTolerance, ToleranceReport
 
 if TYPE_CHECKING:
     from ringscope.history.properties import PropertySummary
+    from ringscope.nodes.cpp.review import Review
     from ringscope.summary import Summary
+
+#: The note on points of C++ that only live runs have earned.
+PROVISIONAL = (
+    "These points are not confirmed with the course's driver. To confirm them, run `ringscope "
+    "grade` on the folder."
+)
 
 
 class RunVerdict(msgspec.Struct, frozen=True, dict=True):
@@ -74,9 +81,13 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
         report = run_report(run, points, properties, errors)
         lacking = lacking_evidence(run.scenario, properties)
         alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
+        summary = summary_of([report])
+        is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
+        if is_cpp_test and verdict_of([report]) == "passed":
+            summary += f" {PROVISIONAL}"
         return cls(
             verdict_of([report]),
-            summary_of([report]),
+            summary,
             deciding_check(report),
             verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
@@ -116,6 +127,20 @@ def counts_properties(run: RunInputs) -> bool:
     return bool(course_test(scenario) is None or scenario.timeline or run.lines or has_other_loss)
 
 
+def check_submission(name: str, review: "Review") -> list[Check]:
+    """Return a check for what prevents submitting the C++ solution `name`, if anything does.
+
+    The check has failed if the obstacle is proven, and is undecided if it is only suspected.
+    """
+    if review.errors:
+        reason = f"`make` fails, so the course gives no points. {review.errors[0]}"
+        return [Check(f"{name}.make", f"Build of {name}", 0, 0, False, reason)]
+    if (obstacle := review.main_obstacle) is None:
+        return []
+    passed = False if obstacle.is_proven else None
+    return [Check(name + HAND_IN, f"Submission of {name}", 0, 0, passed, str(obstacle.diagnostic))]
+
+
 def run_report(
     run: RunInputs,
     points: tuple[Section, Section],
@@ -124,17 +149,14 @@ def run_report(
 ) -> Report:
     """Return a report with all checks that determine the verdict on `run`.
 
-    It has the `points` for (MP1, MP2), and a failed check if `make` fails in a course test. For a
+    It has the `points` for (MP1, MP2), and a check for any obstacle to submitting C++. For a
     plain course test, `errors` add a failed check. For other runs, each property adds a check.
     """
     scenario = run.scenario
     capabilities = run.scenario.capabilities
     is_test = course_test(run.scenario)
-    checks = []
-    if error := is_test and capabilities.make_error():
-        reason = f"`make` fails, so the course gives no points. {error}"
-        check_id, title = f"{capabilities.name}.make", f"Build of {capabilities.name}"
-        checks.append(Check(check_id, title, 0, 0, False, reason))
+    review = getattr(scenario.code, "review", None) if is_test else None
+    checks = check_submission(capabilities.name, review) if review else []
     if counts_properties(run):
         from ringscope.history.properties.evidence import lacking_evidence
 

@@ -93,6 +93,8 @@ class Standing(msgspec.Struct, frozen=True):
         )
         if self.next and self.next.kind == "start":
             return f"{self.source} is still at an early stage ({details})."
+        if self.next and self.next.id == defects.CHANGED_FRAMEWORK.id:
+            return f"{self.source} earns {points} of {maximum} points in Ringscope ({details})."
         if self.next and self.next.kind == "build":
             return (
                 f"{self.source} would earn {points} of {maximum} points without this problem "
@@ -215,14 +217,31 @@ def _with_review(standing: Standing, code: NodeCode | None) -> Standing:
         return standing
     if review.errors:
         return replace(
-            standing, next=_first_build_error(defects.MAKE_FAILS, review.errors), scenario=""
+            standing, next=_build_cause(defects.MAKE_FAILS, review.errors[0]), scenario=""
         )
     if standing.next and standing.next.kind != "start":
-        return replace(standing, warnings=_warnings(review, standing))
-    # This build problem only arises if a course replaces the framework's files, and some courses
-    # take the whole folder. So it must not hide another defect.
-    last = _first_build_error(defects.MAY_NOT_BUILD, review.hand_in)
-    return replace(standing, next=standing.next or last)
+        standing = replace(standing, warnings=_warnings(review, standing))
+    return with_obstacle(standing, review)
+
+
+def with_obstacle(standing: Standing, review: "Review") -> Standing:
+    """Return `standing` with the main obstacle in `review`, in place of any earlier obstacle.
+
+    The obstacle does not hide another defect. If there is one, the obstacle becomes a warning.
+    """
+    if review.errors:
+        defect, issue = defects.MAKE_FAILS, review.errors[0]
+    elif obstacle := review.main_obstacle:
+        issue = obstacle.diagnostic
+        suspicion = defects.MAY_NOT_BUILD if review.hand_in else defects.CHANGED_FRAMEWORK
+        defect = defects.WILL_NOT_BUILD if obstacle.is_proven else suspicion
+    else:
+        return standing
+    cause = _build_cause(defect, issue)
+    warnings = [warning for warning in standing.warnings if warning.kind != "build"]
+    if standing.next and standing.next.kind != "build":
+        return replace(standing, warnings=(cause, *warnings))
+    return replace(standing, next=cause, scenario="", warnings=tuple(warnings))
 
 
 def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standing:
@@ -328,12 +347,9 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
     ]
 
 
-def _first_build_error(defect: defects.Defect, errors: Sequence["Diagnostic"]) -> Cause | None:
-    causes = (
-        defect.cause(error.text, place=f"{error.file}:{error.line}", kind="build")
-        for error in errors
-    )
-    return next(causes, None)
+def _build_cause(defect: defects.Defect, error: "Diagnostic") -> Cause:
+    place = f"{error.file}:{error.line}" if error.line else ""
+    return defect.cause(error.text, place=place, kind="build")
 
 
 def _cause_of_error(error: NodeFailed | InvariantViolated) -> Cause:

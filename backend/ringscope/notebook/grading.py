@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from ringscope.course.campaign import grade_seed
+from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Check
 from ringscope.course.verdict import GradingVerdict, all_checks, verdict_of, worst_outcome
 from ringscope.notebook.run import Run
@@ -49,7 +49,7 @@ def summarize_runs(scenarios: Sequence[Scenario], graded: Sequence[GradedRun]) -
         for index, scenario in enumerate(scenarios)
         if seeds
     ]
-    return summarize_grading(grades)
+    return summarize_grading(grades, is_provisional=any(map(needs_confirmation, scenarios)))
 
 
 def _grade_by_worst_run(scenario: Scenario, runs: Sequence[GradedRun]) -> ScenarioGrade:

@@ -11,8 +11,8 @@ from typing import NamedTuple
 
 from ringscope.course.official import grading_note
 from ringscope.course.report import Check
-from ringscope.course.run_verdict import RunVerdict
-from ringscope.course.verdict import GradingVerdict
+from ringscope.course.run_verdict import PROVISIONAL, RunVerdict
+from ringscope.course.verdict import HAND_IN, GradingVerdict
 from ringscope.faults.fault import Fault
 from ringscope.history.properties import PropertySummary
 from ringscope.phrasing import capitalize, join_words, pluralize, verb
@@ -67,6 +67,7 @@ def summarize_grade(
         advice = "See run.verdict and run.properties for the result of this run."
         return Summary("No points to earn", [f"{grading_note(scenario)} {advice}"])
     paragraphs = [_explain_premises(checks), grading_note(scenario)]
+    paragraphs += [PROVISIONAL] if scenario.capabilities.is_remote else []
     tolerance = verdict and verdict.tolerance
     if tolerance and (_has_added_fault(scenario) or tolerance.result == "broken"):
         paragraphs.insert(0, tolerance.text)
@@ -85,8 +86,11 @@ def summarize_grade(
     return Summary(_describe_total(checks), paragraphs, columns, rows)
 
 
-def summarize_grading(grades: Sequence[ScenarioGrade]) -> Summary:
-    """Summarize the result of `rs.grade`, with one row for each scenario."""
+def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool = False) -> Summary:
+    """Summarize the result of `rs.grade`, with one row for each scenario.
+
+    `is_provisional` says that the points are from live runs of C++.
+    """
     if not grades:
         return Summary("Nothing was graded", ["The argument seeds= has no seeds."])
     checks = [check for grade in grades for check in grade.checks]
@@ -96,14 +100,20 @@ def summarize_grading(grades: Sequence[ScenarioGrade]) -> Summary:
     if (seeds := len(grades[0].outcomes)) > 1:
         paragraphs.append(f"Each scenario counts with the worst of its {seeds:,} seeds.")
     columns, rows = ("Scenario", "Points", "Result", "Reason"), [*map(_scenario_row, grades)]
-    return Summary(_describe_total(checks), paragraphs, columns, rows)
+    # Every scenario has the same check for an obstacle to submission, so we give its reason once.
+    paragraphs += dict.fromkeys(_describe_loss(c) for c in checks if c.id.endswith(HAND_IN))
+    headline = _describe_total(checks)
+    if is_provisional:
+        return Summary(f"{headline} (not confirmed)", [*paragraphs, PROVISIONAL], columns, rows)
+    return Summary(headline, paragraphs, columns, rows)
 
 
 def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
     lost = [check for check in grade.checks if not check.passed]
     results = sorted({*map(_result_of, lost)})
     result = ", ".join(results) or "passed"
-    reasons = [*([grade.tolerance.text] if grade.tolerance else []), *map(_describe_loss, lost)]
+    reasons = [grade.tolerance.text] if grade.tolerance else []
+    reasons += (_describe_loss(check) for check in lost if not check.id.endswith(HAND_IN))
     if lost and (seeds := len(grade.outcomes)) > 1:
         passed = grade.outcomes.count("passed")
         reasons.insert(0, f"Passed with {passed:,} of {seeds:,} seeds. With seed {grade.seed}:")

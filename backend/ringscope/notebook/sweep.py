@@ -285,6 +285,8 @@ def grade(
     If a scenario contains more than the course's test, such as extra faults, its properties are
     included as checks without points.
 
+    The points of C++ are not confirmed with the course's driver. Use `ringscope grade` for that.
+
     Args:
         *scenarios: Scenarios or nodes, in any form that `load` accepts. The default is the seven
             scenarios of the course. A node is graded on the scenarios of the assignments that it

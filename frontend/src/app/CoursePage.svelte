@@ -68,6 +68,7 @@
       return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (provisional)`;
     if (state === "unconfirmed")
       return `earns ${pointsPerAssignment("total")} of ${pointsPerAssignment("max")} points (not confirmed)`;
+    if (state === "failed" && !standing!.confirmation!.done) return "has failed: it does not build in the course";
     const [points, max] = [sumOf(standing!, "points"), sumOf(standing!, "max")];
     return state === "passed"
       ? `has passed: ${points} points`

@@ -3,11 +3,16 @@
   import { readReview } from "../run/api";
   import { plural } from "../run/phrasing";
   import type { Run } from "../run/run.svelte";
+  import { standings } from "../run/standings.svelte";
   import type { Remarks } from "../wire";
 
   let { run }: { run: Run } = $props();
 
   let remarks: Remarks | null = $state.raw(null);
+  const grade = $derived(standings.of(run.info?.node?.reference ?? ""));
+  /** Whether a message is about a location that the banner with the grade does not show. */
+  const isNew = (text: string) =>
+    ![grade?.next, ...(grade?.warnings ?? [])].some((cause) => cause?.place && text.includes(`${cause.place}: `));
 
   $effect(() => {
     readReview(run.id).then(
@@ -18,8 +23,8 @@
 </script>
 
 {#if remarks}
-  {@const [first, ...others] = remarks.blocking}
-  {@const more = [...others, ...remarks.warnings]}
+  {@const [first, ...others] = remarks.blocking.filter(isNew)}
+  {@const more = [...others, ...remarks.warnings.filter(isNew)]}
   {#if first}<p class="banner blocking" role="alert">{first}</p>{/if}
   {#if more.length}
     <details class="banner small" data-panel="review">

@@ -16,9 +16,11 @@
   let { node, withPoints = true }: { node: string; withPoints?: boolean } = $props();
 
   const CAVEATS: Record<string, string> = { build: ", but only in Ringscope", stop: ", until your program is stopped" };
+  const VERDICTS: Record<string, string> = { passed: "Passed", failed: "Failed" };
   const grade = $derived(standings.latestOf(node));
   const next = $derived(grade?.next);
   const confirmation = $derived(grade?.confirmation);
+  const verdict = $derived(VERDICTS[confirmation?.state ?? ""] ?? "Not confirmed");
   const isPending = $derived(confirmation?.state === "pending");
   const failure = $derived(standings.failure);
   // In a small window, the details would take the height that the ring and the checks need.
@@ -100,7 +102,7 @@
         </span>
       {:else if confirmation?.summary}
         <span class:one-line={!isOpen} data-confirmation={confirmation.state}>
-          {#if confirmation.state === "passed" && withPoints}<strong>Passed.</strong>{/if}
+          {#if withPoints && !confirmation.summary.startsWith(verdict)}<strong>{verdict}.</strong>{/if}
           {confirmation.summary}
         </span>
       {/if}

@@ -12,6 +12,8 @@ from msgspec.structs import replace
 from ringscope.course.campaign import sections_by_scenario, with_sections
 from ringscope.course.official import course_test
 from ringscope.course.report import Report, Section
+from ringscope.course.run_verdict import check_submission
+from ringscope.course.verdict import HAND_IN
 from ringscope.grader.causes import defects
 from ringscope.grader.confirming.explanation import (
     describe_driver_differences,
@@ -26,17 +28,22 @@ from ringscope.grader.confirming.official_runs import (
     pad_seeds,
 )
 from ringscope.grader.confirming.result import Confirmation
+from ringscope.grader.confirming.verdict import Evidence, decide_verdict
 from ringscope.grader.programs.machine_failures import GraderError
 from ringscope.grader.programs.program import Build, ProgramRun
 from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.programs.submissions import MAKEFILES, Files
 from ringscope.grader.programs.workspace import source_text
-from ringscope.grader.standing import Standing, with_named_branch
+from ringscope.grader.standing import Standing, with_named_branch, with_obstacle
 from ringscope.intake import IntakeError
 from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.compiler_errors import Diagnostic
 from ringscope.nodes.cpp.folder import REPLACED, files_of, read_solution
-from ringscope.nodes.cpp.hand_in import changes_to_run_control
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
+from ringscope.nodes.cpp.restoring import Edit, Restored, restore_framework
+from ringscope.nodes.cpp.review import describe_needed_edits, describe_untested_edits, name_edits
+from ringscope.nodes.cpp.text import without_comments
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.parallel.start import usable_cores
 from ringscope.phrasing import join_words, verb
@@ -45,7 +52,9 @@ from ringscope.scenario.run_id import run_id
 from ringscope.scenario.with_node import course_scenarios
 
 _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
-_MAX_NAMED_CHANGES = 4
+_READS_CLOCK = re.compile(r"\b(?:time|clock|gettimeofday|clock_gettime|now)\s*\(")
+_SEEDS_GENERATOR = re.compile(r"srand|[sS]eed|mt19937|_engine")
+_LINKER_ERROR = re.compile("undefined reference|multiple definition|linker command failed")
 _MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
 
 
@@ -86,30 +95,7 @@ def confirm(
         explains: Whether to search for the cause of lost points, which can double the time.
         jobs: How many commands may run at the same time, or None for one per core.
     """
-    code = cast(CppCode, scenarios[0].code)
-    is_blank = live.next is not None and live.next.kind == "start"
-    has_run_away = code.has_run_away or (live.next is not None and live.next.kind == "stop")
-    if code.make_error() or is_blank or (has_run_away and not is_only_slow(live)):
-        # The existing advice is enough, and a runaway program would take minutes.
-        summary = "`make` fails, so the course gives 0 points." if code.make_error() else ""
-        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
-        return
-    if explains:
-        live = with_named_branch(live, scenarios)
-    try:
-        files = _read_files(code, scenarios, folder)
-        yield Confirmed(replace(live, confirmation=Confirmation("pending")))
-        with SeededProgram(files, jobs or usable_cores()) as program:
-            by_name = {str(course_test(scenario)): scenario for scenario in scenarios}
-            yield from _Confirmer(live, by_name, files, program, seeds).run(explains)
-    except (_ImpossibleError, *_MACHINE_ERRORS) as error:
-        reason = getattr(error, "strerror", None) or error
-        summary = (
-            f"Not confirmed with the course's driver: {reason}. So Ringscope has "
-            "not tried other seeds. It also has not checked whether the network becomes full, or "
-            "whether the program crashes after the last tick."
-        )
-        yield Confirmed(replace(live, confirmation=Confirmation("unconfirmed", summary)))
+    return Confirmer(live, scenarios, seeds, explains=explains, jobs=jobs).run(folder)
 
 
 def with_official_points(
@@ -168,121 +154,200 @@ def _read_files(code: CppCode, scenarios: Sequence[Scenario], folder: Path | Non
     return files
 
 
-class _Confirmer:
-    """Checks a student's provisional grade by running the C++ with the course's main program."""
+class Confirmer:
+    """Collects the evidence on a C++ solution for `decide_verdict`. See `confirm` for arguments."""
 
     def __init__(
         self,
         live: Standing,
-        scenarios: Mapping[str, Scenario],
-        files: Files,
-        program: SeededProgram,
+        scenarios: Sequence[Scenario],
         seeds: Sequence[int],
+        *,
+        explains: bool,
+        jobs: int | None,
     ) -> None:
-        self._live, self._scenarios, self._program, self._seeds = live, scenarios, program, seeds
-        self._official = OfficialRuns()
-        self._changed_scenarios = dict(_describe_changed_scenarios(files, scenarios))
-        losing = {points.name for points in live.scenarios if points.points < points.max}
-        self._doubted = [n for n, s in scenarios.items() if s.name in {*losing, live.scenario}]
+        self._standing, self._graded, self._seeds = live, scenarios, seeds
+        self._explains, self._jobs = explains, jobs or usable_cores()
+        self._scenarios = {str(course_test(scenario)): scenario for scenario in scenarios}
+        self._code = cast(CppCode, scenarios[0].code)
+        self._evidence = Evidence(self._code.review)
+        losing = {live.scenario, *(s.name for s in live.scenarios if s.points < s.max)}
+        self._doubted = [test for test, s in self._scenarios.items() if s.name in losing]
 
-    def run(self, explains: bool) -> Iterator[Confirmed]:
-        code = cast(CppCode, next(iter(self._scenarios.values())).code)
-        if read_solution(self._program.sources, set()) != code.sources:
-            raise _ImpossibleError("the folder has changed since it was graded")
-        sources = read_solution(self._program.sources, set(), _DRIVER_FILES)
-        built = self._program.build()
-        if not built.built:
-            yield self._unbuilt(built)
-            return
-        official, standing, notes = self._official, self._live, list[str]()
-        try:
-            yield from self._add_runs(list(self._scenarios), MIN_RUNS)
-            if not (official.failures or is_only_slow(self._live)):
-                yield from self._add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
-        except _MACHINE_ERRORS:
-            if not official.failures:  # Otherwise the verdict is certain already.
-                raise
-        if explains:
+    def run(self, folder: Path | None) -> Iterator[Confirmed]:
+        """Yield the progress, and then the final grade."""
+        live, evidence = self._standing, self._evidence
+        kind, obstacle = live.next and live.next.kind, evidence.review.main_obstacle
+        has_run_away = (self._code.has_run_away or kind == "stop") and not is_only_slow(live)
+        # In these cases the existing advice is enough, and a runaway program would take minutes.
+        if not (evidence.review.errors or kind == "start" or has_run_away):
+            if self._explains:
+                self._standing = with_named_branch(live, self._graded)
+            try:
+                if not (obstacle and obstacle.is_proven):
+                    yield from self._examine(_read_files(self._code, self._graded, folder))
+            except (_ImpossibleError, *_MACHINE_ERRORS) as error:
+                evidence.why_not_run = str(getattr(error, "strerror", None) or error)
+                # Only the live runs remain, and they have used the student's framework.
+                _, undone, remaining = restore_framework(cast(NodeSources, self._code.sources))
+                self._suspect([edit for edit in (*remaining, *undone) if edit.can_change_runs])
+        yield self._conclude()
+
+    def with_obstacle_check(self, report: Report) -> Report:
+        """Return the live `report` with the check for any obstacle that `run` has found."""
+        name = self._graded[0].capabilities.name
+        replaced = f"{name}.make", name + HAND_IN
+        others = [check for check in report.properties if check.id not in replaced]
+        return replace(report, properties=[*check_submission(name, self._evidence.review), *others])
+
+    def _examine(self, files: Files) -> Iterator[Confirmed]:
+        yield self._progress()
+        with SeededProgram(files, self._jobs) as program:
+            if read_solution(program.sources, set()) != self._code.sources:
+                raise _ImpossibleError("the folder has changed since it was graded")
+            sources = read_solution(program.sources, set(), _DRIVER_FILES)
+            program.has_real_time = _measures_time(sources)
+            if (restored := self._build(program, restore_framework(sources))) is None:
+                return
+            yield from self._run_scenarios(program, self._evidence.official)
             with suppress(*_MACHINE_ERRORS):  # The verdict is valid without an explanation.
-                notes = self._check_seed()
-                standing = explain_official_runs(standing, self._scenarios, official, self._program)
-        yield self._conclude(standing, sources, notes)
+                if program.has_real_time and self._evidence.official.failures:
+                    yield from self._find_repeatable_failure(program)
+                self._note(*self._describe_differences(files, restored))
+                if self._explains:
+                    self._note(*self._check_seed(program))
+                    self._standing = explain_official_runs(
+                        self._standing, self._scenarios, self._evidence.official, program
+                    )
 
-    def _add_runs(self, names: Sequence[str], count: int) -> Iterator[Confirmed]:
-        runs = self._official.runs
-        seeds = pad_seeds(self._seeds, count)
-        wanted = [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
-        total = len(self._official) + len(wanted)
-        for (name, seed), run in zip(wanted, self._program.run_all(wanted), strict=True):
-            if run is not None:
-                runs[name][seed] = run
-                progress = Confirmation("pending", done=len(self._official), total=total)
-                yield Confirmed(replace(self._live, confirmation=progress))
+    def _build(self, program: SeededProgram, restored: Restored) -> Restored | None:
+        """Build the submitted files with the course's framework, or else the student's folder.
 
-    def _unbuilt(self, built: Build) -> Confirmed:
+        Returns `restored` with the edits that were really undone, or None if the build decides the
+        verdict.
+        """
+        evidence, edits = self._evidence, [*restored.remaining, *restored.undone]
+        self._suspect(restored.remaining)
+        if edits:
+            program.use_sources(restored.sources)
+        if (submitted := program.build()).built:
+            return restored
+        program.use_sources(None)
+        if not (whole := program.build() if edits else submitted).built:
+            self._record_make_error(whole)
+            return None
+        error = _locate_error(submitted)
+        if not restored.remaining and (
+            error.file in SUBMITTED_FILES or _LINKER_ERROR.search(error.text)
+        ):
+            proven = describe_needed_edits(error, edits)
+            evidence.review = evidence.review._replace(hand_in=[proven])
+            return None
+        self._suspect(edits)
+        return Restored(restored.sources, (), edits)
+
+    def _record_make_error(self, built: Build) -> None:
         if not built.error:  # The Makefile may well give the program another name.
             raise _ImpossibleError(built.reason)
+        self._evidence.review = self._evidence.review._replace(errors=[_locate_error(built)])
         for name, scenario in self._scenarios.items():
             why = defects.A_PROGRAM, "`make` fails", [built.error]
             section = ProgramTest(scenario).without_points(*why)
             not_run = ProgramRun("not built", False, 0.0, section, "", ())
-            self._official.runs[name] = dict.fromkeys(self._seeds, not_run)
-        place = re.match(r"[\w./-]+:\d+", built.error)
-        cause = defects.MAKE_FAILS.cause(built.error, place=place[0] if place else "")
-        standing = replace(self._live, next=cause, scenario="", warnings=())
-        return self._decided(
-            standing, Confirmation("failed", "The course's grader could not build this code.")
+            self._evidence.official.runs[name] = dict.fromkeys(self._seeds, not_run)
+
+    def _suspect(self, edits: Sequence[Edit]) -> None:
+        if edits:
+            # An edit that the live review has reported stays first, so that it is reported once.
+            review = self._evidence.review
+            reported = {change.file for change in review.changes}
+            edits = sorted(edits, key=lambda edit: edit.file not in reported)
+            self._evidence.review = review._replace(changes=describe_untested_edits(edits))
+
+    def _note(self, *notes: str) -> None:
+        self._evidence.notes = [*self._evidence.notes, *notes]
+
+    def _progress(self, done: int = 0, total: int = 0) -> Confirmed:
+        pending = Confirmation("pending", done=done, total=total)
+        return Confirmed(replace(self._standing, confirmation=pending))
+
+    def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Confirmed]:
+        def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
+            runs, seeds = official.runs, pad_seeds(self._seeds, count)
+            wanted = [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
+            total = len(official) + len(wanted)
+            for (name, seed), run in zip(wanted, program.run_all(wanted), strict=True):
+                if run is None:
+                    official.skipped += 1
+                else:
+                    runs[name][seed] = run
+                    yield self._progress(len(official), total)
+
+        try:
+            yield from add_runs(list(self._scenarios), MIN_RUNS)
+            if not (official.failures or is_only_slow(self._standing)):
+                yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
+        except _MACHINE_ERRORS:
+            if not official.failures:  # Otherwise the verdict is certain already.
+                raise
+
+    def _find_repeatable_failure(self, program: SeededProgram) -> Iterator[Confirmed]:
+        """Replace runs that have failed in real time by runs that fail with the seeded clock."""
+        program.has_real_time, repeatable = False, OfficialRuns()
+        if program.build().built:
+            yield from self._run_scenarios(program, repeatable)
+        failed = {failure.scenario for failure in repeatable.failures}
+        if failed == {failure.scenario for failure in self._evidence.official.failures}:
+            self._evidence.official = repeatable
+            return
+        program.has_real_time = True
+        program.build()
+        self._note(
+            "Your code measures real time, so a seed may not repeat its run. Use "
+            "par->getcurrtime() instead."
         )
 
-    def _conclude(self, standing: Standing, sources: NodeSources, notes: list[str]) -> Confirmed:
-        official, count = self._official, len(self._official)
-        changes = [*_describe_changed_driver(sources)]
-        notes = [*notes, *changes]
-        failed = {failure.scenario for failure in official.failures}
+    def _describe_differences(self, files: Files, restored: Restored) -> Iterator[str]:
+        """Yield notes on why the official runs may differ from those that the student has seen."""
+        failed = {failure.scenario for failure in self._evidence.official.failures}
+        if self._doubted and not (failed or self._evidence.review.main_obstacle):
+            yield (
+                f"With Ringscope's driver and seed {self._standing.seed}, "
+                f"{join_words(self._doubted)} {verb(len(self._doubted), 'fails', 'fail')}. The "
+                "advice is about the run with Ringscope's driver."
+            )
+        if undone := [edit for edit in restored.undone if edit.can_change_runs]:
+            yield (
+                f"The official runs were made without your changes in {name_edits(undone)}, "
+                "because the course takes only your MP1Node and MP2Node files."
+            )
         differing = [self._scenarios[name] for name in sorted(failed ^ {*self._doubted})]
-        notes += describe_driver_differences(differing, sources)
-        if failed:
-            notes += (
-                self._changed_scenarios[n] for n in sorted(failed & {*self._changed_scenarios})
-            )
-            summary = f"With the course's driver, {official.describe_failures()}."
-            return self._decided(standing, Confirmation("failed", summary, count, count, notes))
-        if self._doubted and changes:
-            summary = (
-                "The code earns full points with your changed driver, but the course grades with "
-                "its own driver."
-            )
-            confirmation = Confirmation("unconfirmed", summary, count, count, notes)
-            return Confirmed(replace(standing, confirmation=confirmation))
-        if self._doubted:
-            notes.insert(
-                0,
-                f"With Ringscope's driver and seed {self._live.seed}, {join_words(self._doubted)} "
-                f"{verb(len(self._doubted), 'fails', 'fail')}. The advice is about the run with "
-                "Ringscope's driver.",
-            )
-        summary = f"All {count} runs with the course's driver earn full points."
-        return self._decided(standing, Confirmation("passed", summary, count, count, notes))
+        yield from describe_driver_differences(differing, restored.sources)
+        changed = _describe_changed_scenarios(files, self._scenarios)
+        yield from (note for name, note in changed if name in failed)
 
-    def _check_seed(self) -> list[str]:
+    def _check_seed(self, program: SeededProgram) -> list[str]:
         """Repeat a failed run with the same random seed, if its scenario passes with other seeds.
 
         If the run now passes, the code is nondeterministic, and the result is a note that says so.
         """
-        official = self._official
+        official = self._evidence.official
         for name, seed, run in official.failures:
-            if official.is_unreliable(name) and not run.stopped:
-                if not has_passed(self._program.run(name, seed).section):
+            if official.is_unreliable(name) and not (run.stopped or program.has_real_time):
+                if not has_passed(program.run(name, seed).section):
                     return []
                 return [
                     f"A second run of {name} with seed {seed} passed. So the result depends on "
-                    "more than the seed, for example on std::random_device or uninitialized "
-                    "memory."
+                    "more than the seed, for example on uninitialized memory."
                 ]
         return []
 
-    def _decided(self, standing: Standing, confirmation: Confirmation) -> Confirmed:
-        official = self._official
+    def _conclude(self) -> Confirmed:
+        official, confirmation = self._evidence.official, decide_verdict(self._evidence)
+        standing = with_obstacle(self._standing, self._evidence.review)
+        standing = replace(standing, confirmation=confirmation)
+        if confirmation.state == "unconfirmed" or not official:
+            return Confirmed(standing)
         seeds = sorted({seed for runs in official.runs.values() for seed in runs})
         sections = official.worst_sections(seeds)
         by_name = {s.name: (s, sections.get(test)) for test, s in self._scenarios.items()}
@@ -295,18 +360,24 @@ class _Confirmer:
             )
             total = int(section.total) if section else live.points
             points.append(replace(live, points=total, text=shown.text))
-        return Confirmed(replace(standing, scenarios=points, confirmation=confirmation), official)
+        return Confirmed(replace(standing, scenarios=points), official)
 
 
-def _describe_changed_driver(sources: NodeSources) -> Iterator[str]:
-    if changes := [
-        f"{name} ({file}:{line})" for file, line, name in changes_to_run_control(sources)
-    ]:
-        yield (
-            f"{join_words(changes, _MAX_NAMED_CHANGES)} {verb(len(changes), 'differs', 'differ')} "
-            "from every edition of the course's code that Ringscope knows. Ringscope runs your "
-            "version of this code, but the course grades with its own version."
-        )
+def _measures_time(sources: NodeSources) -> bool:
+    """Return whether the student's code seems to read a clock for more than a random seed.
+
+    Its points may then depend on how long a tick takes, which the seeded clock cannot imitate.
+    """
+    texts = (text for path, text in sources.modules.items() if basename(path) in SUBMITTED_FILES)
+    statements = (part for text in texts for part in without_comments(text).split(";"))
+    return any(_READS_CLOCK.search(s) and not _SEEDS_GENERATOR.search(s) for s in statements)
+
+
+def _locate_error(built: Build) -> Diagnostic:
+    """Return the error of a failed build. Its line is 0 if the output names none."""
+    if found := re.match(r"([\w./-]+):(\d+):(?:\d+:)? *(.*)", built.error):
+        return Diagnostic(found[1], int(found[2]), "error", found[3])
+    return Diagnostic("Makefile", 0, "error", built.error or built.reason)
 
 
 def _describe_changed_scenarios(

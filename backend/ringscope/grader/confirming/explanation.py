@@ -1,6 +1,7 @@
 """Explain why a student's C++ lost points when it ran with the course's own main program.
 
-The advice comes from the best available source:
+A cause that the live runs have found is never dropped. If there is none, the advice comes from the
+best available source:
 
 1. A sanitizer, which finds the line of a crash.
 2. Message counts, which show whether undelivered messages used up the network's capacity.
@@ -15,6 +16,7 @@ from posixpath import basename
 from msgspec.structs import replace
 
 from ringscope.course.campaign import grade_seed
+from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
@@ -52,22 +54,30 @@ def explain_official_runs(
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
     errors = [_memory_error(line) for line in report.damaging] if report else []
-    is_live_failure_real = any(failed.scenario == live.scenario for failed in official.failures)
-    if live.next and is_live_failure_real and not is_only_slow(live):
-        # A live crash already has its line, and the MP1 grader takes no points for a crash.
-        is_explained = live.next.kind == "crash" or not scenarios[name].crud_test
-        if report is None or is_explained:
-            return replace(live, warnings=(*errors, *live.warnings))
+    known = live.next if live.next and live.next.kind != "build" else None
+    losing = {live.scenario, *(s.name for s in live.scenarios if s.points < s.max)}
+    is_shared = any(scenarios[failed.scenario].name in losing for failed in official.failures)
+    if known and is_shared and not is_only_slow(live):
+        if report and known.kind != "crash":
+            crash = _crash_cause(report)
+            errors = errors if crash.place in known.finding else [crash]
+        network = _find_measured_network_cause(failure)
+        return replace(live, warnings=(*errors, *([network] if network else []), *live.warnings))
+    # The live cause has cost no official points, so it is not the first thing to fix.
+    kept = [known] if known else []
     if network := _find_network_cause(failure, scenarios[name]):
         network = replace(network, finding=f"In {name}: {network.finding}")
-        return replace(live, next=network, scenario="", warnings=errors)
+        return replace(live, next=network, scenario="", warnings=(*errors, *kept))
     if report:
-        return replace(live, next=_crash_cause(report), scenario="", warnings=())
+        return replace(live, next=_crash_cause(report), scenario="", warnings=kept)
     if other := _find_failing_seed(scenarios[name], live.seed):
-        return replace(other, scenarios=live.scenarios)
+        kept = [cause for cause in kept if not (other.next and other.next.id == cause.id)]
+        return replace(other, scenarios=live.scenarios, warnings=(*other.warnings, *kept))
     cause = what_to_mend(run.section.checks)[0].cause
-    finding = f"In an official run of {name} with seed {seed}: {cause.finding}"
-    return replace(live, next=replace(cause, finding=finding), scenario="")
+    cause = replace(
+        cause, finding=f"In an official run of {name} with seed {seed}: {cause.finding}"
+    )
+    return replace(live, next=cause, scenario="", warnings=(*live.warnings, *kept))
 
 
 def is_only_slow(live: Standing) -> bool:
@@ -155,14 +165,19 @@ def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:
 
     Otherwise the result is None.
     """
-    checks = [check for check in failure.run.section.checks if not check.passed]
-    causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
-    measured = next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)
+    measured = _find_measured_network_cause(failure)
     counted = find_full_network(RunInputs.of(scenario, failure.seed))
     if measured or counted is None or counted.tick is None:
         return counted or measured
     # MP2 has two networks, and `msgcount.log` has the counts of only one.
-    return counted if scenario.crud_test and failure.run.last_tick >= counted.tick else None
+    is_store = failure.scenario in STORE_TESTS
+    return counted if is_store and failure.run.last_tick >= counted.tick else None
+
+
+def _find_measured_network_cause(failure: FailedRun) -> Cause | None:
+    checks = [check for check in failure.run.section.checks if not check.passed]
+    causes = (cause for c in checks if c.explanation for cause in c.explanation.defects)
+    return next((cause for cause in causes if cause.id == defects.FULL_NETWORK.id), None)
 
 
 def _find_failing_seed(scenario: Scenario, first_seed: int) -> Standing | None:

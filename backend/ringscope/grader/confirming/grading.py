@@ -63,14 +63,14 @@ def decide_grading(
         worst = worst_of([_restrict_report(tests, scenarios, report) for report in reports])
         standing = standing_in(tests, worst)
         if needs_confirmation(tests[0]):
-            from ringscope.grader.confirming.confirm import confirm, with_official_points
+            from ringscope.grader.confirming.confirm import Confirmer, with_official_points
 
             seeds, official = [report.seed for report in reports], None
-            steps = confirm(
-                standing, tests, folders.get(code.reference), seeds, explains=explains, jobs=jobs
-            )
+            confirmer = Confirmer(standing, tests, seeds, explains=explains, jobs=jobs)
+            steps = confirmer.run(folders.get(code.reference))
             for standing, official in steps:  # noqa: B007 (The last values are the result.)
                 on_progress(standing)
+            decided = [*map(confirmer.with_obstacle_check, decided)]
             if official is not None:
                 decided = with_official_points(decided, scenarios, code, official)
         standings.append(standing)

@@ -38,10 +38,12 @@ class OfficialRuns:
 
     Attributes:
         runs: The finished runs, indexed by scenario name and then by seed.
+        skipped: The number of runs that were left out to save time, after a run had failed.
     """
 
     def __init__(self) -> None:
         self.runs: dict[str, dict[int, ProgramRun]] = defaultdict(dict)
+        self.skipped = 0
 
     def __len__(self) -> int:
         return sum(map(len, self.runs.values()))
@@ -91,4 +93,9 @@ class OfficialRuns:
         for (crashes, often), names in groups.items():
             forms = ("crashes", "crash") if crashes else ("fails", "fail")
             clauses.append(f"{join_words(names)} {verb(len(names), *forms)} in {often}")
+        if self.skipped:
+            clauses.append(
+                "the runs were slow, so some were skipped, and the counts depend on this "
+                "machine's speed"
+            )
         return "; ".join(clauses)

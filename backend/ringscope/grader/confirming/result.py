@@ -13,8 +13,8 @@ class Confirmation(msgspec.Struct, frozen=True):
 
     Attributes:
         state: "passed" or "failed" is the verdict. "pending" means that the points are still
-            provisional. "unconfirmed" means that the runs were impossible or prove nothing, so the
-            points are those from Ringscope's simulator.
+            provisional. "unconfirmed" means that the runs were impossible, or that an obstacle to
+            submission is suspected. The points are then those from Ringscope's simulator.
         summary: The result in sentences. It is empty while pending, or if there is nothing to add.
         done: The number of runs that have finished.
         total: The number of runs that are planned.

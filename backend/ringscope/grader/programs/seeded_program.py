@@ -2,7 +2,7 @@
 
 The course's `Application` takes its seed from the clock. So `grade-program` waits a second between
 two runs, and cannot repeat a run. This module links the program with `driver/clock.cpp`, a fake
-clock whose start time depends on the seed.
+clock that depends only on the seed.
 """
 
 import queue
@@ -40,15 +40,16 @@ from ringscope.grader.programs.toolchain import with_compiler
 from ringscope.grader.programs.workspace import install_scenarios, write_files
 from ringscope.nodes.cpp import cache
 from ringscope.nodes.cpp.build import DRIVER
-from ringscope.nodes.cpp.compiler import find_compiler
+from ringscope.nodes.cpp.compiler import Compiler, find_compiler
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.nodes.loading.sources import NodeSources
 from ringscope.scenario import load_scenario, shipped
 
 #: The limits are the defaults of `grade-program`.
 _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
-#: The time budget per run, in seconds. A typical run of a store takes half of this, but a full
-#: network makes a run ten times slower.
-_SECONDS_PER_RUN = 0.7
+#: The time budget per run, in seconds. A typical run of a store takes a sixth of this, so it fits
+#: on a busy machine too. A full network makes a run ten times slower.
+_SECONDS_PER_RUN = 2.0
 
 
 class SeededProgram:
@@ -62,10 +63,15 @@ class SeededProgram:
 
     Attributes:
         sources: The folder with the copy. Builds and runs use further copies of it.
+        has_real_time: Whether the clock of the next build follows real time. A seed then may not
+            repeat its run.
     """
 
     def __init__(self, files: Files, jobs: int) -> None:
         self._files, self._jobs, self._compiler = files, jobs, find_compiler()
+        self.has_real_time = False
+        self._caches: dict[str, ObjectCache] = {}
+        self._clocks: dict[bool, Path] = {}
         self._tests: dict[str, ProgramTest] = {}
         self._slots: queue.Queue[int] = queue.Queue()
         for slot in range(jobs):
@@ -83,16 +89,21 @@ class SeededProgram:
             self._pool = ThreadPoolExecutor(self._jobs)
             cleanup.callback(self._pool.shutdown, cancel_futures=True)
             cleanup.callback(self._sandboxes.stop)
-            self.sources = new_sandbox(self._base / "sources")
-            write_files(self._files, self.sources)
-            # Compilers pass a `-Wl` argument on only when they link.
-            command = [*self._compiler.command, f"-Wl,{self._share_clock()}"]
-            self._with_clock = self._compiler._replace(command=command)
+            self.use_sources(None)
             self._cleanup = cleanup.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
         self._cleanup.close()
+
+    def use_sources(self, sources: NodeSources | None) -> None:
+        """Make the next build use `sources` instead of the folder. None returns to the folder."""
+        remove(self._base / "sources")
+        self.sources = new_sandbox(self._base / "sources")
+        if sources is None:
+            write_files(self._files, self.sources)
+        else:
+            sources.write(self.sources)
 
     def build(self) -> Build:
         """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
@@ -162,19 +173,30 @@ class SeededProgram:
     def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
         toolchain = flags, self._compiler, self._compiler.flags
         map_units: Callable[..., Iterable[Path]] = self._pool.map
-        return ObjectCache(self._base / name, toolchain, map_units)
+        if name not in self._caches:
+            self._caches[name] = ObjectCache(self._base / name, toolchain, map_units)
+        return self._caches[name]
+
+    @property
+    def _with_clock(self) -> Compiler:
+        if self.has_real_time not in self._clocks:
+            self._clocks[self.has_real_time] = self._share_clock()
+        # Compilers pass a `-Wl` argument on only when they link.
+        clock = f"-Wl,{self._clocks[self.has_real_time]}"
+        return self._compiler._replace(command=[*self._compiler.command, clock])
 
     def _share_clock(self) -> Path:
         """Compile `driver/clock.cpp`, and return the path of its object file inside the sandbox."""
         source = DRIVER / "clock.cpp"
         texts = [file.read_bytes() for file in (source, DRIVER / "system.h")]
-        command = [*self._compiler.command, "-fPIC", "-c", str(source)]
-        job = Job(cache.entry(self._compiler, texts) / "clock.o", command)
+        flags = ["-std=c++11", "-fPIC", *(["-DRINGSCOPE_REAL_TIME"] if self.has_real_time else [])]
+        command = [*self._compiler.command, *flags, "-c", str(source)]
+        job = Job(cache.entry(self._compiler, texts, flags) / "clock.o", command)
         try:
             run_jobs([job], self._base)
         except CompilerError:
             raise GraderError("the compiler cannot build Ringscope's file clock.cpp") from None
-        (folder := self._base / "clock").mkdir()
+        (folder := self._base / f"clock-{len(self._clocks)}").mkdir()
         folder.chmod(0o755)
         Path(shutil.copy(job.made, folder)).chmod(0o444)
         return self._sandboxes.share(folder) / job.made.name

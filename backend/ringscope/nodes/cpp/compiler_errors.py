@@ -45,7 +45,7 @@ class Diagnostic(NamedTuple):
     text: str
 
     def __str__(self) -> str:
-        return f"{self.file}:{self.line}: {self.text}"
+        return f"{self.file}:{self.line}: {self.text}" if self.line else self.text
 
 
 class BuildError(ScenarioError):

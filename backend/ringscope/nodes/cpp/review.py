@@ -1,7 +1,7 @@
 """Check whether a solution would build with its own `make`, and after it is handed in.
 
 Ringscope's own build adds a prelude of standard headers, which hides a missing `#include`. So the
-student's files are compiled once more without the prelude.
+student's files are compiled once more without the prelude, with the course's framework restored.
 """
 
 from collections.abc import Iterator, Sequence
@@ -15,13 +15,28 @@ from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.nodes.cpp.compiler_errors import Diagnostic, errors_in
 from ringscope.nodes.cpp.compiler_warnings import suspects
 from ringscope.nodes.cpp.folder import BUILD_FILES, included, is_for_mp1, units_of
-from ringscope.nodes.cpp.hand_in import lost_changes, lost_parts, with_course_includes
+from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES, is_framework_file
 from ringscope.nodes.cpp.jobs import CompilerError, Job, run_jobs
-from ringscope.nodes.cpp.makefile import forces_headers, make_flags
+from ringscope.nodes.cpp.makefile import COURSE_STANDARD, forces_headers, make_flags
+from ringscope.nodes.cpp.restoring import Edit, restore_framework
 from ringscope.nodes.cpp.text import FRAMEWORK
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.scratch import ScratchFolder
+from ringscope.phrasing import join_words
 from ringscope.testcases import CPP_STORE
+
+_SUBMITS = "The course takes only your MP1Node and MP2Node files"
+_MAX_NAMED_EDITS = 4
+
+
+class Obstacle(NamedTuple):
+    """A reason why the course would not give the points that the student's folder earns.
+
+    A proven obstacle was seen in a build of the submitted files. Any other is only suspected.
+    """
+
+    diagnostic: Diagnostic
+    is_proven: bool
 
 
 class Review(NamedTuple):
@@ -29,9 +44,10 @@ class Review(NamedTuple):
 
     Attributes:
         errors: The errors with which the student's own `make` fails.
-        hand_in: Reasons why the build may fail with the course's framework or standard library.
+        hand_in: Reasons why the build fails, or may fail, with the course's framework or
+            standard library. The kind of a proven one is "error".
         warnings: Compiler warnings about code that may fail on another machine.
-        changes: Changes to framework files, which are lost when handing in.
+        changes: Changes to framework files that Ringscope could not test the solution without.
         suspects: Hints to show if points are lost: most `warnings`, plus typos like `=` for `==`.
     """
 
@@ -42,6 +58,12 @@ class Review(NamedTuple):
     suspects: Sequence[Diagnostic] = ()
 
     @property
+    def main_obstacle(self) -> Obstacle | None:
+        """The obstacle in `hand_in` or `changes` that decides the verdict, or None."""
+        found = (Obstacle(issue, issue.kind == "error") for issue in (*self.hand_in, *self.changes))
+        return max(found, key=lambda obstacle: obstacle.is_proven, default=None)
+
+    @property
     def obstacles(self) -> list[str]:
         """Messages on why the solution may not build, or may behave differently, once handed in."""
         return [
@@ -50,7 +72,8 @@ class Review(NamedTuple):
                 for issue in self.errors
             ),
             *(
-                f"Your code runs in Ringscope, but may not build after you submit it. {issue}"
+                f"Your code runs in Ringscope, but {'does' if issue.kind == 'error' else 'may'} "
+                f"not build after you submit it. {issue}"
                 for issue in self.hand_in
             ),
             *(
@@ -65,31 +88,58 @@ class Review(NamedTuple):
 
 def review(sources: NodeSources, built: Built) -> Review:
     """Check a solution for build and hand-in problems. Files that compiled before are skipped."""
-    errors, hand_in = _errors(sources), [*lost_parts(sources)]
-    if errors and not _errors(sources, has_stdint=True):
-        # The verdict must not depend on the library of this machine.
+    restored = restore_framework(sources)
+    errors, hand_in = _errors(restored.sources), list[Diagnostic]()
+    changes = describe_untested_edits(restored.remaining)
+    if errors and not (certain := _errors(restored.sources, has_stdint=True)):
+        # A failure must not depend on the library of this machine.
         advice = (
             "`make` fails on this machine, because the code needs #include <stdint.h>. Only older "
             "C++ libraries include this header automatically."
         )
-        errors, hand_in = [], [*hand_in, *_as_hand_in(errors, advice)]
-    elif not errors and (handed_in := with_course_includes(sources)) != sources:
-        advice = (
-            "This code needs an #include that you added to one of the course's files, but that "
-            "file is not submitted. Add the #include to your own files."
-        )
-        hand_in += _as_hand_in(_errors(handed_in), advice)
+        first = errors[0]
+        errors, hand_in = [], [first._replace(kind="hand-in", text=f"{first.text} {advice}")]
+    elif errors and restored.sources != sources and not _errors(sources, has_stdint=True):
+        errors, edits = [], [*restored.remaining, *restored.undone]
+        if basename(certain[0].file) in SUBMITTED_FILES:
+            seen = [edit for edit in edits if not edit.file.endswith(".cpp")]
+            hand_in = [describe_needed_edits(certain[0], seen or edits)]
+        else:  # The restored framework itself does not compile here, which proves nothing.
+            changes = changes or describe_untested_edits(edits)
     errors += _unbuilt_store(sources)
     suspected = suspects([*built.warnings, *built.slips], sources.modules)
-    return Review(errors, hand_in, built.warnings, [*lost_changes(sources)], suspected)
+    return Review(errors, hand_in, built.warnings, changes, suspected)
 
 
-def _as_hand_in(errors: Sequence[Diagnostic], advice: str) -> list[Diagnostic]:
-    """Turn the first of `errors` into a warning about the course's build, ending with `advice`.
+def describe_needed_edits(error: Diagnostic, edits: Sequence[Edit]) -> Diagnostic:
+    """Return the proven obstacle that the build gives `error` as soon as `edits` are undone."""
+    advice = "Move the #include or the code that you need into the submitted files."
+    if all(basename(edit.file) in BUILD_FILES for edit in edits):
+        advice = f"Write code that builds with {COURSE_STANDARD} and no other flag."
+    text = (
+        f"{_SUBMITS}. They do not build without your changes in {name_edits(edits)}. {advice} "
+        f"The error is: {error.text}"
+    )
+    return error._replace(kind="error", text=text)
 
-    The errors come from a missing `#include`, so the first one is enough.
-    """
-    return [error._replace(kind="hand-in", text=f"{error.text} {advice}") for error in errors[:1]]
+
+def describe_untested_edits(edits: Sequence[Edit]) -> list[Diagnostic]:
+    """Return one suspected obstacle for all `edits`, or none if there are no edits."""
+    files = (
+        join_words(dict.fromkeys(edit.file for edit in edits), _MAX_NAMED_EDITS) if edits else ""
+    )
+    text = (
+        f"Your folder differs in {files} from every edition of the course that Ringscope knows. "
+        f"{_SUBMITS}, and Ringscope could not test them without this difference. Copy them into "
+        "a fresh template, and grade that folder."
+    )
+    return [Diagnostic(edit.file, edit.line, "hand-in", text) for edit in edits[:1]]
+
+
+def name_edits(edits: Sequence[Edit]) -> str:
+    """Return the locations of the first few `edits`, as part of a sentence."""
+    names = (str(edit) if is_framework_file(edit.file) else edit.file for edit in edits)
+    return join_words(dict.fromkeys(names), _MAX_NAMED_EDITS)
 
 
 def _unbuilt_store(sources: NodeSources) -> Iterator[Diagnostic]:

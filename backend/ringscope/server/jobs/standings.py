@@ -102,9 +102,12 @@ class Standings:
         if confirmation and confirmation.state == "pending":
             self._provisional[file] = earlier or standing
             return [] if earlier else [*standing.lines()]
-        is_known = earlier and earlier == replace(standing, confirmation=earlier.confirmation)
+        is_known = earlier and (
+            [*earlier.lines()] == [*replace(standing, confirmation=earlier.confirmation).lines()]
+        )
         lines = [] if is_known else [*standing.lines()]
         if confirmation and confirmation.summary:
-            verdict = {"passed": "Passed. ", "failed": "Failed. "}.get(confirmation.state, "")
+            word = {"passed": "Passed", "failed": "Failed"}.get(confirmation.state, "Not confirmed")
+            verdict = "" if confirmation.summary.startswith(word) else f"{word}. "
             lines += *confirmation.notes, verdict + confirmation.summary
         return lines

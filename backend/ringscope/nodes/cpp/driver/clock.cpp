@@ -1,17 +1,70 @@
-// This file is linked with a student's own `Application`, which seeds its generator from `time`. It
-// makes `time` start at a value derived from RINGSCOPE_SEED, so a run with a new seed does not have
-// to wait for the next real second.
+// This file is linked with the course's `Application`, which seeds its generator from `time`. The
+// clocks start at a value derived from RINGSCOPE_SEED, and do not depend on real time. So the same
+// seed gives the same run, however busy the machine is.
+//
+// With RINGSCOPE_REAL_TIME, only the start of `time` depends on the seed.
 #include <stdlib.h>
+#include <sys/time.h>
 #include <time.h>
+
+#include <chrono>
+#include <random>
 
 #include "system.h"
 
-REPLACE(time_t, time, (time_t *to)) {
-  timespec now;
-  clock_gettime(CLOCK_MONOTONIC, &now);
-  static const timespec start = now;
+static time_t first_second() {
   static const char *seed = getenv("RINGSCOPE_SEED");
-  time_t seconds = 1400000000 + (seed ? strtoull(seed, 0, 10) % 100000000 : 0);
-  seconds += now.tv_sec - start.tv_sec - (now.tv_nsec < start.tv_nsec);
-  return to ? *to = seconds : seconds;
+  static const time_t second = 1400000000 + (seed ? strtoull(seed, 0, 10) % 100000000 : 0);
+  return second;
+}
+
+#ifdef RINGSCOPE_REAL_TIME
+static time_t read_second() {
+  static const auto start = std::chrono::steady_clock::now();
+  return first_second() + (std::chrono::steady_clock::now() - start) / std::chrono::seconds(1);
+}
+#else
+static const int64_t MILLION = 1000000;
+static int64_t elapsed_microseconds;
+
+// Each reading takes a microsecond, so that a loop that waits for the clock ends.
+static std::chrono::microseconds read_clock() {
+  // Code that takes its seed from the fraction of a second must get different seeds too.
+  return std::chrono::microseconds(first_second() * MILLION + first_second() % 1000 + ++elapsed_microseconds);
+}
+static time_t read_second() { return read_clock().count() / MILLION; }
+
+REPLACE(int, gettimeofday, (timeval *to, void *)) {
+  int64_t now = read_clock().count();
+  to->tv_sec = now / MILLION, to->tv_usec = now % MILLION;
+  return 0;
+}
+REPLACE(int, clock_gettime, (int, timespec *to)) {
+  int64_t now = read_clock().count();
+  to->tv_sec = now / MILLION, to->tv_nsec = now % MILLION * 1000;
+  return 0;
+}
+REPLACE(clock_t, clock, ()) { return read_clock().count() - first_second() * MILLION; }
+auto std::chrono::system_clock::now() noexcept -> time_point { return time_point(read_clock()); }
+auto std::chrono::steady_clock::now() noexcept -> time_point { return time_point(read_clock()); }
+
+REPLACE(unsigned, sleep, (unsigned seconds)) { return elapsed_microseconds += seconds * MILLION, 0; }
+REPLACE(int, usleep, (unsigned microseconds)) { return elapsed_microseconds += microseconds, 0; }
+REPLACE(int, nanosleep, (const timespec *span, timespec *)) {
+  return elapsed_microseconds += span->tv_sec * MILLION + span->tv_nsec / 1000, 0;
+}
+
+#ifdef __GLIBCXX__
+unsigned std::random_device::_M_getval() {
+#else
+unsigned std::random_device::operator()() {
+#endif
+  static std::mt19937 generator(first_second());
+  return generator();
+}
+#endif
+
+REPLACE(time_t, time, (time_t *to)) {
+  time_t second = read_second();
+  return to ? *to = second : second;
 }

@@ -1,0 +1,177 @@
+"""Undo a student's edits of the files that are not submitted, so that they can be tested.
+
+Ringscope has only the checksums of the course's files, piece by piece. That is enough to put a file
+together again from the pieces of the student's copy: added code is left out, moved code goes back,
+and numbers get their old values. Only code that was deleted or rewritten cannot be restored.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from difflib import SequenceMatcher
+from functools import lru_cache
+from posixpath import basename, splitext
+from typing import NamedTuple
+
+from ringscope.nodes.cpp.editions import Original, list_editions
+from ringscope.nodes.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
+from ringscope.nodes.cpp.hand_in import (
+    COURSE_HEADERS,
+    SUBMITTED_FILES,
+    has_framework,
+    is_framework_file,
+    with_course_includes,
+)
+from ringscope.nodes.cpp.makefile import COURSE_STANDARD
+from ringscope.nodes.cpp.pieces import Mark, Piece, split_comments, split_pieces
+from ringscope.nodes.cpp.text import FRAMEWORK
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.testcases import CPP_STORE
+
+#: Pieces that can be put back even if the student's file no longer has them.
+_COMMON_PIECES = (
+    *";{},", "else", "const", "public:", "private:", "#endif", "#ifdef DEBUGLOG",
+    "#define DEBUGLOG 1", "using namespace std", "srand(time(NULL))",
+    *(f"#include <{name}>" for name in sorted(COURSE_HEADERS - {"execinfo.h"})),
+    *(f'#include "{stem}.h"' for stem in (*FRAMEWORK.pattern.split("|"), "stdincludes", "common")),
+)  # fmt: skip
+#: The template of MP1 lacks these files, so there they are the student's own.
+_FILE_OF_MP2 = re.compile(r"(?:Entry|HashTable|Message|Node|common)\.")
+_BEFORE_VALUE = re.compile(r"#\s*define\s+\w+\s|[\w>.-]+\s*=")
+#: Matches the flags of a Makefile that can decide whether code builds, or what it does.
+_FLAG = re.compile(r"(?<![\w-])--?(?:std=\S+|[DUIl]\S*|f[a-z]{2}\S+|include|pthread|m32)")
+
+
+class Edit(NamedTuple):
+    """A place where a file that is not submitted differs from the course's version.
+
+    `can_change_runs` is false for an edit that matters only to the compiler, or only prints.
+    """
+
+    file: str
+    line: int
+    can_change_runs: bool = True
+
+    def __str__(self) -> str:
+        return f"{self.file}:{self.line}"
+
+
+class Restored(NamedTuple):
+    """A solution as the course would build it, as far as Ringscope can tell.
+
+    Attributes:
+        undone: The edits that `sources` no longer has.
+        remaining: For each file that cannot be restored, the first edit that prevents it.
+    """
+
+    sources: NodeSources
+    undone: Sequence[Edit] = ()
+    remaining: Sequence[Edit] = ()
+
+
+def restore_framework(sources: NodeSources) -> Restored:
+    """Return the submitted files of `sources`, together with the course's framework and flags.
+
+    A solution that has a framework of its own is returned unchanged.
+    """
+    if not has_framework(texts := sources.modules):
+        return Restored(sources)
+    originals, units = _choose_originals(texts), units_of(sources)
+    is_store = CPP_STORE in map(basename, texts)
+    kept, undone, remaining = dict[str, str](), list[Edit](), list[Edit]()
+    for path, text in sorted(texts.items()):
+        name = basename(path)
+        if name in BUILD_FILES:
+            undone += _find_changed_flags(path, text)
+        elif name in SUBMITTED_FILES:
+            kept[name] = text
+        elif path not in originals or (not is_store and _FILE_OF_MP2.match(name)):
+            undone.append(Edit(path, 1, can_change_runs=path in units))
+        else:
+            restored, edits = _restore_file(path, text, originals[path])
+            (remaining if restored is None else undone).extend(edits)
+            kept[name] = restored or with_course_includes(sources).modules[path]
+    if not (undone or remaining):
+        return Restored(sources)
+    kept["Makefile"] = _write_makefile([name[:-4] for name in kept if name.endswith(".cpp")])
+    return Restored(NodeSources(basename(sources.main), kept), undone, remaining)
+
+
+def _choose_originals(texts: Mapping[str, str]) -> dict[str, Original]:
+    """Return the most similar published version of each of the framework's files, by path."""
+    marks = {
+        path: Counter(_list_marks(texts[path]))
+        for path in texts
+        if is_framework_file(path) and basename(path) not in BUILD_FILES
+    }
+
+    def count_differences(edition: Mapping[str, Original], path: str) -> int:
+        original = edition.get(basename(path))
+        if original and original.marks == _list_marks(texts[path]):
+            return 0
+        expected = Counter(original.marks if original else ())
+        return (marks[path] - expected).total() + (expected - marks[path]).total()
+
+    editions, chosen = list_editions(), {}
+    differences = [{path: count_differences(e, path) for path in marks} for e in editions]
+    for path in marks:
+        # Students mix editions, for example by copying MP2 over MP1. So each class is matched
+        # separately, and the rest of the folder only breaks a tie.
+        name = basename(path)
+        of_class = [other for other in marks if splitext(basename(other))[0] == splitext(name)[0]]
+        if ranks := [
+            (sum(counts[other] for other in of_class), sum(counts.values()), index)
+            for index, counts in enumerate(differences)
+            if name in editions[index]
+        ]:
+            chosen[path] = editions[min(ranks)[-1]][name]
+    return chosen
+
+
+@lru_cache
+def _list_marks(text: str) -> tuple[Mark, ...]:
+    return tuple(piece.mark for piece in split_pieces(text))
+
+
+@lru_cache
+def _restore_file(path: str, text: str, original: Original) -> tuple[str | None, list[Edit]]:
+    """Return the restored text and the undone edits, or None and an edit that cannot be undone."""
+    if (marks := _list_marks(text)) == original.marks:
+        return text, []
+    pieces = split_pieces(text)
+    constants = (Piece(f"{m[0]} 0") for piece in pieces if (m := _BEFORE_VALUE.match(piece.text)))
+    candidates = *split_comments(text), *constants, *map(Piece, _COMMON_PIECES), *pieces
+    available = {piece.mark.checksum: piece for piece in candidates}
+    lines, edits = list[str](), list[Edit]()
+    for kind, start, end, first, last in SequenceMatcher(None, marks, original.marks).get_opcodes():
+        if kind == "equal":
+            lines += (piece.text for piece in pieces[start:end])
+            continue
+        line = pieces[min(start, len(pieces) - 1)].line if pieces else 1
+        changed = pieces[start:end]
+        for mark in original.marks[first:last]:
+            if piece := available.get(mark.checksum):
+                lines.append(piece.with_numbers(mark.numbers))
+                changed.append(piece)
+            elif mark not in original.optional:
+                return None, [Edit(path, line)]
+        edits.append(Edit(path, line, any(map(_can_change_runs, changed))))
+    return "\n".join([*lines, ""]), edits
+
+
+def _can_change_runs(piece: Piece) -> bool:
+    return not (piece.is_output or len(piece.text) == 1 or re.match(r"#\s*include", piece.text))
+
+
+def _find_changed_flags(path: str, recipe: str) -> Iterator[Edit]:
+    recipe = strip_makefile_comments(recipe)
+    for number, line in enumerate(recipe.split("\n"), 1):
+        if flags := {*_FLAG.findall(line)} - {COURSE_STANDARD}:
+            yield Edit(path, number, any(flag.startswith(("-D", "-U")) for flag in flags))
+    if "-std=" not in recipe:
+        yield Edit(path, 1, can_change_runs=False)
+
+
+def _write_makefile(stems: Sequence[str]) -> str:
+    objects, flags = " ".join(f"{stem}.o" for stem in stems), f"-Wall -g {COURSE_STANDARD}"
+    return f"Application: {objects}\n\tg++ -o $@ $^ {flags}\n%.o: %.cpp\n\tg++ -c $< {flags}\n"

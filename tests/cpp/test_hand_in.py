@@ -1,0 +1,192 @@
+"""Edits of files that are not submitted are undone, and the verdict is about what remains.
+
+Our own small framework takes the place of the course's template.
+"""
+
+import json
+import shutil
+from pathlib import Path
+
+import pytest
+from tests.cli.conftest import Invoke
+from tests.cli.conftest import invoke as invoke
+from tests.cpp.conftest import edited
+from tests.cpp.test_confirmation import grade, mp1_with_framework
+from tests.cpp.test_mutants import get_mutation
+from tests.server.conftest import application
+from tests.waiting import wait_until
+
+import ringscope as rs
+from cpp import mutants
+from cpp.mutation_operators import is_submitted
+from ringscope.nodes.cpp import editions, hand_in
+from ringscope.nodes.cpp.pieces import Piece
+from ringscope.nodes.cpp.restoring import restore_framework
+from ringscope.nodes.loading.sources import NodeSources
+from ringscope.server.web.factory import Config
+
+ORIGINAL = """#define LIMIT 30
+enum Kind { ASK, TELL };
+class Net { private: int size; Net(): size(0) {} bool full(); };
+void Net::send() {
+  srand(time(NULL));
+  for (int i = 0; i < LIMIT; i++) if (full()) drop("a b");
+  cout << size;
+  size = 4;
+}
+"""
+IN_NODE = "MP1Node.cpp", "const int TREMOVE"
+IN_HEADER = "stdincludes.h", "using namespace"
+ADDS_SET, USES_SET = (*IN_HEADER, "#include <set>\n"), (*IN_NODE, "set<int> seen;\n")
+REWRITES_DRIVER = "Application.cpp", "TOTAL_RUNNING_TIME;", "200 + "
+
+
+@pytest.fixture
+def publish(tmp_path: Path, monkeypatch):
+    def publish(**texts_by_edition: dict[str, str]) -> None:
+        (table := tmp_path / "editions.txt").write_text(editions.format_editions(texts_by_edition))
+        monkeypatch.setattr(editions, "_TABLE", table)
+
+    return publish
+
+
+@pytest.fixture
+def mine(tmp_path: Path, publish) -> Path:
+    folder = mp1_with_framework(tmp_path / "mine")
+    (folder / "Framework.h").rename(folder / "stdincludes.h")
+    files = [*folder.glob("*.cpp"), *folder.glob("*.h")]
+    for file in files:
+        file.write_text(file.read_text().replace("Framework.h", "stdincludes.h"))
+    publish(ours={file.name: file.read_text() for file in files if not is_submitted(file.name)})
+    return folder
+
+
+def insert(folder: Path, *insertions: tuple[str, str, str]) -> None:
+    for file, before, text in insertions:
+        (folder / file).touch()
+        edited(folder, file, before, text + before)
+
+
+def sources_with(text: str) -> NodeSources:
+    return NodeSources("MP1Node.cpp", {"stdincludes.h": "", "EmulNet.h": text})
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "result"),
+    [
+        ("\n", " // why\r\n\n", "ignored"),
+        ("int i = 0; i < LIMIT; i++", "size_t i=0; i<(int)LIMIT; ++i", "ignored"),
+        ('"a b"', '"a "\n"b"', "ignored"),
+        ("full()) drop", "!full()) keep", "ignored"),  # This is the other edition.
+        ("30", "(30 * 10)", "undone"),
+        ("= 4", "= 4000", "undone"),
+        ("ASK,", "FIRST, ASK,", "undone"),
+        ("size; Net(): size(0)", "size, age; Net(): size(0), age(1)", "undone"),
+        ("private", "public", "undone"),
+        ("bool full()", "bool full() const", "undone"),
+        ("time(NULL)", "42", "undone"),
+        ("size = 4", "// size = 4", "undone"),
+        ('drop("a b");', '{ puts(";"); if (size) return; drop("a b"); }', "undone"),
+        ("size = 4;", "", "remains"),
+        ("if (full())", "if (false)", "remains"),
+        ('"a b"', '"ab"', "remains"),
+    ],
+)
+def test_edit_of_the_framework_is_ignored_undone_or_remains(publish, old, new, result) -> None:
+    other = ORIGINAL.replace("full()) drop", "!full()) keep")
+    publish(first=sources_with(ORIGINAL).modules, second=sources_with(other).modules)
+    sources, undone, remaining = restore_framework(sources_with(ORIGINAL.replace(old, new)))
+    assert (bool(undone), bool(remaining)) == (result == "undone", result == "remains")
+    if undone:
+        assert "".join(sources.modules["EmulNet.h"].split()) == "".join(ORIGINAL.split())
+
+
+def test_functions_of_release_0_12_still_name_changes(publish) -> None:
+    publish(first=sources_with(ORIGINAL).modules)
+    sources = sources_with(ORIGINAL.replace("30", "31").replace("= 4", "= 5"))
+    changes = [("EmulNet.h", 1, "LIMIT"), ("EmulNet.h", 8, "Net::send")]
+    assert [*hand_in.changes_to_run_control(sources)] == changes
+
+
+def test_shipped_editions_know_the_capacity_of_the_network() -> None:
+    assert Piece("#define ENBUFFSIZE 30000").mark in editions.list_editions()[0]["EmulNet.h"].marks
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    "insertions",
+    [
+        [("Mine.h", "", "int mine;"), (*IN_NODE, '#include "Mine.h"\n')],
+        [("Makefile", "\n\nApp", " -DMINE=1"), (*IN_NODE, "int mine = MINE;\n")],
+        [
+            ("Mine.cpp", "", "int help() { return 1; }"),
+            ("Makefile", "Log.o", "Mine.o "),
+            (*IN_NODE, "int help(), helped = help();\n"),
+        ],
+    ],
+    ids=["header", "flag", "source"],
+)
+def test_code_that_needs_an_unsubmitted_change_fails(invoke: Invoke, mine, insertions) -> None:
+    insert(mine, *insertions)
+    code, [line] = grade(invoke, "singlefailure", "--json")
+    checks = [(check["id"], check["passed"]) for check in json.loads(line)["properties"]]
+    assert (code, checks) == (1, [("mine.hand-in", False)])
+
+
+@pytest.mark.slow
+def test_harmless_edits_pass(invoke: Invoke, mine: Path) -> None:
+    insert(mine, ADDS_SET, ("Application.cpp", "srand", 'puts("here"); '))
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, len(lines), lines[-1].split()[0]) == (0, 2, "Passed")
+
+
+@pytest.mark.slow
+def test_longer_run_of_a_changed_application_earns_no_points(invoke: Invoke, mine: Path) -> None:
+    edited(mine, "MP1Node.cpp", "TREMOVE = 20", "TREMOVE = 650")
+    edited(mine, "Application.cpp", "TIME 700", "TIME 900")
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, lines[-1].endswith("fails in every run.")) == (1, True)
+    assert "without your changes in Application.cpp:11" in "\n".join(lines)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("insertions", "word", "verdict", "state"),
+    [
+        ([ADDS_SET, USES_SET], "Failed", "failed", "failed"),
+        ([REWRITES_DRIVER], "Not confirmed", "undecided", "unconfirmed"),
+    ],
+)
+def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdict, state) -> None:
+    insert(mine, *insertions)
+    result = invoke("grade", "singlefailure", "--node", "mine")
+    assert (result.exit_code, result.stdout.splitlines()[-1].startswith(word)) == (1, True)
+    assert (result.output.count("takes only"), "passed" in result.output.lower()) == (1, False)
+    assert invoke("run", "mine").output.count("takes only") == (verdict == "failed")
+    assert "(not confirmed)" in repr(rs.grade(mine))
+    with application(Config(mine.with_name("instance"), files=(mine,))) as client:
+
+        def read_state() -> str:
+            return client.get("/api/nodes/mine/standing").json["confirmation"]["state"]
+
+        client.get("/api/files")
+        wait_until(lambda: read_state() != "pending", "it was confirmed")
+        request = {"scenario": "singlefailure", "node": "mine"}
+        job = f"/api/grade/{client.post('/api/grade', json=request).json['job']}"
+        wait_until(lambda: client.get(job).json["verdict"], "it was graded")
+        assert (read_state(), client.get(job).json["verdict"]) == (state, verdict)
+        assert "<failure" in client.get(f"{job}/junit.xml").text
+
+
+@pytest.mark.slow
+def test_grade_agrees_with_a_clean_template_on_mutants(invoke: Invoke, mine: Path) -> None:
+    base = shutil.copytree(mine, mine.with_name("clean"))
+    for operator, change, fails in (
+        ("move-to-framework", "TREMOVE", True),
+        ("edit-framework", "`700` -> `350`", False),
+    ):
+        mutant = mutants.Mutant(mine.parent, operator)
+        assert mutants.create_mutant(mutant, base, get_mutation(base, operator, change))
+        mutants.run_reference(mutant)
+        code = invoke("grade", "singlefailure", "--node", str(mutant.folder)).exit_code
+        assert (mutants.is_failed_by_reference(mutant), code) == (fails, int(fails))
