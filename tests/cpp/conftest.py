@@ -66,6 +66,14 @@ def events_of(scenario, *kinds: type, seed: int | None = None, trace: bool = Fal
     return [event for event in events if not kinds or isinstance(event, kinds)]
 
 
+def assert_heading(cause, folder: Path, file: str, expected: str) -> None:
+    """`expected` has words of the line to change, `::name` for only a function, or is empty."""
+    if expected and not expected.startswith("::"):
+        assert cause.place == f"{file}:{line_of(folder, expected, file)}", cause.finding
+    else:
+        assert (cause.place, cause.function) == ("", expected.removeprefix("::")), cause.finding
+
+
 def line_of(folder: Path, text: str, file: str = "MP2Node.cpp") -> int:
     lines = (folder / file).read_text("utf-8").splitlines()
     return next(number for number, line in enumerate(lines, 1) if text in line)

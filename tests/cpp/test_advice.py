@@ -32,9 +32,8 @@ def mp1(tmp_path: Path, *changes: tuple[str, str], source: Path = UNFINISHED) ->
 
 
 def test_the_blank_template_gets_a_first_step(tmp_path):
-    standing = standing_of(node_code(folder := mp1(tmp_path, source=BLANK)))
-    place = f"MP1Node.cpp:{line_of(folder, 'recvCallBack', 'MP1Node.cpp')}"
-    assert (standing.next.kind, standing.next.place, standing.next.peer) == ("start", place, 1)
+    cause = standing_of(node_code(mp1(tmp_path, source=BLANK))).next
+    assert (cause.kind, cause.place, cause.function, cause.peer) == ("start", "", "recvCallBack", 1)
 
 
 def test_full_marks_leave_nothing_to_fix(tmp_path):
@@ -92,7 +91,7 @@ def test_advice_for_a_store_on_a_blank_mp1_points_to_mp1(tmp_path):
     folder = shutil.copytree(SOLUTION, tmp_path / "mp2")
     for name in "MP1Node.cpp", "MP1Node.h":
         shutil.copy(BLANK / name, folder)
-    assert standing_of(node_code(folder)).next.place.startswith("MP1Node.cpp:")
+    assert standing_of(node_code(folder)).next.shows_at.startswith("MP1Node.cpp:")
 
 
 def test_advice_names_a_crash_before_other_lost_points(tmp_path):
@@ -117,12 +116,13 @@ def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
     assert grade_at_once(scenarios, 1) == report
 
 
-def test_advice_for_a_missing_log_line_points_to_the_responsible_function(tmp_path, monkeypatch):
+def test_advice_from_the_log_alone_guesses_no_location_in_its_heading(tmp_path, monkeypatch):
     of_logs = [stage for stage in explain.STAGES if not isinstance(stage, LiveStage)]
     monkeypatch.setattr(explain, "STAGES", of_logs)
     folder = mp1(tmp_path, MENDED, ("> TREMOVE", "< -TREMOVE"))
     line = line_of(folder, "::nodeLoopOps", "MP1Node.cpp")
-    assert standing_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
+    cause = standing_of(node_code(folder)).next
+    assert (cause.heading, cause.shows_at) == (cause.title, f"MP1Node.cpp:{line}")
 
 
 def test_a_cause_that_only_fits_the_log_is_not_called_certain(tmp_path, monkeypatch):

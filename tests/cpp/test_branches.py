@@ -3,7 +3,7 @@
 from pathlib import Path
 
 import pytest
-from tests.cpp.conftest import edited, line_of
+from tests.cpp.conftest import assert_heading, edited
 from tests.cpp.test_advice import MENDED, mp1
 
 from ringscope.grader import standing_of
@@ -39,13 +39,13 @@ IN_MP1 = {
         "The loop around this condition ends early", "break;",
         *before_the_timeout(f"if ({AGE} > 10) break;")),
     "continue at a shorter timeout": (
-        "This condition is not even tested when", "> TREMOVE",
+        "This condition is not even tested when", "> TFAIL",
         *before_the_timeout(f"if ({AGE} > TFAIL) continue;")),
     "early return": (
         "so the `return` at", "if (heartbeat > 90)",
         (LOOP, f"  if (heartbeat > 90) return tell(list[rand() % 9].id, GOSSIP);\n{LOOP}")),
     "search that finds nothing": (
-        "The variable in this condition is set in", "find_if",
+        "The variable in this condition is set in", "::nodeLoopOps",
         (f"{LOOP}    if ({AGE} > TREMOVE) {{\n",
          "  auto old = find_if(list.begin(), list.end(), [](MemberListEntry) { return 0; });\n"
          "  if (old != list.end()) {\n    size_t i = old - list.begin();\n")),
@@ -58,8 +58,17 @@ IN_MP2 = {
     "no repair after the start": (
         "`par->getcurrtime()` = 2", "< 100",
         ("  stabilizationProtocol();", "if (par->getcurrtime() < 100)\nstabilizationProtocol();")),
+    "no timeout": (
+        "may be missing", "::checkMessages",
+        ("    report(true, false, it->first, it->second.type, it->second.key, it->second.value);",
+         "")),
+    "flag is never set": (
+        "`bool found = false;`", "::serve",
+        ("  report(false, ok,", "  bool found = false;\n  report(false, found,")),
+    "reply with the type of a request": (
+        "of type CREATE", "id, CREATE", ("send(from, id, REPLY", "send(from, id, CREATE")),
     "repair is never called": (
-        "sends a copy, but nothing calls it", "::stabilizationProtocol",
+        "sends a copy, but nothing calls it", "",
         ("  stabilizationProtocol();", "")),
 }  # fmt: skip
 
@@ -70,7 +79,7 @@ def test_advice_names_the_faulty_branch_of_an_mp1(tmp_path: Path, mistake: str) 
     words, line, *changes = IN_MP1[mistake]
     cause = advice(folder := mp1(tmp_path, MENDED, *changes))
     assert words in cause.finding
-    assert cause.place == f"MP1Node.cpp:{line_of(folder, line, 'MP1Node.cpp')}", cause.finding
+    assert_heading(cause, folder, "MP1Node.cpp", line)
 
 
 @pytest.mark.slow
@@ -79,14 +88,14 @@ def test_advice_names_the_faulty_branch_of_a_store(tmp_path: Path, mistake: str)
     words, line, (old, new) = IN_MP2[mistake]
     cause = advice(folder := edited(tmp_path / "mp2", old=old, new=new))
     assert words in cause.finding
-    assert cause.place == f"MP2Node.cpp:{line_of(folder, line)}", cause.finding
+    assert_heading(cause, folder, "MP2Node.cpp", line)
 
 
 @pytest.mark.slow
 def test_advice_stays_if_the_probes_do_not_compile(tmp_path: Path) -> None:
     clash = "const int TFAIL", "int ringscope_record;\nconst int TFAIL"
     cause = advice(mp1(tmp_path, MENDED, clash, ("> TREMOVE", "< -TREMOVE")))
-    assert cause.finding.endswith("No peer ever calls logNodeRemove.")
+    assert (cause.id, cause.place, cause.function) == ("not-timed-out", "", "nodeLoopOps")
 
 
 def test_parser_nests_statements_like_the_compiler() -> None:

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
-from tests.cpp.conftest import SOLUTION, edited, line_of
+from tests.cpp.conftest import SOLUTION, assert_heading, edited, line_of
 from tests.cpp.test_advice import MENDED, mp1
 
 from ringscope.grader import causes_of_check
@@ -34,7 +34,7 @@ PINGS = (
     (GOSSIP, "  for (auto &entry : list) tell(entry.id, PING);"),
 )  # fmt: skip
 
-#: By lost check, link and defect: words of the finding, words of its line, and the changes.
+#: By lost check, link and defect: words of the finding, what the heading names, and the changes.
 IN_MP1 = {
     "single.join joined silent-introducer": (
         "but does not answer", "::recvCallBack",
@@ -45,7 +45,7 @@ IN_MP1 = {
     "single.join joined not-in-group": (
         "gets JOINREP from peer 1", "::recvCallBack", ("inGroup = true", "inGroup = false")),
     "single.accuracy raised not-raised": (
-        "the current time is the only number that increases", "::nodeLoopOps",
+        "no increasing counter", "::nodeLoopOps",
         ("heartbeat++;", "")),
     "single.accuracy raised own-entry": ("the entry for itself", "::nodeLoopOps", *OWN_ENTRY),
     "single.completeness raised raised-by-others": (
@@ -53,18 +53,21 @@ IN_MP1 = {
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
          f"  for (auto &entry : list) entry.heartbeat++, entry.timestamp = {NOW};")),
     "single.join sent no-heartbeats": (
-        "only to itself", "i < 3", ("list[rand() % list.size()].id", "memberNode->addr.id()")),
+        "only to itself", "::nodeLoopOps", ("list[rand() % list.size()].id", "memberNode->addr.id()")),
     "single.accuracy sent not-carried": (
-        "that number is not in the GOSSIP", "send(to, message)",
+        "that number is not in the GOSSIP", "",
         ("  heartbeat++;", "  memberNode->heartbeat += 100;")),
     "single.join sent left-out": (
-        "This message leaves out peer", "send(to, message)",
+        "This message leaves out peer", "",
         ("if (par->getcurrtime() - entry.timestamp < TFAIL)", "if (0)")),
     "single.accuracy sent few-targets": (
-        "During that time, peer", "tell(list",
+        "From then until tick", "",
         ("i < 3 && ", f"i < ({NOW} < 20 ? 3 : {NOW} % 4 == 0) && "), ("TFAIL = 5", "TFAIL = 3")),
+    "single.join sent few-targets": (
+        "peer 3 never gets a message from a peer that already knows about peer 4", "",
+        ("  send(to, message);", "  if (to != 3 || type == JOINREP) send(to, message);")),
     "single.accuracy sent refused": (
-        "5,000 bytes", "big",
+        "5,000 bytes", "",
         ("  send(to, message);", "  static char big[5000]; Address at(to);"
          f" if ({NOW} > 30) emulNet->ENsend(&at, &at, big, sizeof big);"
          "\n  else send(to, message);")),
@@ -72,14 +75,14 @@ IN_MP1 = {
         "sends ACK only to", "== PING", *PINGS,
         ("tell(message->sender, ACK)", "tell(memberNode->addr.id(), ACK)")),
     "single.accuracy stored as-if-silent": (
-        "gets ACK back", "::recvCallBack", *PINGS, ("== ACK) merge", "== -1) merge"),
+        "gets ACK back", "", *PINGS, ("== ACK) merge", "== -1) merge"),
         ("> TREMOVE", "> TREMOVE + list[i].id * 3")),
     "single.accuracy stored not-stored": (
         "Heartbeats are compared in", "heard.heartbeat <",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
         ("heard.heartbeat > entry", "heard.heartbeat < entry")),
     "single.accuracy stored old-timestamp": (
-        ", replacing", "heard.heartbeat >",
+        ", replacing", "::merge",
         ("entry = heard;", "entry.heartbeat = heard.heartbeat;")),
     "single.completeness stored kept-fresh": (
         "changes from heartbeat", "heard.heartbeat >=",
@@ -95,10 +98,10 @@ IN_MP1 = {
     "single.join stored overwritten": (
         "Now it contains", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
     "single.accuracy stored stranger": (
-        "the id 0. No peer has this id", "logNodeAdd",
+        "the id 0. No peer has this id", "",
         ("i < message->count", "i < message->count + (message->sender == 4)")),
     "single.accuracy stored listed-twice": (
-        "adds a second entry", "logNodeAdd",
+        "adds a second entry", "::merge",
         ("memberNode->inGroup = true;",
          "memberNode->inGroup = true, memberNode->memberList.push_back({1});")),
     "single.accuracy timed-out too-soon": (
@@ -106,14 +109,14 @@ IN_MP1 = {
     "single.completeness timed-out not-timed-out": (
         "does not run on peer", "-TREMOVE", ("> TREMOVE", "< -TREMOVE")),
     "multi.completeness timed-out not-everywhere": (
-        "at position 1 of", "::nodeLoopOps", ("> TREMOVE", "> TREMOVE && i"),
+        "at position 1 of", "", ("> TREMOVE", "> TREMOVE && i"),
         ("memberNode->memberList.push_back(heard);",
          "memberNode->memberList.insert(memberNode->memberList.begin(), heard);")),
-    "multi.accuracy removed comes-back": ("and adds peer", "logNodeAdd", MENDED[::-1]),
+    "multi.accuracy removed comes-back": ("and adds peer", "", MENDED[::-1]),
     "multi.accuracy removed not-erased": (
-        "is still in the member list of peer", "logNodeRemove", (ERASE, "")),
+        "is still in the member list of peer", "::nodeLoopOps", (ERASE, "")),
     "multi.accuracy removed wrong-erased": (
-        "but keeps the failed peer", "logNodeRemove", (ERASE, "list.erase(list.begin());")),
+        "but keeps the failed peer", "::nodeLoopOps", (ERASE, "list.erase(list.begin());")),
     "single.accuracy removed removed-on-message": (
         "The removal happens while peer", "50",
         ("  MessageHdr *message = (MessageHdr *)data;",
@@ -121,15 +124,15 @@ IN_MP1 = {
          f"  Address address(message->sender); if ({NOW} == 50) {REMOVE}")),
     "single.join logged join-unlogged": ("never logs this join", "::recvCallBack", (ADD, "")),
     "single.join logged wrong-joined": (
-        "'Node 3.0.0.0:0 joined", "logNodeAdd",
+        "'Node 3.0.0.0:0 joined", "::merge",
         ("Address address(heard.id);", "Address address(heard.id + 1);")),
     "single.completeness logged removal-unlogged": (
         "does not log this removal", "::nodeLoopOps", (REMOVE, "")),
     "single.completeness logged wrong-removed": (
-        "It erases peer 10", "logNodeRemove",
+        "It erases peer 10", "::nodeLoopOps",
         ("Address address(list[i].id);", "Address address(i + 1);")),
     "multi.accuracy logged logged-twice": (
-        "the entry is still in the member list", "logNodeRemove",
+        "the entry is still in the member list", "> TREMOVE",
         (ERASE, f"if ({NOW} - list[i].timestamp > TREMOVE + 1) {ERASE}")),
 }  # fmt: skip
 REPLY = '  send(from, id, REPLY, ok ? "1" : "0", value);'
@@ -140,15 +143,15 @@ IN_MP2 = {
     "read.1 sent read-not-sent": (
         "clientRead sends nothing", "::clientRead", ('{ ask(READ, key, ""); }', "{}")),
     "create.1 sent wrong-targets": (
-        "3 different replicas", "g_transID, type", ("i < 3 &&", "i < 2 &&")),
+        "3 different replicas", "::ask", ("i < 3 &&", "i < 2 &&")),
     "read.1 sent wrong-request": (
         "but the message has the type DELETE",
-        "::clientRead", ("ask(READ, key", "ask(DELETE, key")),
+        "ask(DELETE, key", ("ask(READ, key", "ask(DELETE, key")),
     "delete.1 sent different-rings": (
         "When the key was created, peer", "::updateRing",
         ("  sort(ring.begin(), ring.end());", "")),
     "read.3.2 sent stale-ring": (
-        "but it is still in the ring", "ring.size() == 10",
+        "but it is still in the ring", "::updateRing",
         ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
     "read.1 stored read-not-handled": (
         "does not log or send", "::checkMessages",
@@ -166,7 +169,7 @@ IN_MP2 = {
         "leaves the request in its queue", "::checkMessages",
         ("while (!member->mp2q", "if (!member->mp2q")),
     "delete.2 answered wrong-reply": (
-        "success=1", "id, REPLY", ('ok ? "1" : "0"', '"1"'),
+        "success=1", "::serve", ('ok ? "1" : "0"', '"1"'),
         ('first + "::" + second',
          'first + (type == REPLY || type == DELETE ? "" : "::" + second)')),
     "read.2 counted quorum-ignored": (
@@ -178,48 +181,48 @@ IN_MP2 = {
     "read.3.1 counted late-results": (
         "until tick 280", "< TIMEOUT", ("TIMEOUT = 10", "TIMEOUT = 55")),
     "create.1 counted shared-number": (
-        "is also used for", "g_transID, type", ("pending[++g_transID]", "pending[g_transID]")),
+        "is also used for", "", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
         "It should call logDeleteFail", "::checkMessages",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
-        "does not have the key", "logDeleteSuccess",
+        "does not have the key", "type != READ ||",
         ("type == CREATE || table", "type != READ || table")),
     "delete.1 logged false-fail": (
-        "although it has the value", "logDeleteFail",
+        "although it has the value", "type != DELETE,",
         ("  report(false, ok,", "  report(false, type != DELETE,")),
     "create.1 logged wrong-key": (
-        "but the correct key is", "logCreateSuccess",
+        "but the correct key is", 'open.type, ""',
         ("open.type, open.key, value", 'open.type, "", value')),
     "read.2 logged wrong-value": (
-        "but the correct value is", "logReadSuccess",
+        "but the correct value is", 'open.key, ""',
         ("open.type, open.key, value", 'open.type, open.key, ""')),
     "create.1 logged repeated-results": (
-        "and again at tick", "logCreateSuccess", ("  pending.erase(id);", "")),
+        "and again at tick", "::checkMessages", ("  pending.erase(id);", "")),
     "create.1 logged copies-logged": (
-        "does not belong to any client operation", "logCreateSuccess",
+        "does not belong to any client operation", "",
         ("if (id == REPAIR) return;",
          "if (id == REPAIR) return report(false, ok, id, type, key, value);"),
         ("::updateRing() {", "::updateRing() {\n  if (par->getcurrtime() == 110) ring.clear();")),
     "read.3.2 repaired not-replaced": (
-        "only for client operations", "::stabilizationProtocol",
+        "only for client operations", "",
         ("  stabilizationProtocol();", "")),
     "read.3.2 repaired copies-astray": (
-        "has been sent only to", "REPAIR, CREATE",
+        "has been sent only to", "::stabilizationProtocol",
         (COPY, COPY.replace("node.nodeAddress", "member->addr"))),
     "read.3.2 repaired copy-not-kept": (
-        "did not store the key", "::checkMessages", ("REPAIR, CREATE", "REPAIR, UPDATE")),
+        "did not store the key", "", ("REPAIR, CREATE", "REPAIR, UPDATE")),
     "read.3.2 repaired copy-spoilt": (
         "without the correct value", "::stabilizationProtocol",
         ("pair.first, pair.second", 'pair.first, "x"')),
     "read.3.2 repaired copy-erased": (
-        "but erased it", "::stabilizationProtocol",
+        "but erased it", "",
         ("  for (auto it = pending.begin()",
          "  if (par->getcurrtime() == 260) ht->hashTable.clear();\n"
          "  for (auto it = pending.begin()")),
 }  # fmt: skip
 #: The only causes that are called certain, since the text of the code or the line proves them.
-PROVEN = {"join-unlogged", "removal-unlogged", "no-quorum"}
+PROVEN = {"join-unlogged", "removal-unlogged"}
 
 
 def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> None:
@@ -229,7 +232,7 @@ def assert_link(folder: Path, file: str, case: str, words: str, line: str) -> No
     (cause,) = causes_of_check(RunInputs.of(scenario), check)
     assert (cause.link, cause.id) == (link, defect), cause.finding
     assert words in cause.finding
-    assert cause.place == f"{file}:{line_of(folder, line, file)}", cause.finding
+    assert_heading(cause, folder, file, line)
     assert (len(cause.reasons) == 1) == (defect in PROVEN)
 
 
@@ -272,7 +275,7 @@ def test_advice_blames_the_arrival_step_if_messages_stay_in_the_queue(tmp_path):
 def test_advice_detects_the_return_of_a_peer_that_was_only_marked_as_removed(tmp_path):
     marks = (ERASE, "list[i].heartbeat = -1;"), ("> TREMOVE", "> TREMOVE && list[i].heartbeat >= 0")
     folder, case = mp1(tmp_path, *marks), "multi.accuracy removed comes-back"
-    assert_link(folder, "MP1Node.cpp", case, "changes from heartbeat -1", "heard.heartbeat >")
+    assert_link(folder, "MP1Node.cpp", case, "changes from heartbeat -1", "")
 
 
 @pytest.mark.slow
@@ -295,14 +298,14 @@ def test_advice_blames_a_join_request_without_a_sender_and_not_the_reply(tmp_pat
         "MP1Node.h",
         "single.join joined nameless-request",
         "do not contain the id 2",
-        "ENsend",
+        "::send",
     )
 
 
 @pytest.mark.slow
 def test_correct_log_call_is_not_blamed_for_a_wrong_list_entry(tmp_path):
     folder = mp1(tmp_path, MENDED, ("push_back(heard);", "push_back({heard.id + 48});"))
-    assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "::recvCallBack")
+    assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "")
 
 
 @pytest.mark.slow

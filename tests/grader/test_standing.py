@@ -23,7 +23,8 @@ HEARS = SENDS + "        self.members[sender] = self.now\n"
 def advice(tmp_path: Path, text: str):
     (file := tmp_path / "mine.py").write_text(text, "utf-8")
     cause = standing_of(node_code(file)).next
-    line = text.splitlines()[int(cause.place.partition(":")[2]) - 1] if cause.place else ""
+    place = cause.place or cause.shows_at
+    line = text.splitlines()[int(place.partition(":")[2]) - 1] if place else ""
     return cause, line.strip()
 
 
@@ -34,6 +35,7 @@ def test_advice_leads_step_by_step_from_the_detector_skeleton(tmp_path):
         ("stored", "", "def on_alive(self, sender):"),
         ("removed", "", "def tick(self):"),
     ]
+    assert [(c.place, c.function) for c, _ in steps] == [("", "tick"), ("", "on_alive"), ("", "")]
     assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
 
 

@@ -48,7 +48,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
         reasons: The programming mistakes that could produce the finding. If there are several, the
             log fits each of them and the cause is uncertain. The list may be empty.
         line: The log line that shows the defect best.
-        place: The location in the code as `file:line`, if running the code has revealed it.
+        place: The line to change, as `file:line`. It is empty unless there is evidence for a line.
         tick: The tick in which the defect shows, if known.
         peer: The peer at which the defect shows, if known.
         id: A stable name for tools to use, since `title` may change. It is empty in older grades.
@@ -56,6 +56,9 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
         detector: The id of the analysis that found the defect. It is empty if none was needed, as
             for a crash.
         link: The step of a heartbeat or an operation that goes wrong, such as "sent" or "stored".
+        function: The function that has the mistake or calls the code that has it, if known.
+        shows_at: The `file:line` of code that is related to the finding. It may be correct code.
+        key: The key of the operation that was followed to find the defect, if any.
     """
 
     title: str
@@ -70,6 +73,15 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
     task: Task | None = None
     detector: str = ""
     link: Link | None = None
+    function: str = ""
+    shows_at: str = ""
+    key: str = ""
+
+    @property
+    def heading(self) -> str:
+        """The title, followed by the line to change, or else the function, if either is known."""
+        where = self.place or (self.function and f"in {self.function}")
+        return f"{self.title} ({where})" if where else self.title
 
     @property
     def text(self) -> str:

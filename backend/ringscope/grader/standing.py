@@ -117,12 +117,10 @@ class Standing(msgspec.Struct, frozen=True):
     def advice(self) -> Iterator[str]:
         """Yield the warnings and the advice, as lines of text."""
         for warning in self.warnings:
-            where = f" ({warning.place})" if warning.place else ""
-            yield f"{warning.title}{where}: {warning.finding}"
+            yield f"{warning.heading}: {warning.finding}"
         if (cause := self.next) is None:
             return
-        where = f" ({cause.place})" if cause.place else ""
-        yield f"{'First step' if cause.kind == 'start' else 'Fix next'}: {cause.title}{where}"
+        yield f"{'First step' if cause.kind == 'start' else 'Fix next'}: {cause.heading}"
         yield f"  {f'In {self.scenario}: ' if self.scenario else ''}{cause.finding}"
         if len(cause.reasons) == 1:
             yield f"  Cause: {cause.reasons[0]}."
@@ -334,7 +332,7 @@ def _warnings(review: "Review", standing: Standing) -> list[Cause]:
     For a defect in the key-value store, warnings about the membership code (MP1Node) are omitted.
     """
     is_of_store = standing.scenario in STORE_TESTS and not (
-        standing.next and _MP1_FILE_PREFIX in standing.next.place
+        standing.next and _MP1_FILE_PREFIX in (standing.next.place or standing.next.shows_at)
     )
     suspects = [
         warning

@@ -85,7 +85,11 @@
       {/if}
       {#if next}
         <strong>{next.kind === "start" ? "First step" : "Fix next"}: {next.title}</strong>
-        {#if next.place}<code>{next.place}</code>{/if}
+        {#if next.place}
+          <code>{next.place}</code>
+        {:else if next.function}
+          <span>in <code>{next.function}</code></span>
+        {/if}
       {:else if !confirmation}
         <span>The course's own scenarios found no problem with seed {grade.seed}.</span>
       {/if}

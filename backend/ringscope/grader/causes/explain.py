@@ -7,10 +7,12 @@ from msgspec.structs import replace
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.grader.causes import store_defects
-from ringscope.grader.causes.defects import DEBUG_OUTPUT
+from ringscope.grader.causes.defects import CRASHES, DEBUG_OUTPUT
 from ringscope.grader.causes.links.heartbeat import diagnose_before_crash, heartbeat
 from ringscope.grader.causes.links.operation import operation
+from ringscope.grader.causes.links.placement import find_empty_ring
 from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.location import with_location
 from ringscope.grader.causes.lost_check import LossCause, LostCheck
 from ringscope.grader.causes.registry import STAGES
 from ringscope.grader.causes.stages import Found, id_of
@@ -44,14 +46,21 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
 def explain_crash(crash: Cause, live: LiveRun) -> Cause:
     """Return the cause to report for a run in which the student's program crashed.
 
-    In a membership test, an earlier defect may have led to the crash. If one is found, it is
-    returned with a note about the crash. Otherwise the result is `crash`.
+    An earlier defect may have led to the crash. If one is found, it is returned with a note about
+    the crash. Otherwise the result describes only the crash.
     """
-    is_followed = live.is_plain and live.log.test in MEMBERSHIP_TESTS
-    if not (earlier := is_followed and diagnose_before_crash(live)):
+    is_membership = live.log.test in MEMBERSHIP_TESTS
+    earlier = None
+    if live.is_plain:
+        earlier = diagnose_before_crash(live) if is_membership else find_empty_ring(live, crash)
+    if earlier:
+        cause = _to_cause(Found(id_of(heartbeat if is_membership else operation), earlier), live)
+        return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
+    if not (live.names.is_cpp and crash.id == CRASHES.id and crash.place):
         return crash
-    cause = _to_cause(Found(id_of(heartbeat), earlier), live)
-    return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
+    from ringscope.grader.causes.crash_site import with_crash_site
+
+    return with_crash_site(crash, live)
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:
@@ -104,36 +113,26 @@ def _to_cause(found: Found, live: LiveRun | None) -> Cause:
         reasons=tuple(str(reason) for reason in loss.reasons if _is_possible(reason, live)),
         line=line,
         kind=loss.kind,
-        place=loss.place,
+        place=loss.faulty,
+        shows_at=loss.place,
+        key="".join(loss.keys[:1]) if detector == id_of(operation) else "",
         tick=line.tick if line else loss.tick,
         peer=peers[0] if peers and peers[0] != UNNAMED else None,
         detector=detector,
     )
     is_proven = detector in (id_of(heartbeat), id_of(operation)) or loss.defect == DEBUG_OUTPUT
-    return _with_location(cause, live, is_proven) if live else cause
+    if live is None:
+        return cause
+    cause = with_location(cause, live)
+    if len(cause.reasons) == 1 and not is_proven:
+        return replace(cause, finding=f"{cause.finding} Perhaps {cause.reasons[0]}.", reasons=())
+    return cause
 
 
 def _is_possible(reason: str, live: LiveRun | None) -> bool:
     if live is None:
         return True
     return live.names.is_cpp if isinstance(reason, OfCpp) else not isinstance(reason, OfLog)
-
-
-def _with_location(cause: Cause, live: LiveRun, is_proven: bool) -> Cause:
-    """Return the diagnosis `cause` with its location in the student's code, and its final wording.
-
-    If `cause` suggests a single mistake and `is_proven` is false, it is worded as "Perhaps ...".
-    """
-    place, origin, reasons = cause.place, "", [*cause.reasons]
-    if cause.line and not place:
-        place, origin = live.origin(cause.line)
-    elif cause.link in ("sent", "answered") and (caller := live.caller(place)):
-        origin = f"That line of code is called from {caller}."
-    if cause.task and not place:
-        place = live.function(cause.task).place
-    if len(reasons) == 1 and not is_proven:
-        origin, reasons = f"{origin} Perhaps {reasons[0]}.".strip(), []
-    return replace(cause, finding=f"{cause.finding} {origin}".strip(), reasons=reasons, place=place)
 
 
 def _choose_evidence(

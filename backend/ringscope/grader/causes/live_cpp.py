@@ -4,7 +4,7 @@ import re
 from collections import defaultdict, deque
 from collections.abc import Mapping, Sequence
 from functools import cached_property
-from itertools import pairwise
+from itertools import dropwhile, pairwise
 from typing import ClassVar
 
 from ringscope.course.official import course_test
@@ -27,6 +27,7 @@ from ringscope.grader.logs.records import Record, StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.messages import CppMessage, named_parts
+from ringscope.nodes.cpp.statements import parse_functions
 from ringscope.nodes.cpp.text import without_comments
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.hosts.cpp_host import CppCall, CppHost
@@ -161,6 +162,32 @@ class LiveCppRun(LiveRun):
                     place = place_of(file, text, found.start())
                     return Function(name.partition("::")[2], place, bool(found[1]))
         return Function(self._FUNCTIONS[task][0].partition("::")[2])
+
+    def function_at(self, place: str) -> Function:
+        """Return the function that contains the `file:line` in `place`. Its name is "" if none."""
+        file, _, line = place.rpartition(":")
+        text = self._source_texts.get(file, "")
+        for body in parse_functions(file, text):
+            if int(line) <= text.count("\n", 0, body.span.end) + 1:
+                head = text.rfind(body.function, 0, body.span.start)
+                return Function(body.function, place_of(file, text, head))
+        return Function("")
+
+    def builder(self, message: Sent, *, of_type: bool) -> str:
+        """Return the `file:line` that constructs `message`, or names its type if `of_type`.
+
+        The calls in the message's stack and the statements before them are searched. A helper that
+        serves several callers is skipped. Returns "" if nothing matches.
+        """
+        sender = self.sender(message)
+        pattern = rf"(?<![=!]= )\b{message.kind}\b" if of_type else r"\bMessage\b[\s\w]*\([^;]*,"
+        for place in dropwhile(lambda at: str(at) != sender, self.code.lines.of(message.stack)):
+            bodies = parse_functions(place.file, self._source_texts[place.file])
+            calls = [s for body in bodies for s in body.walk() if s.covers(str(place))]
+            for statement in (calls[-1], *calls[-1].predecessors()) if calls else ():
+                if statement.kind == "simple" and re.search(pattern, statement.code):
+                    return statement.place
+        return ""
 
     def handler(self, task: Task | str, message: Sent) -> Function:
         """Return the student's function for `task`, such as "receive".

@@ -59,8 +59,9 @@ class LossCause:
         keys: The keys involved. By default, the keys in the evidence.
         telling: The lines that show the problem best. The first of them, or else the first line of
             the evidence, is quoted to the student.
-        place: The `file:line` in the student's code, if known.
+        place: The `file:line` of the related statement or function, if known.
         tick: The tick in which the problem shows. It is used if there is no line to quote.
+        faulty: The `file:line` to change, if there is evidence such as a wrong argument.
     """
 
     def __init__(
@@ -76,7 +77,9 @@ class LossCause:
         kind: CauseKind = "",
         place: str = "",
         tick: int | None = None,
+        faulty: str = "",
     ) -> None:
+        self.faulty = faulty
         self.kind, self.place, self.tick = kind, place, tick
         self.defect, self.finding = defect, finding
         self.reasons = (reasons,) if isinstance(reasons, str) else tuple(reasons)

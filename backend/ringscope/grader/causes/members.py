@@ -406,7 +406,7 @@ def false_removals(lost: LostCheck) -> Iterator[LossCause]:
     )
     if len(pairs) > 1:
         text = (
-            f"There were {pluralize(len(pairs), 'removal')} of members that never failed. First, "
+            f"There were {pluralize(len(false), 'removal')} of members that never failed. First, "
             f"{text[0].lower()}{text[1:]}"
         )
     logged = [r.tick for r in lost.log.records if r.peer == first.member and r.tick > first.tick]
@@ -461,7 +461,8 @@ def _describe_pattern(lost: LostCheck, pairs: set[tuple[int, int]]) -> tuple[str
         ), _WHY_REMOVED
     if not any(removal.member in group.failed for removal in lost.log.records.of(RemovedRecord)):
         return " No failed peer is ever removed.", (wording.OTHER_ADDRESS, *_WHY_REMOVED)
-    is_general = len(pairs) > 2 * (group.peers - 1)
+    mutual = {peer for peer, member in pairs if peer != member and (member, peer) in pairs}
+    is_general = len(pairs) > 2 * (group.peers - 1) and 2 * len(mutual) > group.peers
     return " Most peers remove each other." if is_general else "", _WHY_REMOVED
 
 

@@ -222,7 +222,7 @@ def success_without_quorum(
             defects.NO_QUORUM,
             f"The coordinator, peer {first.peer}, logged success for {name} at tick "
             f"{first.tick}{at_lines([first])}. But two of the three replicas had just failed, and "
-            f"{'only ' * bool(accepted)}{peer_set(accepted)} had answered. That is not a quorum.",
+            f"{'only ' * bool(accepted)}{peer_set(accepted)} had succeeded. That is not a quorum.",
             _why_success(request, first),
             [first],
         )
@@ -332,8 +332,8 @@ def no_timeout(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     ][:1]
     log, coordinator = lost.log, request.coordinator
     finding = (
-        f"The coordinator of {name}, peer {coordinator}, never logged a result. Two of the three "
-        "replicas had just failed, so their replies never arrive."
+        f"The coordinator of {name}, peer {coordinator}, logged no result in time. Two of the "
+        "three replicas had just failed, so their replies never arrive."
     )
     reasons = [
         "the transaction never times out; it needs a timeout that logs a failure within the 50 "
@@ -425,7 +425,7 @@ def stale_ring(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[L
     if kept:
         finding = (
             f"had not logged the removal of {peer_set(crash.peer for crash in kept)}, which "
-            f"failed at tick {kept[0].tick}{at_lines(kept)}"
+            f"had failed by tick {max(crash.tick for crash in kept)}{at_lines(kept)}"
         )
         reasons = ["the membership protocol does not remove a failed peer within 50 ticks"]
         if not all(crash.peer in removed for crash in kept):
@@ -646,12 +646,13 @@ def late_answer(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator[
         return
     counted = [result for result in (*request.results, *request.replies) if result.ok]
     if late := [result for result in counted if result.tick >= end]:
+        ticks = {result.tick for result in late}
         yield request_cause(
             request,
             defects.LATE_RESULTS,
             f"{'An answer' if len(late) == 1 else f'{len(late)} answers'} to {name} came at tick "
-            f"{late[0].tick}{at_lines(late)}, but the grader counts only ticks {request.tick} to "
-            f"{end - 1}.",
+            f"{min(ticks)}{' or later' * (len(ticks) > 1)}{at_lines(late)}, but the grader counts "
+            f"only ticks {request.tick} to {end - 1}.",
             _WHY_LATE,
             late,
         )
@@ -719,7 +720,7 @@ def early_repair(lost: LostCheck, request: LoggedRequest, name: str) -> Iterator
         yield request_cause(
             request,
             defects.DIFFERENT_RINGS,
-            f"Three replicas ({peer_set(request.accepted)}) answered {name}. The grader expects "
+            f"{capitalize(peer_set(request.accepted))} answered {name}. The grader expects "
             "two, because the driver has just crashed one of the three peers that "
             f"{lost.names.replicas} returned.",
             ring_defects(lost.log)
@@ -772,14 +773,11 @@ def _why_missing(lost: LostCheck, request: LoggedRequest) -> tuple[str, list[str
     if request.operation.kind == "create":
         return "", [f"{lost.names.keep} reports a failure", "the create request arrives twice"]
     if not creators:
-        return " No peer had stored the key.", [
+        return " No peer had logged that it stored the key.", [
             "creating this key failed; fix the create operation first"
         ]
     if (former_holders := creators & request.refused) and len(creators) > 1:
-        return (
-            f" {capitalize(peer_set(former_holders))} had stored the key earlier, so the key was "
-            "lost later."
-        ), [
+        return (f" {capitalize(peer_set(former_holders))} had stored the key earlier."), [
             "stabilisation erases a key and does not put it back",
             "an earlier request, or a duplicate of this request, erased the key",
             "a replica refuses a key that it has, for example because the key is stored with a "

@@ -183,7 +183,7 @@ def stale_copies(lost: LostCheck) -> Iterator[LossCause]:
     found = lost.log.requests.stale_results()
     if found:
         update, first = found[0]
-        stale = [result for _, result in found]
+        stale = [r for _, r in found if (r.key, r.value) == (first.key, first.value)]
         yield LossCause(
             defects.OLD_VALUES,
             f"{capitalize(peer_set(result.peer for result in stale))} stored or read "

@@ -46,6 +46,7 @@ class Statement:
         condition: The expression that an `if`, `for`, `while` or `switch` tests, if it has one.
         parent: The enclosing statement, or None for the body of the function.
         children: The statements that are nested directly in this one.
+        parameters: The names of the function's parameters. Only its body has them.
     """
 
     kind: StatementKind
@@ -57,11 +58,41 @@ class Statement:
     condition: Span | None = None
     parent: "Statement | None" = None
     children: "list[Statement]" = field(default_factory=list)
+    parameters: tuple[str, ...] = ()
 
     @property
     def place(self) -> str:
         """The location as `file:line`."""
         return f"{self.file}:{self.line}"
+
+    @property
+    def body(self) -> "Statement":
+        """The body of the function that contains this statement."""
+        return self.parent.body if self.parent else self
+
+    def covers(self, place: str) -> bool:
+        """Return whether the `file:line` in `place` is one of the lines of `code`."""
+        lines = range(self.line, self.line + self.code.count("\n") + 1)
+        return any(place == f"{self.file}:{line}" for line in lines)
+
+    def arguments_of(self, function: str) -> list[str]:
+        """Return the arguments of this statement's first call of `function`, or [] if none."""
+        call = re.search(rf"\b{re.escape(function)}\s*\(", self.code)
+        return _split_list(self.code, call.end() - 1) if call else []
+
+    def predecessors(self) -> "Iterator[Statement]":
+        """Yield the enclosing statements and the earlier ones in their blocks, the nearest first.
+
+        In a `switch`, the statements before this statement's `case` are left out.
+        """
+        if parent := self.parent:
+            siblings = parent.children if parent.kind == "block" else [self]
+            for earlier in reversed(siblings[: siblings.index(self)]):
+                yield earlier
+                if earlier.kind == "label":
+                    break
+            yield parent
+            yield from parent.predecessors()
 
     def walk(self) -> "Iterator[Statement]":
         """Yield this statement and all statements nested in it, in source order."""
@@ -96,6 +127,24 @@ def find_closing(code: str, start: int) -> int:
     return len(code)
 
 
+def _split_list(code: str, opening: int) -> list[str]:
+    """Split the text in the brackets that open at `code[opening]` at its outermost commas."""
+    items, depth = [""], 0
+    for character in code[opening + 1 : find_closing(code, opening) - 1]:
+        depth += (character in "([{") - (character in ")]}")
+        if character == "," and not depth:
+            items.append("")
+        else:
+            items[-1] += character
+    return [item.strip() for item in items]
+
+
+def _parameter_names(head: str) -> tuple[str, ...]:
+    head = re.sub(r"<[^()<>]*>", " ", head)  # The comma in `map<int, int>` separates no parameters.
+    declarations = (item.partition("=")[0] for item in _split_list(head, head.index("(")))
+    return tuple("".join(re.findall(r"\w+", text)[-1:]) for text in declarations if text)
+
+
 def parse_functions(file: str, text: str) -> list[Statement]:
     """Parse the body of each function defined in `text`, including methods inside classes.
 
@@ -110,6 +159,7 @@ def parse_functions(file: str, text: str) -> list[Statement]:
             head_start = position
         elif function := _FUNCTION_HEAD.fullmatch(head):
             body = _Parser(file, function[1], code).parse(token.start())
+            body.parameters = _parameter_names(head)
             if "constexpr" not in head:  # A probe would not compile in such a function.
                 bodies.append(body)
             head_start = position = body.span.end

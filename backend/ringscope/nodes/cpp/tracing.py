@@ -26,7 +26,7 @@ from ringscope.nodes.cpp.statements import (
 from ringscope.nodes.loading.sources import NodeSources
 
 #: The layouts of `Trace` and `Event` in `driver/probe.cpp`.
-_HEADER, _EVENT = struct.Struct("iiiiiq"), struct.Struct("id")
+_HEADER, _EVENT = struct.Struct("iiiiiq"), struct.Struct("idii")
 _MAX_EVENTS = 1_000_000
 _PROBE_HEADER = "ringscope_probe.h"
 
@@ -58,10 +58,13 @@ class TraceEvent(NamedTuple):
     """One execution of a tracing call (a `Probe`) in the student's code.
 
     `value` is the value of an operand, or the outcome of a test as 1 or 0. It is 0 for a statement.
+    `message` is the index in the inbox of the message that the peer was handling, or -1.
     """
 
     probe: Probe
     value: float
+    tick: int = 0
+    message: int = -1
 
 
 class Instrumented:
@@ -97,9 +100,9 @@ class Instrumented:
             if not 0 <= count <= capacity:
                 return None
             events = [*_EVENT.iter_unpack(file.read(count * _EVENT.size))]
-        if not all(0 <= number < len(self._probes) for number, _ in events):
+        if not all(0 <= number < len(self._probes) for number, *_ in events):
             return None  # The student's code has written over the trace.
-        return [TraceEvent(self._probes[number], value) for number, value in events]
+        return [TraceEvent(self._probes[number], *fields) for number, *fields in events]
 
     def _add_probes(self, text: str, bodies: Iterable[Statement]) -> str:
         code, parts, copied_to = mask_non_code(text), list[str](), 0

@@ -4,5 +4,6 @@ The `links` package reports what did not happen, such as "peer 3 never removes p
 finds the line that should have done it, and the branch that kept that line from running.
 
 Start with `questions.py`, which lists the lines to examine for each defect. `trace.py` repeats the
-run with probes, `control.py` searches the trace for the branch, and `advice.py` describes it.
+run with probes. `control.py` searches the trace for a branch, and `values.py` for the source of a
+value. `missing_step.py` and `wrong_step.py` decide whether the evidence is enough to blame a line.
 """

@@ -18,8 +18,6 @@ from ringscope.nodes.cpp.statements import Statement
 
 #: The maximum number of calls that the search follows outwards.
 _MAX_DEPTH = 5
-#: How many executed statements before a line are searched for the calls that led to it.
-_MAX_LOOK_BACK = 400
 
 
 class Branch(NamedTuple):
@@ -111,25 +109,28 @@ class ControlFlow:
             return next((earlier for earlier in before if assigns(earlier.code)), None)
         return None
 
-    def find_enablers(self, target: Statement) -> Iterator[Branch]:
-        """Yield the `if` conditions that led to the earliest execution of `target` in the trace.
+    def find_enablers(self, target: Statement, step: int | None = None) -> Iterator[Branch]:
+        """Yield the `if` conditions that led to an execution of `target`.
 
         The innermost condition comes first, and those in the calling functions come last.
+
+        Args:
+            step: The index of the execution in `Trace.order`. By default, it is the earliest one.
         """
         order = self._trace.order
-        position = next((at for at, (_, ran) in enumerate(order) if ran is target), None)
-        if position is None:
-            return
-        index, statement = order[position][0], target
-        history = [ran for _, ran in order[max(0, position - _MAX_LOOK_BACK) : position]][::-1]
+        if step is None:
+            step = next((at for at, (_, ran) in enumerate(order) if ran is target), None)
         for _ in range(_MAX_DEPTH):
-            for guard, outcome in _guards_of(statement):
-                if evaluations := self._last_evaluations(guard, index):
-                    yield Branch(guard, outcome, evaluations)
-            callers = self._calls.callers[statement.function]
-            if (caller := next((ran for ran in history if ran in callers), None)) is None:
+            if step is None:
                 return
-            statement = caller
+            position, statement = order[step]
+            for guard, outcome in _guards_of(statement):
+                evaluations = self._last_evaluations(guard, position)
+                # The last part that was evaluated has the value of the whole condition.
+                if evaluations and evaluations[-1].outcome == outcome:
+                    deciding = [tested for tested in evaluations if tested.outcome == outcome]
+                    yield Branch(guard, outcome, deciding)
+            step = self._trace.find_call(step)
 
     def _branch(self, statement: Statement, outcome: bool) -> Branch:
         evaluations = self._trace.evaluations[statement]

@@ -4,6 +4,7 @@ from typing import NamedTuple
 
 from ringscope.course.report import Cause
 from ringscope.grader.causes import defects
+from ringscope.grader.causes.links.entries import RAISES_HEARTBEAT
 from ringscope.grader.causes.live_run import LiveRun
 
 #: The course's tests wait this many ticks for the result of an operation.
@@ -14,7 +15,7 @@ _REPLY_TICKS = 3
 _LOGS_REMOVAL, _LOGS_JOIN = r"[.>]\s*logNodeRemove\b", r"[.>]\s*logNodeAdd\b"
 _SENDS = r"[.>]\s*ENsend\b"
 _STORES_TIME = r"(?i)\bset_?timestamp\b|timestamp\s*=(?!=)"
-_RAISES_HEARTBEAT = r"(?i)heartbeat\w*(?:\(\))?\s*\+|\+\+[\w\s(>.-]*heartbeat"
+_TAKES_MESSAGE = r"\bmp[12]q\s*\.\s*pop\b"
 _STORES_HEARTBEAT = r"(?i)\bset_?heartbeat\b|heartbeat\s*=(?!=)"
 _JOINS_GROUP = r"\binGroup\s*=\s*(?:true|1)\b"
 _ERASES = r"[.>]\s*(?:erase|pop_back)\b"
@@ -31,6 +32,8 @@ class MissingStep(NamedTuple):
             this is empty, all functions are searched.
         does: What the statement does, as a phrase for messages, such as "logs a join".
         is_timeout: Whether a timeout should trigger the code, or None if unknown.
+        logger: The function of `Log` that should have been called, if a result is missing.
+        key: The key whose messages should have triggered the code, or "" for any message.
     """
 
     peer: int
@@ -39,6 +42,8 @@ class MissingStep(NamedTuple):
     task: str
     does: str
     is_timeout: bool | None = None
+    logger: str = ""
+    key: str = ""
 
     @property
     def is_upon_request(self) -> bool:
@@ -48,7 +53,7 @@ class MissingStep(NamedTuple):
     @property
     def has_shared_helper(self) -> bool:
         """Whether the missing code sends or logs a result, which students often do in a helper."""
-        return self.pattern == _SENDS or self.does.startswith("calls log")
+        return self.pattern == _SENDS or bool(self.logger)
 
 
 class WrongStep(NamedTuple):
@@ -71,8 +76,10 @@ _DUE_AT_ONCE = {
     defects.NOT_STORED.id: (_STORES_TIME, "receive", "stores a timestamp"),
     defects.OLD_TIMESTAMP.id: (_STORES_TIME, "receive", "stores a timestamp"),
     defects.OWN_ENTRY.id: (_STORES_HEARTBEAT, "tick", "stores a heartbeat"),
-    defects.NOT_RAISED.id: (_RAISES_HEARTBEAT, "tick", "increases the heartbeat"),
+    defects.NOT_RAISED.id: (RAISES_HEARTBEAT, "tick", "increases the heartbeat"),
     defects.NOT_ERASED.id: (_ERASES, "loop", "erases an entry"),
+    defects.BACKLOG.id: (_TAKES_MESSAGE, "", "takes a message from the queue"),
+    defects.LATE_REPLIES.id: (_TAKES_MESSAGE, "", "takes a message from the queue"),
     defects.NO_REPLIES.id: (_SENDS, "serve", "sends a message"),
     defects.NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
     defects.COPY_NOT_KEPT.id: (_STORES_KEY, "serve", "stores a key"),
@@ -90,7 +97,8 @@ _DUE_AFTER_FAILURE = {
 _UNWANTED = {
     defect.id
     for defect in (
-        defects.TOO_SOON, defects.REMOVED_ON_MESSAGE, defects.COMES_BACK,
+        defects.TOO_SOON, defects.REMOVED_ON_MESSAGE, defects.FALSE_FAIL, defects.FALSE_SUCCESS,
+        defects.WRONG_KIND, defects.WRONG_KEY, defects.WRONG_VALUE,
         defects.LOGGED_TWICE, defects.NO_QUORUM, defects.REPEATED_RESULTS, defects.LATE_RESULTS,
     )
 }  # fmt: skip
@@ -107,23 +115,24 @@ def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None
     peer, tick, kind = cause.peer, cause.tick, live.log.test
     at_once = range(tick, tick + 1)
     if cause.id in _DUE_AT_ONCE:
-        return MissingStep(peer, at_once, *_DUE_AT_ONCE[cause.id])
+        step = MissingStep(peer, at_once, *_DUE_AT_ONCE[cause.id])
+        return step._replace(key=cause.key) if step.is_upon_request else step
     if cause.id in _DUE_AFTER_FAILURE:
         failures = [record.tick for record in live.log.group.failed.values() if record.tick < tick]
         # A store may well have repaired the first failure, so only the last one counts.
         ticks = range(max(failures, default=0) + 1, tick + 1)
         return MissingStep(peer, ticks, *_DUE_AFTER_FAILURE[cause.id])
     if cause.id in _UNWANTED:
-        return WrongStep(peer, at_once, cause.place)
+        return WrongStep(peer, at_once, cause.shows_at)
     if cause.id == defects.NO_HEARTBEATS.id:
         ticks = range(tick + 1, min(tick + _RESULT_TICKS, live.end))
         return MissingStep(peer, ticks, _SENDS, "tick", "sends a message")
     if cause.id == defects.not_sent(kind).id:
         return MissingStep(peer, at_once, _SENDS, kind, "sends a message")
     if cause.id in (defects.not_logged(kind).id, defects.not_handled(kind).id):
-        return _missing_result(peer, at_once, f"log{kind.title()}Success")
+        return _missing_result(peer, at_once, f"log{kind.title()}Success", cause.key)
     if cause.id == defects.NO_REFUSAL.id:
-        return _missing_result(peer, at_once, f"log{kind.title()}Fail")
+        return _missing_result(peer, at_once, f"log{kind.title()}Fail", cause.key)
     return _find_coordinator_step(cause, peer, tick, live)
 
 
@@ -131,23 +140,27 @@ def _find_coordinator_step(
     cause: Cause, peer: int, tick: int, live: LiveRun
 ) -> MissingStep | WrongStep | None:
     started = [op for op in live.operations if op.coordinator == peer and op.tick <= tick]
+    started = [op for op in started if cause.key in ("", op.key)]
     if not started:
         return None
     start, kind = started[-1].tick, started[-1].kind.title()
     first_reply = start + 2
     upon_replies = range(first_reply, start + _REPLY_TICKS + 1)
     if cause.id == defects.QUORUM_IGNORED.id and cause.line and tick <= first_reply:
-        return WrongStep(peer, range(tick, tick + 1), cause.place)  # It has logged a fail at once.
+        return WrongStep(peer, range(tick, tick + 1), cause.shows_at)  # It logs a fail at once.
     if cause.id == defects.QUORUM_IGNORED.id:
-        return _missing_result(peer, upon_replies, f"log{kind}Success")._replace(is_timeout=False)
+        return _missing_result(peer, upon_replies, f"log{kind}Success", cause.key, is_timeout=False)
     if cause.id == defects.REFUSALS_IGNORED.id:
-        return _missing_result(peer, upon_replies, f"log{kind}Fail")._replace(is_timeout=False)
+        return _missing_result(peer, upon_replies, f"log{kind}Fail", cause.key, is_timeout=False)
     if cause.id == defects.NO_FAIL.id:
         ticks = range(first_reply, start + _RESULT_TICKS + 1)
         # Some solutions look for timeouts in `recvLoop` or `updateRing`.
-        return _missing_result(peer, ticks, f"log{kind}Fail")._replace(task="", is_timeout=True)
+        return _missing_result(peer, ticks, f"log{kind}Fail", "", is_timeout=True)._replace(task="")
     return None
 
 
-def _missing_result(peer: int, ticks: range, logger: str) -> MissingStep:
-    return MissingStep(peer, ticks, rf"[.>]\s*{logger}\b", "serve", f"calls {logger}")
+def _missing_result(
+    peer: int, ticks: range, logger: str, key: str, *, is_timeout: bool | None = None
+) -> MissingStep:
+    does = f"calls {logger} for {'a replica' if is_timeout is None else 'the coordinator'}"
+    return MissingStep(peer, ticks, rf"[.>]\s*{logger}\b", "serve", does, is_timeout, logger, key)

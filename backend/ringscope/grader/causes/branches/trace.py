@@ -33,6 +33,7 @@ class Evaluation(NamedTuple):
     test: Probe
     outcome: bool
     operands: dict[str, float]
+    tick: int = 0
 
 
 class Trace:
@@ -49,16 +50,31 @@ class Trace:
         self.order: list[tuple[int, Statement]] = []
         self.evaluations: dict[Statement, list[Evaluation]] = defaultdict(list)
         operands: dict[Statement, dict[str, float]] = defaultdict(dict)
-        for index, (probe, value) in enumerate(events):
+        for index, (probe, value, tick, _) in enumerate(events):
             if probe.kind == "statement":
                 self.order.append((index, probe.statement))
             elif probe.kind == "value":
                 operands[probe.statement][probe.text] = value
             else:
                 compared = operands.pop(probe.statement, {})
-                evaluation = Evaluation(index, probe, bool(value), compared)
+                evaluation = Evaluation(index, probe, bool(value), compared, tick)
                 self.evaluations[probe.statement].append(evaluation)
         self.counts = Counter(statement for _, statement in self.order)
+
+    def earlier_steps(self, step: int) -> Iterator[int]:
+        """Yield the indexes in `order` of what the same call ran before `step`, latest first."""
+        body = self.order[step][1].body
+        for index in range(step - 1, -1, -1):
+            if (statement := self.order[index][1]).body is body:
+                yield index
+            if statement is body:
+                return
+
+    def find_call(self, step: int) -> int | None:
+        """Return the index in `order` of the call of the function that runs at `step`, or None."""
+        entry = min(self.earlier_steps(step), default=step)
+        names = re.compile(rf"\b{re.escape(self.order[step][1].function)}\s*\(").search
+        return next((at for at in range(entry - 1, -1, -1) if names(self.order[at][1].code)), None)
 
 
 class CallGraph:
@@ -103,11 +119,18 @@ def instrument(live: LiveRun, file: str) -> Instrumented:
 
 
 def record_trace(
-    live: LiveRun, code: Instrumented, peer: int, ticks: range, *, only_messages: bool = False
+    live: LiveRun,
+    code: Instrumented,
+    peer: int,
+    ticks: range,
+    *,
+    only_messages: bool = False,
+    key: str = "",
 ) -> Trace | None:
     """Build the instrumented `code`, repeat the run with it, and return what `peer` did in `ticks`.
 
-    With `only_messages`, the peer is traced only while it handles a message.
+    With `only_messages`, the peer is traced only while it handles a message. With `key`, the
+    handling of messages about other keys is left out.
 
     Returns None if the build or run fails, nothing is recorded, or the log differs from the first
     run's. The log can differ if the program has a memory error, as tracing moves its variables.
@@ -124,8 +147,27 @@ def record_trace(
             solution.has_run_away = had_run_away
         if logged == [line.text for line in live.log.lines if line.tick < ticks.stop]:
             events = code.read_trace(path)
+            if events and key:
+                events = _without_other_keys(events, live, peer, key)
             return Trace(code, events) if events else None
     return None
+
+
+def _without_other_keys(
+    events: list[TraceEvent], live: LiveRun, peer: int, key: str
+) -> list[TraceEvent]:
+    traced = dict.fromkeys((event.tick, event.message) for event in events if event.message >= 0)
+    ticks = {tick for tick, _ in traced}
+    handled = [turn.handled for turn in live.turns[peer] if turn.handled and turn.tick in ticks]
+    if len(handled) != len(traced):
+        return events
+    wanted = {operation.transaction for operation in live.operations if operation.key == key}
+    others = {
+        part
+        for part, message in zip(traced, handled, strict=True)
+        if message.transaction and message.transaction not in wanted
+    }
+    return [event for event in events if (event.tick, event.message) not in others]
 
 
 def _logged_lines(live: LiveRun, launch: Launch, end_tick: int) -> Iterator[str]:

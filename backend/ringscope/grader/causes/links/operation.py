@@ -17,8 +17,11 @@ def operation(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
     """Detect the first step that fails between a client's call and the logging of its result."""
     wrong = [request for request, _ in lost.requests if _is_miscounted(lost, request)]
     traces = filter(None, (OperationTrace.of(run, request) for request in wrong[:_MAX_FOLLOWED]))
-    if cause := next(filter(None, map(_find_failed_step, traces)), None):
-        yield cause
+    for trace in traces:
+        if cause := _find_failed_step(trace):
+            cause.keys = [trace.key, *cause.keys]
+            yield cause
+            return
 
 
 def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
@@ -32,12 +35,16 @@ def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:
 def _find_failed_step(trace: OperationTrace) -> LossCause | None:
     if (cause := placement.find_send_defect(trace)) or not trace.requests:
         return cause
+    is_correct = coordinator.has_correct_result(trace)
+    # A reply that is taken for a request causes further log lines, so it is examined first.
+    if not is_correct and (cause := replicas.find_reply_type_defect(trace)):
+        return cause
     if (
         cause := replicas.find_queue_defect(trace)
         or replicas.find_store_defect(trace)
         or replicas.find_log_defect(trace)
     ):
         return cause
-    if coordinator.has_correct_result(trace):
+    if is_correct:
         return None
     return replicas.find_reply_defect(trace) or coordinator.find_counting_defect(trace)

@@ -8,7 +8,7 @@
 extern int ringscope_tick, ringscope_peer, ringscope_message;
 
 namespace {
-struct Event { int probe; double value; };
+struct Event { int probe; double value; int tick, message; };
 struct Trace { int peer, first_tick, end_tick, only_messages, capacity; long long count; Event events[1]; };
 
 Trace *open_trace() {
@@ -24,6 +24,6 @@ void ringscope_record(int probe, double value) {
   static Trace *trace = open_trace();
   if (ringscope_peer != trace->peer || (trace->only_messages && ringscope_message < 0)) return;
   if (ringscope_tick < trace->first_tick || ringscope_tick >= trace->end_tick) return;
-  if (trace->count < trace->capacity) trace->events[trace->count] = {probe, value};
+  if (trace->count < trace->capacity) trace->events[trace->count] = {probe, value, ringscope_tick, ringscope_message};
   trace->count++;
 }

@@ -1,0 +1,54 @@
+"""Check whether the line at which a student's C++ crashes is also the line to change."""
+
+import re
+
+from msgspec.structs import replace
+
+from ringscope.course.report import Cause
+from ringscope.grader.causes.live_run import LiveRun
+from ringscope.nodes.cpp.statements import Statement, parse_functions
+
+
+def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
+    """Return `crash` with another line, or with none, if the code shows that its line is right."""
+    file = crash.place.rpartition(":")[0]
+    text = live.code.sources.modules.get(file, "") if live.code.sources else ""
+    statements = [statement for body in parse_functions(file, text) for statement in body.walk()]
+    if any(line.place == crash.place for line in live.lines_with(r"^\s*\}\s*$")):
+        # A destructor crashes here, unless the function has ended without its `return`.
+        if any(warning.startswith(f"{crash.place}:") for warning in live.code.warnings()):
+            return crash
+        function = live.function_at(crash.place).name
+        return replace(crash, place="", shows_at=crash.place, function=function)
+    if not (crashed := [s for s in statements if s.covers(crash.place) and s.kind != "block"]):
+        return crash
+    if erasure := _find_unsafe_erasure(crashed[-1]):
+        finding = (
+            f"{crash.finding} The `erase` at {erasure.place} makes the loop's iterator invalid. "
+            "Continue with the iterator that `erase` returns."
+        )
+        return replace(crash, finding=finding, place=erasure.place, shows_at=crash.place)
+    if _only_uses_arguments(crashed[0]):
+        return replace(crash, place="", shows_at=crash.place)
+    return crash
+
+
+def _find_unsafe_erasure(crashed: Statement) -> Statement | None:
+    """Return an `erase(it);` after which the `for` loop around `crashed` increments `it`."""
+    for loop in (crashed, *crashed.ancestors()):
+        head = re.fullmatch(r"(?s)for.*\bend\s*\(\)\s*;[\s+]*(\w+)[\s+]*\)", loop.code)
+        for statement in loop.walk() if head else ():
+            assert head is not None
+            assert statement.parent is not None
+            siblings = statement.parent.children
+            is_left = any(re.match(r"break|return", later.code) for later in siblings)
+            if re.fullmatch(rf"[^=]*erase\s*\(\s*{head[1]}\s*\);", statement.code) and not is_left:
+                return statement
+    return None
+
+
+def _only_uses_arguments(crashed: Statement) -> bool:
+    """Return whether a function crashes on its first statement, which follows a given pointer."""
+    body = crashed.body
+    follows_pointer = any(re.search(rf"\b{name}\s*->", crashed.code) for name in body.parameters)
+    return follows_pointer and crashed is body.children[0]

@@ -1,0 +1,58 @@
+"""Decide what the heading of a piece of advice names: a line, a function, or nothing.
+
+A student starts to edit where the heading points. But the line at which a problem shows is usually
+correct code. So a heading gets a line only from a detector that has seen a wrong argument there, or
+later from the `branches` package. Any other line is only mentioned in the text.
+"""
+
+from msgspec.structs import replace
+
+from ringscope.course.report import Cause
+from ringscope.grader.causes import defects
+from ringscope.grader.causes.live_run import LiveRun
+
+#: Defects whose mistake is often in another function than the one in which they show.
+_FUNCTION_UNKNOWN = {
+    defect.id
+    for defect in (
+        defects.AS_IF_SILENT, defects.COMES_BACK, defects.FEW_TARGETS, defects.NOT_EVERYWHERE,
+        defects.NOT_REMOVED, defects.REMOVED_LATE, defects.STRANGER, defects.NO_MEMBERS,
+        defects.KEY_MISSING, defects.COPY_ERASED, defects.COPY_NOT_KEPT, defects.COPIES_LOGGED,
+        defects.REPEATED_REPLIES, defects.SHARED_NUMBER, defects.WRONG_KIND, defects.WRONG_KEY,
+        defects.WRONG_VALUE, defects.NOT_CARRIED, defects.LEFT_OUT, defects.REFUSED,
+    )
+}  # fmt: skip
+#: Defects that often show in a logging helper. The message handler has chosen the result.
+_WRONG_RESULTS = defects.FALSE_FAIL.id, defects.FALSE_SUCCESS.id, defects.REPEATED_RESULTS.id
+
+
+def with_location(cause: Cause, live: LiveRun) -> Cause:
+    """Return `cause` with its function if that is known, and a sentence about the related code."""
+    if not cause.shows_at:
+        return _with_origin_of_log_line(cause, live)
+    function = live.function_at(cause.place or cause.shows_at)
+    if cause.place:
+        return replace(cause, function=function.name)
+    is_new = cause.shows_at != function.place and cause.shows_at not in cause.finding
+    sentence = describe_related_code(cause, live) if is_new else ""
+    if live.names.is_cpp and (cause.link == "counted" or cause.id in _WRONG_RESULTS):
+        function = live.function("serve")
+    name = "" if cause.id in _FUNCTION_UNKNOWN else function.name
+    return replace(cause, finding=cause.finding + sentence, function=name)
+
+
+def describe_related_code(cause: Cause, live: LiveRun) -> str:
+    """Return the sentence about `cause.shows_at` that ends a finding, with a leading space."""
+    caller = cause.link in ("sent", "answered") and live.caller(cause.shows_at)
+    called = f", and is called from {caller}" if caller else ""
+    return f" The related code is at {cause.shows_at}{called}."
+
+
+def _with_origin_of_log_line(cause: Cause, live: LiveRun) -> Cause:
+    shows_at, sentence = live.origin(cause.line) if cause.line else ("", "")
+    return replace(
+        cause,
+        finding=f"{cause.finding} {sentence}".strip(),
+        place=shows_at if cause.id == defects.DEBUG_OUTPUT.id else "",
+        shows_at=shows_at or (live.function(cause.task).place if cause.task else ""),
+    )
