@@ -130,7 +130,7 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     read = page.locator("li", has=page.locator('[data-check="read.3.1"]'))
     expect(read).to_contain_text("Two replicas are down, so the read must fail")
     expect(read).to_contain_text("1 read fail line about key")
-    expect(read).to_contain_text("never logged a result")
+    expect(read).to_contain_text("logged no result in time")
 
     # One click: the log around the line.
     number = read.get_by_role("button", name=re.compile("^Line ")).first

@@ -26,7 +26,7 @@ def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
         assert serious(page) == []
 
         file.write_text(SENDS, encoding="utf-8")
-        expect(advice).to_contain_text(re.compile(r"Fix next.*mine\.py:\d+.*on_alive", re.DOTALL))
+        expect(advice).to_contain_text(re.compile(r"Fix next.*in on_alive", re.DOTALL))
         advice.get_by_role("button", name="Show it in singlefailure").click()
         expect(page.get_by_role("button", name="Scenario: singlefailure")).to_be_visible()
         expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "1")

@@ -53,7 +53,8 @@ IN_MP1 = {
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
          f"  for (auto &entry : list) entry.heartbeat++, entry.timestamp = {NOW};")),
     "single.join sent no-heartbeats": (
-        "only to itself", "::nodeLoopOps", ("list[rand() % list.size()].id", "memberNode->addr.id()")),
+        "only to itself", "::nodeLoopOps",
+        ("list[rand() % list.size()].id", "memberNode->addr.id()")),
     "single.accuracy sent not-carried": (
         "that number is not in the GOSSIP", "",
         ("  heartbeat++;", "  memberNode->heartbeat += 100;")),

@@ -112,7 +112,7 @@ def test_repair_too_fast_for_the_grader_is_diagnosed(
     third = re.sub(r"^ \d+", f" {outsiders('read', lines)[0]}", lines[where])
     checks = explain("read", [*lines[:where], third, *lines[where:]])
     assert list(checks) == ["read.2"]
-    assert re.search(r"Three replicas \(.*?\) answered step 2", causes(checks["read.2"]))
+    assert re.search(r"Peers \d+, \d+ and \d+ answered step 2", causes(checks["read.2"]))
 
 
 def test_value_with_appended_store_metadata_is_diagnosed(
@@ -288,7 +288,7 @@ def test_replica_that_loses_a_stored_copy_is_diagnosed(
     keeper = peers_logging(lines, 226, "server")[0]
     lines = changed(lines, "read success", "read fail", "[276]", f" {keeper}.0.0.0:0")
     text = causes(explain("read", lines)["strict.read.repair"])
-    assert f"Peer {keeper} had stored the key earlier, so the key was lost later" in text
+    assert f"Peer {keeper} had stored the key earlier." in text
 
 
 def test_read_from_a_peer_that_is_not_a_replica_is_diagnosed(

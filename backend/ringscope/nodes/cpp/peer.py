@@ -229,7 +229,7 @@ class CppPeer(StoreWatcher):
         if reason:
             place, error = next(iter(places), None), text_of(reason)
         else:
-            place, error = lines.endless_loop(stacks), "never ends"
+            place, error = lines.endless_loop(stacks), "never ends, or takes far too long"
         function = wire.FUNCTIONS[self.step]
         file, line, function = place or (self._host.code.name, 0, function)
         error = f"{lines.quote(place) if place else function} {error}"

@@ -147,7 +147,7 @@ class _LogCall:
             else:  # If the condition is true, it may rightly react to a count of failures.
                 is_faulty = count >= QUORUM and not guard.outcome and _has_else(guard)
             if is_faulty:
-                return self._with_guard(guard, is_faulty=True)
+                return replace(self._with_guard(guard, is_faulty=True), reasons=())
         if flag and flag.is_literal and not flag.is_initial and record.ok:
             is_counted = any(conditions.find_reply_count(guard) is not None for guard in limits)
             if not is_counted:
