@@ -3722,7 +3722,7 @@ export interface ScenarioPoints {
  *     reasons: The programming mistakes that could produce the finding. If there are several, the
  *         log fits each of them and the cause is uncertain. The list may be empty.
  *     line: The log line that shows the defect best.
- *     place: The location in the code as `file:line`, if running the code has revealed it.
+ *     place: The line to change, as `file:line`. It is empty unless there is evidence for a line.
  *     tick: The tick in which the defect shows, if known.
  *     peer: The peer at which the defect shows, if known.
  *     id: A stable name for tools to use, since `title` may change. It is empty in older grades.
@@ -3730,6 +3730,9 @@ export interface ScenarioPoints {
  *     detector: The id of the analysis that found the defect. It is empty if none was needed, as
  *         for a crash.
  *     link: The step of a heartbeat or an operation that goes wrong, such as "sent" or "stored".
+ *     function: The function that has the mistake or calls the code that has it, if known.
+ *     shows_at: The `file:line` of code that is related to the finding. It may be correct code.
+ *     key: The key of the operation that was followed to find the defect, if any.
  */
 export interface Cause {
   title: string;
@@ -3744,6 +3747,9 @@ export interface Cause {
   task: "create" | "delete" | "join" | "read" | "receive" | "ring" | "serve" | "stabilise" | "tick" | "update" | null;
   detector: string;
   link: "answered" | "arrived" | "counted" | "joined" | "logged" | "raised" | "removed" | "repaired" | "sent" | "stored" | "timed-out" | null;
+  function: string;
+  shows_at: string;
+  key: string;
 }
 
 /**
@@ -3751,8 +3757,8 @@ export interface Cause {
  *
  * Attributes:
  *     state: "passed" or "failed" is the verdict. "pending" means that the points are still
- *         provisional. "unconfirmed" means that the runs were impossible or prove nothing, so the
- *         points are those from Ringscope's simulator.
+ *         provisional. "unconfirmed" means that the runs were impossible, or that an obstacle to
+ *         submission is suspected. The points are then those from Ringscope's simulator.
  *     summary: The result in sentences. It is empty while pending, or if there is nothing to add.
  *     done: The number of runs that have finished.
  *     total: The number of runs that are planned.

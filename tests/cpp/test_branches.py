@@ -49,6 +49,13 @@ IN_MP1 = {
         (f"{LOOP}    if ({AGE} > TREMOVE) {{\n",
          "  auto old = find_if(list.begin(), list.end(), [](MemberListEntry) { return 0; });\n"
          "  if (old != list.end()) {\n    size_t i = old - list.begin();\n")),
+    "loop that skips the failed peer": (
+        "may be correct", "::nodeLoopOps", *before_the_timeout("if (list[i].id == 10) continue;")),
+    "heartbeat stored in a copy": (
+        "changes only a copy", "for (auto entry",
+        ("auto &entry : memberNode->memberList)\n    if (entry.id",
+         "auto entry : memberNode->memberList)\n    if (entry.id"),
+        ("entry = heard;", "entry.timestamp = heard.timestamp;")),
     "reversed timeout": (f"is true, with `{AGE}` = 0 and `TREMOVE` = 20", "< TREMOVE",
         ("> TREMOVE", "< TREMOVE")),
 }  # fmt: skip

@@ -22,6 +22,8 @@ _MAX_BRANCHES = 2
 _CALLED_BY_DRIVER = re.compile(
     "MP[12]Node|nodeStart|nodeLoop|recvLoop|finishUpThisNode|updateRing|checkMessages|client[A-Z].*"
 )
+_MAX_LIVE_AGE_TICKS = 40
+_MISSING_REMOVALS = defects.NOT_TIMED_OUT.id, defects.NOT_REMOVED.id, defects.NOT_EVERYWHERE.id
 _UNREAD_QUEUES = defects.BACKLOG.id, defects.LATE_REPLIES.id
 _UNCHANGED_ENTRIES = defects.OWN_ENTRY.id, defects.NOT_STORED.id, defects.NOT_RAISED.id
 
@@ -141,8 +143,23 @@ def _shows_mistake(branch: Branch, cause: Cause, step: MissingStep) -> bool:
         return False
     if cause.id == defects.NOT_STORED.id:  # It is right to ignore an equal heartbeat.
         return any(len({*tested.operands.values()}) > 1 for tested in branch.evaluations)
-    is_break = branch.jump is not None and branch.jump.code.startswith("break")
-    return is_break or conditions.has_changing_operand(branch)
+    if cause.id in _MISSING_REMOVALS:
+        is_break = branch.jump is not None and branch.jump.code.startswith("break")
+        return is_break or _has_tested_old_entry(branch)
+    # A ring must be repaired at any time, and whenever its size changes.
+    is_size = sum("size" in name.lower() for name in conditions.operand_ranges(branch)) > 1
+    is_trigger = step.task == "ring" and (is_size or conditions.is_about_time(branch))
+    return is_trigger and conditions.has_changing_operand(branch)
+
+
+def _has_tested_old_entry(branch: Branch) -> bool:
+    """Return whether the ages in a timeout's condition differ by more than live peers' ages do.
+
+    If not, the failed peer's entry was skipped or kept fresh, and the condition was right.
+    """
+    compared = ([*tested.operands.values()] for tested in branch.evaluations if tested.operands)
+    margins = [left - sum(right) for left, *right in compared]
+    return bool(margins) and max(margins) - min(margins) > _MAX_LIVE_AGE_TICKS
 
 
 def _describe_blockers(
@@ -180,6 +197,7 @@ def _explain_blocker(
         earlier = flow.find_filter(guard)
         if earlier and conditions.operand_ranges(earlier).keys() & operands:
             sentence = f"This condition is not even tested when {describe(earlier, code)}."
+            is_faulty = cause.id in _MISSING_REMOVALS and _has_tested_old_entry(earlier)
             return with_sentence(cause, sentence, earlier.statement if is_faulty else None)
         if not operands and (source := flow.find_assignment(guard)):
             sentence = f"The variable in this condition is set in {cite(source, code)}."
