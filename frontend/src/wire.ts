@@ -2410,6 +2410,8 @@ export interface MembershipChange {
  *     fact: The content of `text` as structured data.
  *     suspect: The handler and line where a user's code did something unusual, or else empty. It
  *         is a good location to check first, but need not be the faulty line.
+ *     importance: The short form of an explanation always shows an `essential` step, shows a
+ *         `normal` step if there is space, and never shows a `detail`.
  */
 export interface ExplanationStep {
   tick: number;
@@ -2419,6 +2421,7 @@ export interface ExplanationStep {
   messages: readonly MessageRef[];
   fact: FaultActive | FaultOver | PeersChanged | LineApplied | NoFaultYet | IncidentOrigin | OperationOtherwise | OperationsUnchanged | PropertyOtherwise | ViolatedAnyway | ListOtherwise | CheckOtherwise | MaybeLuck | WithMoreTime | WithDisks | StillInForce | LongOver | CauseUnknown | FailsAnyway | ClientAsked | ClientGot | WrongResult | CoordinatorLost | NeverWritten | KeyInTheWay | KeyHolders | CopiesChanged | CopiesNow | NoCopySent | CopiesRestored | RoundBegan | ReplicasReplied | ReplicasDown | RoundHindered | ReplicasSilent | RepliesUseless | RoundTally | RefusalDecided | NoTimeLeft | OperationSlow | WriteState | ReplicasEmpty | StoreWaits | WriteStored | WriteMissed | WriteLost | HoldersUnlisted | CopyObtained | CopyRepaired | DecidedEarly | LastHeartbeat | NoHeartbeat | MemberSilent | MemberDetected | DetectionJudged | LastNews | NoNews | ListChanged | ListState | ListSeen | MembersNoticed | MessageCarried | MessageMoved | MessageHindered | TargetDown | TargetReacted | ListUpdated | ReplyDecided | MessagesMissed | HandlerRan | StepsOmitted | TrailEnded | PeerAnswered | NoResult | ReplicasLogged | PeerWaits | ValuesHeld | PeerPrinted | SystemObserved | PropertyViolated | CheckJudged | OperationBehind | LogLine | CheckOutgrown | DefectFound | null;
   suspect: string;
+  importance: "detail" | "essential" | "normal";
 }
 
 /**

@@ -268,6 +268,7 @@ export const step = (tick: number, over: Partial<ExplanationStep> = {}): Explana
   messages: [],
   fact: null,
   suspect: "",
+  importance: "normal",
   ...over,
 });
 

@@ -217,6 +217,12 @@ def test_a_violated_invariant_shows_its_values_also_in_a_saved_run(
     page.locator("[data-property=invariant]").get_by_role("button", name="Why?").click()
     expect(why).to_contain_text(re.compile(r"is false at tick \d+\."))
     expect(why).to_contain_text(re.compile(r"Peers \d and \d have role = 'leader' and term = 1"))
+    why.get_by_role("button", name=re.compile(r"^\d+ steps")).click()
+    main_steps = why.locator("ol > li").count()
+    open_step = why.locator(".chosen .text").inner_text()
+    why.get_by_role("button", name=re.compile(r"Show \d+ more step")).click()
+    expect(why.locator("ol > li").nth(main_steps)).to_be_attached()
+    expect(why.locator(".chosen .text")).to_have_text(open_step)
 
     page.get_by_role("button", name="Share", exact=True).click()
     with page.expect_download() as download:

@@ -24,6 +24,7 @@ _Fact = TypeVar("_Fact", bound=Fact)
 MESSAGES_LISTED = 50
 _SIGNS = {"root": "*", "cause": " ", "missing": "x", "effect": ">"}
 #: The most words in a printed explanation, not counting the line that says how much is omitted.
+#: Essential steps may exceed this limit.
 SCREEN_WORDS = 150
 #: Priorities for printing when not everything fits: of steps by their sign, and of notes.
 _WEIGHTS, _NOTE_WEIGHT = {"*": 6, ">": 5, "?": 3, "x": 2, " ": 1}, 4
@@ -48,6 +49,8 @@ class ExplanationStep(msgspec.Struct, frozen=True):
         fact: The content of `text` as structured data.
         suspect: The handler and line where a user's code did something unusual, or else empty. It
             is a good location to check first, but need not be the faulty line.
+        importance: The short form of an explanation always shows an `essential` step, shows a
+            `normal` step if there is space, and never shows a `detail`.
     """
 
     tick: int
@@ -57,6 +60,7 @@ class ExplanationStep(msgspec.Struct, frozen=True):
     messages: Sequence[MessageRef] = ()
     fact: AnyFact | None = None
     suspect: str = ""
+    importance: Literal["essential", "normal", "detail"] = "normal"
 
     @property
     def sign(self) -> str:
@@ -129,17 +133,21 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return "\n".join([*lines, *self.legend(), *self.notes])
 
     def __repr__(self) -> str:
-        """Return the headline with the most important steps and notes that fit on one screen."""
+        """Return the headline with the essential steps, and other lines that fit on one screen."""
         head = [self.question, self.headline or self.answer]
         lines = [*(step.line for step in self.steps), *self.notes]
         weights = [_weigh(step) for step in self.steps]
         weights += [_NOTE_WEIGHT] * len(self.notes)
-        words_left, kept = SCREEN_WORDS - words_in(" ".join([*head, *self.legend()])), set()
+        kept = {index for index, step in enumerate(self.steps) if step.importance == "essential"}
+        if kept:  # These steps make no sense without the root causes, the effect and the notes.
+            kept |= {index for index, weight in enumerate(weights) if weight >= _NOTE_WEIGHT}
+        details = {index for index, step in enumerate(self.steps) if step.importance == "detail"}
+        optional = {*range(len(lines))} - kept - details
+        fixed = [*head, *self.legend(), *(lines[index] for index in kept)]
+        words_left = SCREEN_WORDS - words_in(" ".join(fixed))
         # If the weights are equal, prefer the later line: it is nearer to the effect, or it
         # suggests a fix.
-        for index in sorted(
-            range(len(lines)), key=lambda index: (weights[index], index), reverse=True
-        ):
+        for index in sorted(optional, key=lambda index: (weights[index], index), reverse=True):
             if (words := words_in(lines[index])) <= words_left:
                 words_left -= words
                 kept.add(index)
@@ -163,13 +171,14 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
         headline, draw = self.headline or self.answer, vars(self).get("draw")
         exact = f"<p>{escape(self.answer)}</p>" if self.answer != headline else ""
+        steps = [step for step in self.steps if step.importance != "detail"]
         # Without these classes, Jupyter takes what is between two dollar signs for a formula.
         return (
             f'<div class="tex2jax_ignore mathjax_ignore"><p>{escape(self.question)}</p>'
             f'<p style="font-size: 1.3em"><strong>{escape(headline)}</strong></p>'
             + (draw(self) if draw else "")
-            + f"<details><summary>{phrasing.pluralize(len(self.steps), 'step')}</summary>{exact}"
-            + f"<ol>{''.join(map(_step_html, self.steps))}</ol></details>"
+            + f"<details><summary>{phrasing.pluralize(len(steps), 'step')}</summary>{exact}"
+            + f"<ol>{''.join(map(_step_html, steps))}</ol></details>"
             + "".join(f"<p>{escape(note)}</p>" for note in self.notes)
             + "</div>"
         )
@@ -200,6 +209,11 @@ def new_step(
     listed = [*messages][:MESSAGES_LISTED]
     refs = tuple(MessageRef(message.id, message.source, message.target) for message in listed)
     return ExplanationStep(fact.tick, fact.peers, part, fact.text, refs, fact, suspect)
+
+
+def as_essential(steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
+    """Return copies of `steps` that the short form of an explanation always shows."""
+    return [replace(step, importance="essential") for step in steps]
 
 
 def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:

@@ -42,6 +42,7 @@ def explain_violation(inputs: RunInputs, name: str) -> Remarks:
         f"{step.sign} Tick {step.tick}: {step.text}{step.place}".lstrip()
         for step in explanation.steps
         if (step.part != "root" or step.is_within_step)
+        and step.importance != "detail"
         and not isinstance(step.fact, PropertyViolated)
     ]
     return Remarks(explanation.headline, [*steps, *explanation.legend(), *explanation.notes])

@@ -204,7 +204,8 @@ class ExplainedViolation:
             steps = claim_steps(rerun, found, self.causes.roots, self._incidents, is_stuck)
             return _Subject(steps, ends=found.held())
         if verdict.kind == "exception":
-            return _Subject(error_steps(rerun, verdict.peers[0], tick))
+            roots = self.causes.roots
+            return _Subject(error_steps(rerun, verdict.peers[0], tick, roots, self._incidents))
         if verdict.kind == "removed-alive":
             asked = WhyDetection("remove", verdict.peers[0], verdict.peers[1], tick + 1)
             return _Subject(without_roots(asked.answer(rerun, self.causes.roots).steps))

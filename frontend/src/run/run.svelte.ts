@@ -320,6 +320,14 @@ export class Run extends Cursor {
   readonly story: RunStory;
   /** Fetches and holds the explanation for the question that is open in the *Why?* panel. */
   readonly why = new LatestQuery((question, signal) => this.source.fetch("why", question, signal), { clears: true });
+  /** Whether the user has asked for the steps of the explanation that are only details. */
+  showsWhyDetails = $state(false);
+  /** The answer of `why` with only the visible steps, so that the list and the diagram number them alike. */
+  readonly explanation = $derived.by(() => {
+    const { answer } = this.why;
+    if (!answer || this.showsWhyDetails) return answer;
+    return { ...answer, steps: answer.steps.filter((step) => step.importance !== "detail") };
+  });
   /** The index of the explanation's step that is open, or null if none is. */
   step: number | null = $state(null);
   /** The tick to which `openStep` last moved the cursor. */
@@ -486,7 +494,7 @@ export class Run extends Cursor {
 
   /** Open the explanation's step with index `step`, and move the cursor to `tick` (by default, the step's tick). */
   openStep(step: number, tick?: number): void {
-    const found = this.why.answer?.steps[step];
+    const found = this.explanation?.steps[step];
     if (!found) return;
     this.isMomentShown = true;
     this.step = step;

@@ -42,7 +42,8 @@
    * The id of the message that the question is about, if any. The pattern is strict because the id goes into a command.
    */
   const message = $derived(/^message=(\d+[ms]\d+(\+\d+)?)$/.exec(run.focus.why ?? "")?.[1]);
-  const steps = $derived(why.answer?.steps ?? []);
+  const steps = $derived(run.explanation?.steps ?? []);
+  const detailCount = $derived(why.answer?.steps.filter((step) => step.importance === "detail").length ?? 0);
   /** Runs saved by older releases have explanations without a headline, so we fall back to the full answer. */
   const headline = $derived(why.answer?.headline || why.answer?.answer || "");
   let isUnfolded = $state(false);
@@ -53,6 +54,7 @@
     const question = run.focus.why;
     untrack(() => {
       run.step = null;
+      run.showsWhyDetails = false;
       run.why.request(question);
     });
   });
@@ -60,9 +62,9 @@
 
   // When an answer arrives, go to its deciding tick, unless the user came through a link that names a tick.
   $effect(() => {
-    if (!steps.length) return;
+    if (!why.answer?.steps.length) return;
     untrack(() => {
-      const moment = decidingMoment(why.answer!, message ? [] : run.allOperations);
+      const moment = decidingMoment(run.explanation!, message ? [] : run.allOperations);
       if (!run.isMomentShown) run.openStep(moment.step, moment.tick);
     });
   });
@@ -101,6 +103,13 @@
       seconds = 0;
     };
   });
+
+  /** Show or hide the details. The open step stays open if it is still visible, although its index changes. */
+  function toggleDetails() {
+    const open = steps[run.step ?? -1];
+    run.showsWhyDetails = !run.showsWhyDetails;
+    run.step = open && steps.includes(open) ? steps.indexOf(open) : null;
+  }
 
   /** Open the previous or next step on the up and down arrow keys, and close the panel on Escape. */
   function onKey(event: KeyboardEvent) {
@@ -166,7 +175,7 @@
       </p>
     {/if}
   </div>
-  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={why.answer} /></div>{/if}
+  {#if isStage}<div class="pictures"><WhyPictures {run} explanation={run.explanation} /></div>{/if}
   <div class="steps stack" bind:clientWidth={stepsWidth} bind:clientHeight={stepsHeight}>
     {#if !why.answer}
       {#each why.problem || !hasSteps ? [] : ["2.5rem", "1rem", "1rem"] as height, i (i)}<div
@@ -236,6 +245,11 @@
             </li>
           {/each}
         </ol>
+        {#if detailCount}
+          <button class="link fold small" onclick={toggleDetails}>
+            {run.showsWhyDetails ? "Show only the main steps" : `Show ${plural(detailCount, "more step")}`}
+          </button>
+        {/if}
       </div>
       {#if why.answer.notes?.length}
         <!-- svelte-ignore a11y_no_noninteractive_tabindex (it scrolls) -->

@@ -1,8 +1,9 @@
 """Explain runs whose peers execute a user's code: a Python node, C++ or an ordinary program.
 
 The protocol is unknown here, so explanations consist of recorded handler calls. Start with
-`handler_calls`, whose `HandlerTracker` records them. `suspects` ranks the calls, and `story`
-selects the ones to show. `counterexample` finds the values that make an invariant false.
+`handler_calls`, whose `HandlerTracker` records them. `data_flow` links the calls through their
+values, `suspects` ranks them, and `story` selects the ones to show. `counterexample` finds the
+values that make an invariant false.
 """
 
 from ringscope.scenario import Scenario

@@ -38,12 +38,14 @@ class LineMentions(NamedTuple):
             but not `leader`.
         writes: Whether the line sets or deletes an attribute or item, or uses a mutating method.
         tests: Whether the line has a conditional jump.
+        loads: The attributes that the line reads.
     """
 
     words: frozenset[str]
     names: frozenset[str]
     writes: bool
     tests: bool
+    loads: frozenset[str] = frozenset()
 
 
 _NOTHING = LineMentions(frozenset(), frozenset(), writes=False, tests=False)
@@ -66,5 +68,6 @@ def _mentions(code: CodeType) -> dict[int, LineMentions]:
         words = frozenset(word for word in named if isinstance(word, str))
         writes = bool(words & _MUTATORS) or any(op.opname in _WRITES for op in ops)
         tests = any("JUMP" in op.opname and "_IF_" in op.opname for op in ops)
-        found[number] = LineMentions(words, names, writes, tests)
+        loads = names & {op.argval for op in ops if op.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+        found[number] = LineMentions(words, names, writes, tests, loads)
     return found

@@ -4,7 +4,7 @@ A condition (a `Claim`) is an invariant or a liveness condition. It is arbitrary
 only observe it:
 
 1. It is called with proxies instead of nodes, which record the attributes that it reads.
-2. For an invariant, we hide peers, dict keys and set elements for as long as it stays false.
+2. For an invariant, we hide peers, dict keys, set elements and fields while it stays false.
 3. Hiding can itself break an invariant, such as one that counts a majority. To rule that out, we
    hide the same things one tick earlier, and check that the invariant is still true there.
 
@@ -22,6 +22,7 @@ from typing import Any, NamedTuple, TypeAlias, cast
 
 from ringscope.nodes.attributes import attributes_of
 from ringscope.nodes.claims import Claim
+from ringscope.nodes.inspection.own_code import is_own
 from ringscope.nodes.node import Node
 from ringscope.nodes.values import SHOWN_CHARACTERS, describe, shorten
 from ringscope.simulation.cluster import Cluster
@@ -31,6 +32,7 @@ from ringscope.simulation.rerun import Rerun, RerunCache
 from ringscope.why.causes import merge_facts
 from ringscope.why.facts.code import ValuesHeld
 from ringscope.why.minimal_causes import fewest
+from ringscope.why.nodes.state import fields_of
 
 #: Displayed values by variable or entry, such as `role`, `chosen['x']` or `log[4:]`.
 Values: TypeAlias = Mapping[str, str]
@@ -257,17 +259,39 @@ def _find_unsatisfied(scene: _Scene) -> list[int]:
     return [*unsatisfied, *crashed]
 
 
+class _Field(NamedTuple):
+    """The name of an object's field, which can be hidden like a key of a dict."""
+
+    name: str
+
+
+def _holds_containers(value: object) -> bool:
+    """Return whether `value` is a plain object of the user's that groups dicts, lists or sets."""
+    return all(is_own(cls.__module__) for cls in type(value).__mro__[:-1]) and any(
+        isinstance(field, dict | list | set) for field in fields_of(value).values()
+    )
+
+
 def _keys(value: object, depth: int = _DEPTH) -> Iterator[object]:
     if isinstance(value, set | frozenset):
         yield from sorted(value, key=describe)
     elif isinstance(value, dict) and depth:
         for key, item in value.items():
             yield from (key, *_keys(item, depth - 1))
+    elif depth and _holds_containers(value):
+        for name, item in fields_of(value).items():
+            yield from (_Field(name), *_keys(item, depth - 1))
 
 
 def _hide_other_keys(value: Any, kept: Collection[object], depth: int = _DEPTH) -> object:
     if isinstance(value, set | frozenset):
         return value.intersection(kept)
+    if depth and _holds_containers(value):
+        part = object.__new__(type(value))
+        for name, item in fields_of(value).items():
+            if _Field(name) in kept:
+                object.__setattr__(part, name, _hide_other_keys(item, kept, depth - 1))
+        return part
     if not (isinstance(value, dict) and depth):
         return value
     smaller = copy(value)  # Copy and clear, so that a defaultdict stays a defaultdict.
@@ -309,6 +333,10 @@ class _View:
             for key, item in value.items():
                 if key in kept:
                     yield from self._entries(f"{name}[{describe(key)}]", item, depth - 1)
+        elif kept is not None and depth and _holds_containers(value):
+            for field, item in fields_of(value).items():
+                if _Field(field) in kept:
+                    yield from self._entries(f"{name}.{field}", item, depth - 1)
         elif kept is not None and isinstance(value, set | frozenset):
             for place in sorted(
                 f"{describe(element)} in {name}" for element in value if element in kept

@@ -9,7 +9,7 @@ from ringscope.events import ReplicaAnswered
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.phrasing import capitalize, peer_set
 from ringscope.why.causes import incident_steps, merge_facts
-from ringscope.why.explanation import ExplanationStep, Part, in_order, new_step
+from ringscope.why.explanation import ExplanationStep, Part, as_essential, in_order, new_step
 from ringscope.why.facts.clients import (
     ClientAsked,
     CopiesChanged,
@@ -21,6 +21,8 @@ from ringscope.why.facts.clients import (
 from ringscope.why.facts.code import NoResult, PeerAnswered, ReplicasLogged
 from ringscope.why.facts.verdicts import OutcomeFact
 from ringscope.why.missing_messages import MissingMessages
+from ringscope.why.nodes.answer_flow import answer_trail, overlooked_calls
+from ringscope.why.nodes.data_flow import DataFlow
 from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.handler_steps import (
     call_steps,
@@ -28,13 +30,18 @@ from ringscope.why.nodes.handler_steps import (
     trigger_of,
     unhandled,
 )
-from ringscope.why.nodes.story import Story, calls_leading_to, story_ticks
+from ringscope.why.nodes.story import Story, story_ticks
 from ringscope.why.nodes.waiting import waiting_step
 from ringscope.why.outcome import ExplainedOutcome
 from ringscope.why.traced_operation import TracedOperation
 
 #: The most steps about missing messages in a story, and about the copies of a key.
 _MAX_MISSING, _MAX_COPIES = 2, 6
+#: Of the operations that a wrong answer contradicts, this many are followed.
+_MAX_CONTRADICTED = 2
+#: This many calls at the end of an answer's trail are always shown. Typically they are the answer,
+#: the lookup of its value, and the last write of that value.
+_NEAREST = 3
 
 
 def running_operation(traced: TracedOperation) -> tuple[OutcomeFact, list[ExplanationStep]]:
@@ -122,7 +129,13 @@ class NodeOutcome(ExplainedOutcome):
             shown = {message.id for step in missing for message in step.messages}
             rest = (message for message in story.missed if message.id not in shown)
             missing += [*MissingMessages(rest, self._run.incidents, self._ended.tick).steps()][:1]
-            return in_order(self._errors, calls, missing, self._waiting())
+            return in_order(
+                as_essential(self._errors),
+                calls,
+                as_essential(missing[:1]),
+                missing[1:],
+                as_essential(self._waiting()),
+            )
         lineage_steps = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
         copies = self._copy_steps() if self.wrong or self._lacks_copies else ()
         return in_order(copies, self._before, lineage_steps, others, self._errors)
@@ -220,11 +233,18 @@ class NodeOutcome(ExplainedOutcome):
             for call in (calls if run.rerun.scenario.capabilities.uses_ring else ())
             if call.transaction and run.operations[call.transaction].key != started.key
         }
-        story = Story(run.operations, calls, [*end, *confirmed], written, not self.wrong, unrelated)
-        story.show([*end, *confirmed[:2]])
-        story.show(storing, 1)
-        story.show(calls_leading_to(end[0] if end else None, 1))
+        flow, symptoms = DataFlow(calls), [*end, *confirmed]
+        story = Story(run.operations, calls, symptoms, written, not self.wrong, unrelated, flow)
+        if answer:
+            trail = answer_trail(flow, started, answer)
+            story.keep(trail[:_NEAREST])
+            story.keep_trail(trail)
+            for other, lineage in zip(others[::-1], lineages[:_MAX_CONTRADICTED], strict=False):
+                story.keep(overlooked_calls(flow, trail, other, lineage))
+        else:
+            story.keep(end)
         story.show_causes(self._faults, run.incidents, last)
+        story.show(storing, 1)
         return story
 
     def _waiting(self) -> Iterator[ExplanationStep]:

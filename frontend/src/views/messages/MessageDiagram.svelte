@@ -67,7 +67,7 @@
     void colours.dark;
     return canvasColors((name) => colours.token(name));
   });
-  const slice = $derived(run.why.answer && explainedMessages(run.why.answer));
+  const slice = $derived(run.explanation && explainedMessages(run.explanation));
   const order = $derived(
     run.focus.byRing
       ? [...run.shown!.peers].sort((a, b) => a.position - b.position).map((peer) => peer.peer)

@@ -68,7 +68,7 @@
   });
   // When an explanation arrives, scroll to the ticks of its steps.
   $effect(() => {
-    const steps = run.why.answer?.steps.map((step) => step.tick) ?? [];
+    const steps = run.explanation?.steps.map((step) => step.tick) ?? [];
     if (!steps.length || !width) return;
     untrack(() => (span = rangeContaining(steps, Math.min(defaultTicks, 16), defaultTicks * 2, ticks)));
   });
