@@ -149,8 +149,11 @@ def test_the_first_error_of_a_node_fails_a_course_test(limits, defect):
     assert (check.id, check.passed, check.tick) == ("test.code", False, 7)
     assert (POINTS_SO_FAR in check.reason) == any(limits)
     causes = check.explanation.defects if check.explanation else []
-    assert [(cause.id, cause.kind, cause.place, cause.tick, cause.peer) for cause in causes] == (
+    assert [(cause.id, cause.kind, cause.shows_at, cause.tick, cause.peer) for cause in causes] == (
         [(defect, "stop", "node.py:4", 7, 2)] if defect else []
+    )
+    assert [cause.place for cause in causes] == ["" if defect == "too-slow" else "node.py:4"] * len(
+        causes
     )
 
 

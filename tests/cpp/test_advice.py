@@ -108,6 +108,13 @@ def test_advice_names_an_earlier_defect_before_a_later_crash(tmp_path):
     assert "Later the program crashes. MP1Node.cpp:42: " in cause.finding
 
 
+def test_helper_that_crashes_on_a_given_pointer_is_not_blamed(tmp_path):
+    helper = "const int TFAIL", "int id_of(MemberListEntry *e) { return e->id; }\nconst int TFAIL"
+    folder = mp1(tmp_path, MENDED, helper, ("heartbeat++;", "heartbeat += id_of(nullptr);"))
+    cause = standing_of(node_code(folder)).next
+    assert (cause.kind, cause.place, cause.shows_at) == ("crash", "", "MP1Node.cpp:4")
+
+
 def test_a_run_is_graded_only_up_to_its_first_crash(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300 + memberNode->addr.id());"
     scenarios = course_scenarios(node_code(mp1(tmp_path, MENDED, crash)))

@@ -25,8 +25,17 @@ def cause_of_stop(stop: NodeFailed) -> Cause:
     name, title = _DEFECTS[stop.limit]
     location = f"{stop.file}:{stop.line}" if stop.line else ""
     finding = f"{stop.text} {POINTS_SO_FAR}"
+    # The line that was sampled most often is not the reason why it runs so often.
+    place = "" if stop.limit == "time" else location
     return Cause(
-        title, finding, kind="stop", place=location, tick=stop.tick, peer=stop.peer, id=name
+        title,
+        finding,
+        kind="stop",
+        place=place,
+        shows_at=location,
+        tick=stop.tick,
+        peer=stop.peer,
+        id=name,
     )
 
 

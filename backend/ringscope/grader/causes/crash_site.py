@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from ringscope.course.report import Cause
 from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.logs.records import RemovedRecord, ResultRecord
 from ringscope.nodes.cpp.statements import Statement, parse_functions
 
 
@@ -22,7 +23,10 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
         return replace(crash, place="", shows_at=crash.place, function=function)
     if not (crashed := [s for s in statements if s.covers(crash.place) and s.kind != "block"]):
         return crash
-    if erasure := _find_unsafe_erasure(crashed[-1]):
+    # Loops erase an entry when they log its end, so such a log line is evidence that `erase` ran.
+    endings = *live.log.records.of(RemovedRecord), *live.log.records.of(ResultRecord)
+    has_erased = any((line.peer, line.tick) == (crash.peer, crash.tick) for line in endings)
+    if has_erased and (erasure := _find_unsafe_erasure(crashed[-1])):
         finding = (
             f"{crash.finding} The `erase` at {erasure.place} makes the loop's iterator invalid. "
             "Continue with the iterator that `erase` returns."
@@ -37,10 +41,10 @@ def _find_unsafe_erasure(crashed: Statement) -> Statement | None:
     """Return an `erase(it);` after which the `for` loop around `crashed` increments `it`."""
     for loop in (crashed, *crashed.ancestors()):
         head = re.fullmatch(r"(?s)for.*\bend\s*\(\)\s*;[\s+]*(\w+)[\s+]*\)", loop.code)
-        for statement in loop.walk() if head else ():
-            assert head is not None
-            assert statement.parent is not None
-            siblings = statement.parent.children
+        if head is None:
+            continue
+        for statement in loop.walk():
+            siblings = (statement.parent or statement).children
             is_left = any(re.match(r"break|return", later.code) for later in siblings)
             if re.fullmatch(rf"[^=]*erase\s*\(\s*{head[1]}\s*\);", statement.code) and not is_left:
                 return statement

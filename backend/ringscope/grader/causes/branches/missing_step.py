@@ -41,6 +41,8 @@ def explain_missing_step(
         if re.search(step.pattern, statement.code)
         for site in _find_sites(statement, step, calls)
     ]
+    if cause.id == defects.NOT_STORED.id:
+        matching = _guarded_at(cause.shows_at, code) or matching
     # Other steps can be written in many ways, so a failed search proves too little.
     if not matching and (step.logger or cause.id == defects.NOT_RAISED.id):
         return with_sentence(cause, f"Ringscope found no code that {step.does}.")
@@ -66,6 +68,13 @@ def explain_missing_step(
         sentence = f"Ringscope saw no test of a timeout that {step.does}. This code may be missing."
         uncalled = _explain_uncalled(cause, code, calls, step, matching)
         return uncalled or with_sentence(cause, sentence)
+    if step.logger and not (found or ran) and len(targets) == 1:
+        for dispatch in flow.find_blockers(targets[0], functions):
+            sentence = (
+                f"The code at {targets[0].place} {step.does}, but "
+                f"{cite(dispatch.statement, code)} does not select it for this operation."
+            )
+            return with_sentence(cause, sentence)
     # If the step's code ran in another place, the skipped code may be meant for another case.
     faulty = [pair for pair in blockers if not ran and _shows_mistake(pair[0], cause, step)]
     if not 0 < len(blockers := faulty or blockers) <= _MAX_BRANCHES:
@@ -74,6 +83,12 @@ def explain_missing_step(
     if len(blockers) > 1:
         return cause
     return _explain_blocker(cause, trace, flow, blockers[0][0], step, is_faulty=bool(faulty))
+
+
+def _guarded_at(place: str, code: Instrumented) -> list[Statement]:
+    """Return the statements under the `if` at `place`, which may store a whole entry at once."""
+    guards = (s for s in code.statements if s.kind == "if" and s.covers(place))
+    return [inner for guard in guards for inner in guard.walk() if inner.kind == "simple"]
 
 
 def _find_sites(statement: Statement, step: MissingStep, calls: CallGraph) -> list[Statement]:
@@ -141,8 +156,10 @@ def _shows_mistake(branch: Branch, cause: Cause, step: MissingStep) -> bool:
         return bool(drops_reply) and any(re.search(field, e.test.text) for e in branch.evaluations)
     if not conditions.is_threshold(branch):
         return False
-    if cause.id == defects.NOT_STORED.id:  # It is right to ignore an equal heartbeat.
-        return any(len({*tested.operands.values()}) > 1 for tested in branch.evaluations)
+    if cause.id == defects.NOT_STORED.id:
+        # The ignored heartbeat leads by two or more. With a smaller difference, it was misread.
+        pairs = (tested.operands.values() for tested in branch.evaluations if tested.operands)
+        return any(max(pair) - min(pair) > 1 for pair in pairs)
     if cause.id in _MISSING_REMOVALS:
         is_break = branch.jump is not None and branch.jump.code.startswith("break")
         return is_break or _has_tested_old_entry(branch)
