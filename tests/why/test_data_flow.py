@@ -68,6 +68,30 @@ def test_finding_omits_the_details():
     assert sum("handled decide" in step for step in steps) == 2
 
 
+class Rumours(rs.Node):
+    """Passes a table around the ring. Peer 1 once writes a wrong entry, after many right ones."""
+
+    def start(self):
+        self.table = {}
+
+    def tick(self):
+        self.table |= {(self.id, self.now, n): f"v{self.id}.{self.now}.{n}" for n in range(9)}
+        self.send(self.id % 3 + 1, "table", table=self.table)
+
+    def on_table(self, sender, table):
+        self.table |= table
+
+    @staticmethod
+    def invariant(nodes):
+        return all("v1.1.8" not in node.table.values() for node in nodes if node.id == 3)
+
+
+def test_copied_entry_is_followed_to_its_origin_and_is_listed_before_other_changes():
+    calls = printed_calls(Rumours, "invariant")
+    assert (1, 1, "tick") in calls
+    assert calls[3, 3, "on_table"].fact.changes[0].entry == "[(1, 1, 8)]"
+
+
 class Cache(rs.Node):
     """Fills its cache from a reply that an invalidation has overtaken."""
 

@@ -49,7 +49,7 @@ def claim_steps(
     writes = [write for write in writes if write.call in symptoms]
     written = {change.new for call in symptoms for change in call.changes if "'" in change.new}
     story = Story(rerun.cache.operations, flow.calls, symptoms, written, is_stuck, flow=flow)
-    _keep_writes(story, flow, writes)
+    story.keep_writes(writes)
     story.keep([*_ignored_elsewhere(flow, symptoms, found.peers)][:1])
     # If the run is stuck, the values that did arrive are not the problem.
     if not is_stuck:
@@ -63,12 +63,6 @@ def claim_steps(
         step for peer in stuck for step in waiting_step(handlers, peer, ticks.start, found.tick)
     ]
     return in_order(steps, as_essential([*missing, *waits[:1]]), waits[1:])
-
-
-def _keep_writes(story: Story, flow: DataFlow, writes: Iterable[Write]) -> None:
-    for write in writes:
-        if not is_first_start(write.call):
-            story.keep([write.call, flow.find_trigger(write.call)])
 
 
 def _keep_origins(story: Story, flow: DataFlow, writes: Iterable[Write]) -> None:
@@ -192,7 +186,7 @@ def error_steps(
     words = {word for line in failed[0].lines[-1:] for word in line.mentions.words}
     named = [write for write in reads if stem(write.name) in words] or reads
     writes = {write.name: write for write in reversed(named)}.values()
-    _keep_writes(story, flow, writes)
+    story.keep_writes(writes)
     _keep_origins(story, flow, writes)
     story.show_causes(roots, incidents or CauseTracker(), tick)
     story.show(calls_leading_to(failed[0], _BEFORE))

@@ -61,6 +61,7 @@ class DataFlow:
         self.calls = calls
         self.writes = {call: writes_of(call) for call in calls}
         self.reads = cache(self._reads)
+        self._message_keys = cache(lambda message: _keys_in([*message.fields().values()]))
         # For each call, the last writes of its peer before it, by variable and path.
         self._visible: dict[HandlerCall, Mapping[str, Mapping[object, Write]]] = {}
         # All keys that any peer has written, by variable and depth.
@@ -184,12 +185,15 @@ class DataFlow:
 
     def _keys_of(self, call: HandlerCall, loaded: Iterable[str]) -> set[object]:
         """Return the values that a call may have used as keys."""
-        values = [*inputs_of(call).values()]
-        for content in {message.content for message in call.sent}:
-            values += copy_value(content.fields()).values()
+        messages = {sent.content for sent in call.sent} | {*(call.handled or ())[2:]}
+        values = [*call.arguments.values()]
         values += [v for name in loaded if isinstance(v := call.before.get(name), str | tuple)]
         written = {key for w in self.writes.get(call, ()) for kind, key in w.path if kind == "key"}
-        return written | {part for part in parts_of(values) if _is_key(part)}
+        return written.union(_keys_in(values), *map(self._message_keys, messages))
+
+
+def _keys_in(values: list[object]) -> set[object]:
+    return {part for part in parts_of(copy_value(values)) if _is_key(part)}
 
 
 def _is_key(value: object) -> bool:

@@ -100,7 +100,7 @@ def parts_of(value: object) -> Iterator[object]:
         value = [*map(copy_value, value)]
     if isinstance(value, list | tuple):
         for item in value:
-            yield from parts_of(item)
+            yield from (item,) if type(item) in (int, str) else parts_of(item)
 
 
 def contains(whole: object, value: object) -> bool:
