@@ -165,8 +165,8 @@ def _shows_mistake(branch: Branch, cause: Cause, step: MissingStep) -> bool:
         return is_break or _has_tested_old_entry(branch)
     # A ring must be repaired at any time, and whenever its size changes.
     is_size = sum("size" in name.lower() for name in conditions.operand_ranges(branch)) > 1
-    is_trigger = step.task == "ring" and (is_size or conditions.is_about_time(branch))
-    return is_trigger and conditions.has_changing_operand(branch)
+    is_change = is_size and conditions.has_changing_operand(branch)
+    return step.task == "ring" and (is_change or conditions.is_about_time(branch))
 
 
 def _has_tested_old_entry(branch: Branch) -> bool:
