@@ -78,6 +78,7 @@ import {
 } from "./playback";
 import { expectedFailures, passedChecks } from "./results";
 import { isTestPending, scoreOf } from "./score";
+import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
 import { exemptIn, findHarmedKey } from "./survival";
 import type { OpenSource, RunSource, Topic } from "./source";
@@ -254,7 +255,9 @@ export class Run extends Cursor {
     const code = isServing ? (this.node?.source ?? "The built-in store") : "";
     // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
+    const standing = this.node?.language === "C++" ? standings.of(this.node.reference) : null;
     return statusLines({
+      hasObstacle: [standing?.next, ...(standing?.warnings ?? [])].some((cause) => cause?.kind === "build"),
       shown,
       operations,
       expected,

@@ -11,7 +11,7 @@
 import type { OperationView, RunGrade, Snapshot, ToleranceReport } from "../wire";
 import { type Headline, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
-import { failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
+import { describePoints, failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
 import { scoreOf } from "./score";
 import { describeSurvival, withSurvival } from "./survival";
 import { describeCurrentTest } from "./testHeadline";
@@ -30,6 +30,8 @@ export interface StatusInput extends Judged {
   readonly hasOwnFaults: boolean;
   /** The name of the tested code, to start a verdict with. It may be empty. */
   readonly subject: string;
+  /** Whether the course may not give this code its points, because of an obstacle to submission. */
+  readonly hasObstacle?: boolean;
 }
 
 /** Return the lines of the status bar, with the leading line first. */
@@ -38,7 +40,9 @@ export function statusLines(input: StatusInput): readonly Headline[] {
   if (grade?.tolerance) return linesAfterFault(grade.tolerance, input);
   // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
   if (input.hasEnded && (!keptGrade || scoreOf(grade)?.won === scoreOf(keptGrade)?.won)) {
-    const verdict = verdictOf(grade, operations, input, rows, subject);
+    const found = verdictOf(grade, operations, input, rows, subject);
+    const points = input.hasObstacle && found.tone !== "bad" && grade?.final && describePoints(grade);
+    const verdict: Headline = points ? { text: `Finished: ${points.text}, not confirmed.`, tone: "doubtful" } : found;
     const report = grade?.verdict?.tolerance;
     const [first, ...rest] = withVerdict(verdict, headlines);
     return [report && input.hasOwnFaults ? withSurvival(first!, report) : first!, ...rest];
@@ -46,7 +50,7 @@ export function statusLines(input: StatusInput): readonly Headline[] {
   if (keptGrade) return headlines;
   // The grade of a replayed log belongs to the end of the log.
   const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");
-  const result = failedChecks(grade) ?? (canPass ? passedChecks(grade, subject) : null);
+  const result = failedChecks(grade) ?? (canPass && !input.hasObstacle ? passedChecks(grade, subject) : null);
   if (result) return withVerdict(result, headlines);
   const test = describeCurrentTest(grade, shown, operations);
   if (!test) return headlines;
