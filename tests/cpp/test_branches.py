@@ -73,7 +73,8 @@ IN_MP2 = {
         "`bool found = false;`", "::serve",
         ("  report(false, ok,", "  bool found = false;\n  report(false, found,")),
     "reply with the type of a request": (
-        "of type CREATE", "id, CREATE", ("send(from, id, REPLY", "send(from, id, CREATE")),
+        "of type CREATE", "id, CREATE",
+        ("send(from, id, REPLY", "if (par->getcurrtime() < 103) send(from, id, CREATE")),
     "repair is never called": (
         "sends a copy, but nothing calls it", "",
         ("  stabilizationProtocol();", "")),

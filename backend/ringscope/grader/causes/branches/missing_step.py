@@ -76,7 +76,9 @@ def explain_missing_step(
             )
             return with_sentence(cause, sentence)
     # If the step's code ran in another place, the skipped code may be meant for another case.
-    faulty = [pair for pair in blockers if not ran and _shows_mistake(pair[0], cause, step)]
+    # A helper that sends for several callers says nothing about that.
+    suspects = [pair for pair in blockers if not ran or pair[1] not in targets]
+    faulty = [pair for pair in suspects if _shows_mistake(pair[0], cause, step)]
     if not 0 < len(blockers := faulty or blockers) <= _MAX_BRANCHES:
         return cause
     cause = with_sentence(cause, _describe_blockers(blockers, code, step))
