@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from copy import copy
 from dataclasses import fields
 from functools import partial
+from itertools import combinations
 from types import MappingProxyType
 
 from ringscope.actions.action import Action
@@ -201,7 +202,7 @@ def _begin(state: ShrinkState) -> None:
     ]
     if profile_of(state.scenario).draws_timeouts:
         state.steps += [_try_seeds]
-    state.steps += [_use_readable_names, _round_up_length]
+    state.steps += [_merge_faults, _use_readable_names, _round_up_length]
 
 
 def _queue_round(state: ShrinkState, before: str) -> None:
@@ -337,6 +338,26 @@ def _leave_out_among(
             if not state.try_change(rest):
                 start += size
         size //= 2
+
+
+def _merge_faults(state: ShrinkState) -> None:
+    """Try to replace equal faults by one, if each begins no later than the one before ends."""
+    # Three lines would be reported as three causes, so this step runs even if the budget is spent.
+    runs, state.runs = state.runs, 0
+    while any(map(state.try_change, _merged_timelines(state.actions))):
+        pass
+    state.runs += runs
+
+
+def _merged_timelines(actions: Sequence[Action]) -> Iterator[list[Action]]:
+    lasting = [index for index, action in enumerate(actions) if "until" in vars(action)]
+    for first, second in combinations(lasting, 2):
+        earlier, later = actions[first], actions[second]
+        ends = vars(earlier)["until"], vars(later)["until"]
+        is_adjacent = ends[0] is None or later.tick <= ends[0]
+        if is_adjacent and later.replace(tick=earlier.tick, until=ends[0]) == earlier:
+            merged = earlier.replace(until=None if None in ends else max(ends))
+            yield [*actions[:first], merged, *actions[first + 1 : second], *actions[second + 1 :]]
 
 
 def _single_out(state: ShrinkState) -> None:
