@@ -31,7 +31,7 @@ from ringscope.cli.group import (
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
-from ringscope.course.verdict import GradingVerdict, worst_outcome
+from ringscope.course.verdict import ONLY_CODE_CHECKED, GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import python_command
@@ -325,9 +325,12 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
             )
             continue
         lost = [(seed, prop) for seed, prop in column if not prop.kept]
-        rate = Rate(len(checked) - len(lost), len(checked))
+        rate = Rate(sum(prop.standing == "holds" for prop in checked), len(checked))
         colour, detail = ("red", f"seed {lost[0][0]}: {lost[0][1].text}") if lost else ("green", "")
-        if not lost and (undecided := sum(prop.standing == "open" for prop in checked)):
+        undecided = sum(prop.standing == "open" for prop in checked)
+        if undecided and lost:
+            detail += f" (still undecided in {undecided} of the runs)"
+        elif undecided:
             colour, detail = (
                 "yellow",
                 f"no violation, but the property is still undecided at the end of {undecided} of "
@@ -347,6 +350,8 @@ def _print_summary(name: str, runs: Sequence[JudgedRun]) -> None:
 def _print_worst(name: "RunName", runs: Sequence[JudgedRun]) -> None:
     """Print the worst seed and a command to repeat it, unless the properties held in all runs."""
     if (outcome := _worst_property_outcome(runs)) == "passed":
+        if {prop.name for prop in runs[0].properties} <= {"code", "faults"}:
+            click.echo(ONLY_CODE_CHECKED)
         return
     alike = (run for run in runs if run.verdict.of_properties == outcome)
     worst = max(alike, key=lambda run: len(violated(run)))

@@ -351,6 +351,7 @@ ALIASES = {
         "DETECTOR_TURNS": "DETECTOR_ROTATION",
         "STORE_TURNS": "STORE_ROTATION",
     },
+    "ringscope.hunting.checks": {"find_lacking": "compat.wrappers.searches:find_lacking"},
     "ringscope.hunting.clients": {
         "Clients.ask": "inject_due",
         "Clients.ask_at": "inject_at",
@@ -377,7 +378,10 @@ ALIASES = {
     },
     "ringscope.hunting.need_trials": {"without_faults(small)": "state"},
     "ringscope.hunting.nemesis": {"Nemesis.strike": "inject_due"},
-    "ringscope.hunting.profiles.profile": {"SearchProfile.calm_period": "liveness_interval"},
+    "ringscope.hunting.profiles.profile": {
+        "SearchProfile.calm_period": "liveness_interval",
+        "SearchProfile.listed_properties": "compat.wrappers.searches:listed_properties",
+    },
     "ringscope.hunting.profiles.python": {"goes_well": "passes_property"},
     "ringscope.hunting.tactics": {"Blow": "FaultName", "Cue": "Trigger", "Cues": "Triggers"},
     "ringscope.hunting.watch": {"Watch.crowned": "new_leaders", "Watch.showing": "triggered_peers"},

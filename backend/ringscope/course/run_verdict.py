@@ -182,7 +182,7 @@ def _with_properties(
     Then the run cannot pass, and is undecided at best.
     """
     checks, unchecked = [*report.properties], []
-    for summary in properties:
+    for summary in [*properties, *(missing for missing in lacking if missing not in properties)]:
         check_id, title = f"{name}.{summary.name}", f"{summary.name.capitalize()} in {name}"
         reason = summary.text_with_count
         checks.append(

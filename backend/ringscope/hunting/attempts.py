@@ -4,6 +4,8 @@ from collections.abc import Callable, Collection, Sequence
 from math import inf
 from typing import NamedTuple, cast
 
+from ringscope.actions.action import Action
+from ringscope.history.properties.evidence import Requests
 from ringscope.hunting.checks import RunCheck
 from ringscope.hunting.coverage import CoverageWatcher, Reached
 from ringscope.hunting.guarantees import first_violation, play_unwatched
@@ -69,20 +71,27 @@ def find_violation(
     )
     if violation and _correct_store_also_fails(scenario, seed, promise):
         violation = None
-    _count_checks(checks, violation, reached)
+    _count_checks(scenario, checks, violation, reached)
     return violation
 
 
 def _count_checks(
-    checks: Sequence[RunCheck], violation: Violation | None, reached: Reached
+    scenario: Scenario,
+    checks: Sequence[RunCheck],
+    violation: Violation | None,
+    reached: Reached,
+    injected: Sequence[Action] = (),
 ) -> None:
     """Add the property `checks` of one run to the statistics in `reached`.
 
     If `violation` is None, any violation in `checks` was a false alarm and counts as untested.
+    `injected` has the actions that were added to `scenario` during the run.
     """
-    reached.checks.add_run(
+    checks = [
         RunCheck(check.name) if check.is_violated and not violation else check for check in checks
-    )
+    ]
+    reached.checks.add_run(checks)
+    reached.checks.add_verdict(scenario, checks, Requests.of([*scenario.timeline, *injected]))
 
 
 def _correct_store_also_fails(scenario: Scenario, seed: int, promise: Collection[str]) -> bool:
@@ -95,14 +104,19 @@ def _draw(plan: SchedulePlan, number: int) -> Schedule | Swarm:
 
 
 def attempt(
-    plan: SchedulePlan, number: int, promise: Collection[str], reached: Reached
+    plan: SchedulePlan,
+    number: int,
+    promise: Collection[str],
+    reached: Reached,
+    instead: Schedule | None = None,
 ) -> tuple[Schedule | Swarm, Violated | None]:
     """Generate test scenario `number` of `plan`, run it, and return it with its violation or None.
 
     Statistics on what the run has tested are added to `reached`. `promise` names the properties
-    that must hold even under extreme faults, such as the crash of all replicas.
+    that must hold even under extreme faults, such as the crash of all replicas. If `instead` is
+    given, it is run in place of the generated scenario.
     """
-    drawn = _draw(plan, number)
+    drawn = instead or _draw(plan, number)
     if isinstance(drawn, Schedule):
         drive = _driver(drawn, number, reached)
         violation = find_violation(
@@ -113,7 +127,7 @@ def attempt(
     if violation := _play_swarm(drawn, number, promise, reached, checks):
         with until(inf):  # Ignore the time limit, so that the violation is not lost.
             violation = _confirm(plan, drawn, number, promise, violation)
-    _count_checks(checks, violation, reached)
+    _count_checks(drawn.scenario, checks, violation, reached, drawn.actions)
     return drawn, Violated(number, SWARM, violation, drawn.played, number) if violation else None
 
 

@@ -2,19 +2,21 @@
 
 A search that finds no bug proves little if its runs could not have shown one. For example, they may
 all have ended before the peers had to recover. A search therefore reports these counts, and does
-not pass if an essential property was never tested.
+not pass if a required property was never tested, or if each of its runs is undecided.
 """
 
 from collections import Counter
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
 import msgspec
 
+from ringscope.course.verdict import ONLY_CODE_CHECKED
 from ringscope.history.properties.calm import recovery_ticks
+from ringscope.history.properties.evidence import Requests, find_unproven, missing_invariant
 from ringscope.history.properties.nodes import FORMS_ADVICE, Code, Invariant, describe_unchanged
-from ringscope.history.properties.property import DueRecord
+from ringscope.history.properties.property import IDLE, DueRecord
 from ringscope.hunting.profiles import profile_of
 from ringscope.phrasing import verb
 from ringscope.scenario import Scenario
@@ -22,6 +24,8 @@ from ringscope.tolerance.excuses.table import LOST_STATE, REASONS
 
 #: The reason that is recorded when a history was too complex for the consistency checker.
 TOO_HARD = "too-hard"
+#: The properties that count as unchecked while the nodes are idle and change no variable.
+NEED_ACTIVITY = ("code", "invariant", "eventually")
 _TOO_HARD_CLAUSE = "too many operations were concurrent or got no answer"
 _LOST_STATE_CLAUSE = "checking stopped when too many peers had lost their state"
 _TOO_HARD_ADVICE = "Use fewer operations per schedule, so that more schedules can be checked."
@@ -42,6 +46,10 @@ class RunCheck(NamedTuple):
         skipped_for: The name of the reason why checking stopped, such as "too-hard", or "".
         lack: If the run gave the property nothing to check, a sentence that says what was missing.
         due: For a liveness property, whether the run was fault-free for long enough to test it.
+        is_decided: Whether the property holds or is violated at the end of the run.
+        open_reason: If the run has tested the property without a result, the verdict's text.
+        seems_idle: Whether no event showed that the peers do anything. The runs of a search do not
+            record changes of variables, so this is not certain.
     """
 
     name: str
@@ -50,6 +58,9 @@ class RunCheck(NamedTuple):
     skipped_for: str = ""
     lack: str = ""
     due: DueRecord | None = None
+    is_decided: bool = False
+    open_reason: str = ""
+    seems_idle: bool = False
 
 
 @dataclass
@@ -57,7 +68,8 @@ class _Counts:
     """The totals of the `RunCheck` results for one property, as numbers of runs.
 
     `with_peer_down` counts the checked runs in which a peer was down. It is None for a property
-    that does not record this.
+    that does not record this. `held` and `open` count the runs by the property's status at the end,
+    whether or not it was due. `undecided` counts the runs that this property kept from passing.
     """
 
     checked: int = 0
@@ -67,6 +79,16 @@ class _Counts:
     skipped: Counter[str] = field(default_factory=Counter)
     lack: str = ""
     has_deadline: bool = False
+    held: int = 0
+    open: int = 0
+    undecided: int = 0
+    open_reason: str = ""
+
+    @property
+    def is_proven(self) -> bool:
+        # A run passes if a condition is true before it is due. Among many runs, a few may do so by
+        # chance, for example because only one peer is left. So we require a majority of them.
+        return bool(self.checked) or self.held > self.open
 
     def add(self, later: "_Counts") -> None:
         self.checked += later.checked
@@ -77,6 +99,10 @@ class _Counts:
         self.skipped += later.skipped
         self.lack = self.lack or later.lack
         self.has_deadline |= later.has_deadline
+        self.held += later.held
+        self.open += later.open
+        self.undecided += later.undecided
+        self.open_reason = self.open_reason or later.open_reason
 
 
 class CheckCounter:
@@ -85,11 +111,15 @@ class CheckCounter:
     Attributes:
         paused_runs: The number of runs in which an invariant held only if paused peers were
             ignored.
+        has_decided_run: Whether some run passes or fails when it is run on its own.
+        requests: The most demanding kind of client requests in any run.
+        has_activity: Whether the peers are known to have done something in some run.
     """
 
     def __init__(self) -> None:
         self.counts: dict[str, _Counts] = {}
-        self.paused_runs = 0
+        self.paused_runs, self.requests = 0, Requests.NONE
+        self.has_decided_run = self.has_activity = False
 
     def add_run(self, checks: Iterable[RunCheck]) -> None:
         """Add the results of one run, which has one `RunCheck` for each property."""
@@ -98,6 +128,11 @@ class CheckCounter:
             counts.checked += check.is_checked
             counts.violated += check.is_violated
             counts.lack = counts.lack or check.lack
+            counts.held += check.is_decided and not check.skipped_for
+            if check.open_reason and not check.skipped_for:
+                counts.open += 1
+                counts.open_reason = counts.open_reason or check.open_reason
+            self.has_activity |= check.is_violated or not check.seems_idle
             if check.skipped_for:
                 counts.skipped[check.skipped_for] += 1
             if (due := check.due) is not None:
@@ -107,11 +142,49 @@ class CheckCounter:
                     counts.with_peer_down = counts.with_peer_down or 0
                     counts.with_peer_down += check.is_checked and due.had_peer_down
 
+    def add_verdict(
+        self, scenario: Scenario, checks: Sequence[RunCheck], requests: Requests
+    ) -> None:
+        """Record whether the run with these `checks` is undecided. Call `add_run` first."""
+        self.requests = max(self.requests, requests)
+        if self.has_decided_run:  # The reasons matter only if every run is undecided.
+            return
+        decided = {check.name for check in checks if check.is_decided}
+        unproven = find_unproven(scenario, [check.name for check in checks], decided, requests)
+        undecided = [check for check in checks if check.open_reason or check.name in unproven]
+        self.has_decided_run = not undecided or any(check.is_violated for check in checks)
+        for check in undecided:
+            self.counts[check.name].undecided += 1
+
+    def confirmed_counts(self) -> dict[str, _Counts]:
+        """Return `counts`, but with nothing checked that needs active peers if they were idle."""
+        idle = () if self.has_activity else NEED_ACTIVITY
+        return {
+            name: _Counts(lack=counts.lack or IDLE) if name in idle else counts
+            for name, counts in self.counts.items()
+        }
+
+    def list_lacking(self, scenario: Scenario, promised: Collection[str]) -> list[str]:
+        """Return the properties whose lack of evidence keeps the search from passing.
+
+        If each run is undecided, but for different reasons, these are the most common reasons.
+        """
+        totals = self.confirmed_counts()
+        proven = {name for name, counts in totals.items() if counts.is_proven}
+        unproven = find_unproven(scenario, totals, proven, self.requests, promised)
+        if unproven or self.has_decided_run:
+            return unproven
+        most = max((counts.undecided for counts in totals.values()), default=0)
+        return [name for name, counts in totals.items() if counts.undecided == most]
+
     def add(self, later: "CheckCounter") -> None:
         """Merge the counts of `later` into this counter."""
         for name, counts in later.counts.items():
             self.counts.setdefault(name, _Counts()).add(counts)
         self.paused_runs += later.paused_runs
+        self.has_decided_run |= later.has_decided_run
+        self.requests = max(self.requests, later.requests)
+        self.has_activity |= later.has_activity
 
 
 class PropertyCheck(msgspec.Struct, frozen=True):
@@ -143,8 +216,16 @@ def summarize_checks(
         unchanged: The invariants whose inputs never changed in any schedule.
     """
     checks = []
-    for name, counts in counter.counts.items():
+    for name, counts in counter.confirmed_counts().items():
         sentences = [_describe_counts(name, counts, schedules)]
+        if counts.open and not (counts.is_proven and counter.has_decided_run):
+            sentences.append(
+                f"It was undecided at the end of {counts.open:,} of the schedules. For "
+                f"example: {counts.open_reason}"
+            )
+        if [*counter.counts] == [Code.name] and not counts.violated:
+            is_enough = scenario.capabilities.checks_itself()
+            sentences.append(ONLY_CODE_CHECKED if is_enough else missing_invariant(scenario).text)
         sentences += _advise(scenario, name, counts, schedules)
         if name == Invariant.name and counter.paused_runs:
             sentences.append(_PAUSE_WARNING.format(count=f"{counter.paused_runs:,}"))
@@ -155,28 +236,14 @@ def summarize_checks(
     return checks
 
 
-def find_lacking(checks: Sequence[PropertyCheck], required: Iterable[str]) -> list[str]:
-    """Return the properties in `required` that no run has tested, so the search proves too little.
-
-    If consistency was tested, durability and convergence count as tested too. If nothing was tested
-    beyond "no exception was raised", the result also has the untested ones outside `required`.
-    """
-    never = [check.name for check in checks if not check.checked]
-    checked = {check.name for check in checks if check.checked}
-    if checked <= {Code.name}:
-        return never
-    # A node may expose no copies for these two properties to compare. A violation would then still
-    # show up as a wrong answer, which consistency detects.
-    covered = {"durability", "convergence"} if "consistency" in checked else set()
-    return [name for name in never if name in {*required} - covered]
-
-
 def _describe_counts(name: str, counts: _Counts, schedules: int) -> str:
     how = "due" if counts.has_deadline else "checked"
     noun = verb(schedules, "schedule", "schedules")
     text = f"{name}: {how} in {counts.checked:,} of {schedules:,} {noun}"
     if counts.with_peer_down is not None and counts.checked:
         text += f" ({counts.with_peer_down:,} with a peer down)"
+    if counts.held and not counts.checked:
+        text += f", but true at the end of {counts.held:,}"
     if counts.violated:
         text += f", and violated in {counts.violated:,}"
     clauses = {**REASONS, TOO_HARD: _TOO_HARD_CLAUSE, LOST_STATE: _LOST_STATE_CLAUSE}

@@ -13,8 +13,9 @@ from ringscope.history.properties import (
     properties_of,
     summarize_properties,
 )
+from ringscope.history.properties.activity import ActivityWatcher
 from ringscope.hunting.arguments import Names, read_names
-from ringscope.hunting.checks import TOO_HARD, RunCheck
+from ringscope.hunting.checks import NEED_ACTIVITY, TOO_HARD, RunCheck
 from ringscope.hunting.profiles import profile_of
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
@@ -27,9 +28,6 @@ from ringscope.tolerance.excuses.table import (
     STORE_PROPERTIES,
 )
 from ringscope.tolerance.violation import Violation
-
-#: The properties that count as unchecked while the nodes are idle and change no variable.
-_NEED_ACTIVITY = ("code", "invariant", "eventually")
 
 
 def violation_kind(broken: Violation) -> tuple[str, str, bool]:
@@ -128,39 +126,49 @@ def _checks_of(
     `chosen` names the properties that must hold even under extreme faults.
     """
     scenario, violated = run.scenario, {violation.property for violation in violations}
-    is_outside = any(verdict.name == assumptions.NAME for verdict in verdicts)
+    outside = next((verdict for verdict in verdicts if verdict.name == assumptions.NAME), None)
     reasons = {violation.property: violation.excuse_name for violation in reversed(excused)}
     lost_at = run.excess_loss if LOST_STATE in profile_of(scenario).excuses else None
-    due_records = monitor.due_records()
+    due_records, seems_idle = monitor.due_records(), monitor.seems_idle
     for verdict in verdicts:
         name, due = verdict.name, due_records.get(verdict.name)
         if name in (assumptions.NAME, faults.NAME):
             continue
         # An unwatched run does not show whether variables change, so its nodes may only seem idle.
-        may_seem_idle = name in _NEED_ACTIVITY and name not in scenario.capabilities.flawed_claims
+        may_seem_idle = name in NEED_ACTIVITY and name not in scenario.capabilities.flawed_claims
+        is_open = verdict.standing == "open" and not verdict.is_unchecked
+        is_decided = not is_open and (may_seem_idle or not verdict.is_unchecked)
+        is_checked, skipped_for, lack = False, "", ""
         if name in violated:
-            yield RunCheck(name, is_checked=True, is_violated=True, due=due)
-        elif is_outside:
-            yield RunCheck(name, skipped_for=OUTSIDE, due=due)
+            is_checked = True
+        elif outside:
+            skipped_for = OUTSIDE
         elif lost_at is not None and name in STORE_PROPERTIES and name not in chosen:
             # Answers after the loss prove nothing, because wrong ones would have been exempted.
-            earlier = (
-                change
+            is_checked = any(
+                change.name == name and change.tick <= lost_at and change.standing == "holds"
                 for change in monitor.changes
-                if change.name == name and change.tick <= lost_at
             )
-            has_held = any(change.standing == "holds" for change in earlier)
-            yield RunCheck(name, is_checked=has_held, skipped_for=LOST_STATE)
+            skipped_for, due = LOST_STATE, None
         elif name in reasons:
-            yield RunCheck(name, skipped_for=reasons[name], due=due)
+            skipped_for = reasons[name]
         elif verdict.kind == "too-hard":
-            yield RunCheck(name, skipped_for=TOO_HARD)
+            skipped_for = TOO_HARD
         elif verdict.is_unchecked and not may_seem_idle:
-            yield RunCheck(name, lack=verdict.text, due=due)
-        elif due is not None:
-            yield RunCheck(name, is_checked=due.was_due, due=due)
+            lack = verdict.text
         else:
-            yield RunCheck(name, is_checked=verdict.standing == "holds" or may_seem_idle)
+            is_checked = due.was_due if due else verdict.standing == "holds" or may_seem_idle
+        open_reason = outside.text if outside else verdict.text if is_open else ""
+        yield RunCheck(
+            name, is_checked, name in violated, skipped_for, lack, due, is_decided, open_reason,
+            seems_idle,
+        )  # fmt: skip
+
+
+def shows_activity(scenario: Scenario, seed: int) -> bool:
+    """Run `scenario` with all variables watched, and return whether the peers do anything."""
+    events = _record(Cluster(scenario, seed=seed, trace=False), play)
+    return any(map(ActivityWatcher(scenario).shows_activity, events))
 
 
 def _record(

@@ -36,14 +36,16 @@ from ringscope.hunting.arguments import (
     check_whole,
 )
 from ringscope.hunting.attempts import Violated, attempt, find_violation
-from ringscope.hunting.coverage import Coverage, Reached, coverage_of
+from ringscope.hunting.coverage import Coverage, Reached, coverage_of, initial_coverage
 from ringscope.hunting.finding import CUT_SHORT, Finding, make_finding
-from ringscope.hunting.guarantees import read_promise, violation_kind
+from ringscope.hunting.group_sizes import find_failing_size
+from ringscope.hunting.guarantees import read_promise, shows_activity, violation_kind
 from ringscope.hunting.need_trials import tried_needs, without_faults
 from ringscope.hunting.node_schedules import SWARM
 from ringscope.hunting.profiles import profile_of
 from ringscope.hunting.schedules import (
     RandomSchedules,
+    Schedule,
     SchedulePlan,
     check_assumptions,
     quiet_scenario,
@@ -103,8 +105,13 @@ class SearchProgress(msgspec.Struct):
 class Findings(Generator[Finding, None, None]):
     """An iterator over the bugs that a search finds. Iterating over it drives the search."""
 
-    def __init__(self, searching: Generator[SearchProgress, None, None]) -> None:
+    def __init__(
+        self, searching: Generator[SearchProgress, None, None], plan: SchedulePlan | None = None
+    ) -> None:
         self._searching, self._progress, self._yielded = searching, SearchProgress(), 0
+        if plan is not None:
+            scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
+            self._progress.coverage = initial_coverage(scenario)
         self._has_warned = False
 
     def __repr__(self) -> str:
@@ -200,7 +207,8 @@ def hunt(
         ...     print(finding.broken.text, finding.conf, sep="\n")
     """
     plan = RandomSchedules(quiet_scenario()) if plan is None else plan
-    return Findings(search(plan, findings, schedules, seconds, first, promise, executor, within))
+    searching = search(plan, findings, schedules, seconds, first, promise, executor, within)
+    return Findings(searching, plan)
 
 
 def search(
@@ -308,6 +316,9 @@ def _searching(
     batches = map_parallel(partial(_run_batch, job), _batches(job, end), executor, max_ahead=AHEAD)
     with closing(batches):
         for batch in batches:
+            if not (reached.checks.has_activity or batch.reached.checks.has_activity):
+                numbers = range(batch.first, batch.first + len(batch.faults))
+                reached.checks.has_activity = _call(executor, _has_activity, job, numbers)
             worth_shrinking = _record_batch(job, batch, progress, reached)
             progress.seconds = now() - begun - shrinking
             for violated in worth_shrinking:
@@ -476,9 +487,10 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
     with profile_of(job.sample).probing(), job.within(), suppress(OutOfTimeError):
         for number in numbers:
             try:
+                instead = _try_sizes(job, reached) if number == 0 else None
                 # The first schedule is always finished, so that no search ends without a result.
                 with until(inf if number == job.first else job.deadline), deferred_gc():
-                    drawn, violated = attempt(plan, number, job.promise, reached)
+                    drawn, violated = attempt(plan, number, job.promise, reached, instead)
                 if needs_recheck(drawn.scenario):
                     run = (drawn.played, number) if isinstance(drawn, Swarm) else drawn[:2]
                     check_played(*run)
@@ -489,6 +501,19 @@ def _run_batch(job: _Job, numbers: range) -> _Batch:
             if isinstance(drawn, Swarm) and isinstance(plan, RandomSchedules):
                 reached.failing_sizes.update(failing_sizes(plan.scenario))
     return batch
+
+
+def _try_sizes(job: _Job, reached: Reached) -> Schedule | None:
+    with suppress(OutOfTimeError), until(job.deadline):
+        return find_failing_size(job.plan, job.promise, reached.tried_sizes)
+    return None
+
+
+def _has_activity(job: _Job, numbers: range) -> bool:
+    """Repeat the schedules in which the peers seemed idle, until one shows that they are not."""
+    with suppress(OutOfTimeError), job.playing():
+        return any(shows_activity(*job.plan.schedule(number)[:2]) for number in numbers)
+    return False
 
 
 def _shrink_step(job: _Job, state: ShrinkState) -> ShrinkState:

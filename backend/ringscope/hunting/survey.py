@@ -66,7 +66,7 @@ def survey(scenario: Scenario) -> Survey:
     smallest, second = (3, 8) if triggers.servers else (14, 1)
     sizes = [*fitting[:1] * smallest, *fitting[1:2] * second, *fitting[2:] * 4]
     sizes += [scenario.peers] * (2 if fitting[2:] else 5) if may_resize else []
-    sizes += [size for size in _declared_sizes(scenario) if size not in sizes] if may_resize else []
+    sizes += [size for size in declared_sizes(scenario) if size not in sizes] if may_resize else []
     return Survey(sizes, triggers)
 
 
@@ -76,7 +76,7 @@ def failing_sizes(scenario: Scenario) -> Sequence[int]:
     return [size for size in _smaller_sizes(scenario) if size not in survey(scenario).sizes]
 
 
-def _declared_sizes(scenario: Scenario) -> range:
+def declared_sizes(scenario: Scenario) -> range:
     """Return the group sizes that the node says it supports, such as 3 to 7 for `peers=(3, 7)`.
 
     The result is empty if it declares no range. An open range ends at the size of `scenario`. Sizes

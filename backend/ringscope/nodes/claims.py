@@ -152,6 +152,18 @@ def claims_of(
     return Claims(found["invariant"], found["eventually"], flawed, forms, helpers)
 
 
+def find_ignored_conditions(members: Mapping[str, Any], mentions: Mentions) -> list[str]:
+    """Return the methods that take `nodes` like an invariant, but that nothing ever calls."""
+    return [
+        name
+        for name, member in members.items()
+        if isfunction(function := member.__func__ if _is_static(member) else member)
+        and function.__code__.co_varnames[: function.__code__.co_argcount]
+        in (("nodes",), ("cls", "nodes"))
+        and not (name.startswith("_") or mentions.has_name(name) or _guess_kind(name, member))
+    ]
+
+
 def _kind_by_prefix(name: str) -> str:
     """Return "invariant" or "eventually" according to the prefix of `name`, or "" for neither."""
     if name.startswith(("eventually", "always_eventually")):

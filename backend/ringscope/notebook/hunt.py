@@ -67,8 +67,8 @@ def hunt(
             plant a bug. Worker processes must be able to import it.
 
     Returns:
-        An iterator over the findings. After the search, its `coverage` attribute describes what the
-        search has reached and checked.
+        An iterator over the findings. The search runs only while you iterate, for example with
+        `list()`. It has passed if there is no finding and `coverage.lacking` is empty.
 
     Raises:
         ScenarioError: If the scenario, a name or a number is invalid, or if the node is not
@@ -114,7 +114,7 @@ def hunt(
         _check_ignored_arguments(plan, faults, operations, seed)
     with briefly(KeyboardInterrupt):
         searching = search(plan, findings, schedules, seconds, first, promise, executor, within)
-    return Findings(_with_progress(searching))
+    return Findings(_with_progress(searching), plan)
 
 
 def _with_progress(

@@ -136,7 +136,9 @@
           {:else if failureSearch.running}Searching…
           {:else if search?.findings.length}{plural(search.findings.length, "failure")} found.
           {:else if !search?.tried || search.broke || search.error}The search has ended without a result.
-          {:else if search.lacking.length}Not passed. No run has checked the following: {search.lacking.join(", ")}.
+          {:else if search.lacking.length}Not passed. The runs gave too little evidence for: {search.lacking.join(
+              ", ",
+            )}.
           {:else}No failure was found in these runs. This does not prove that the code is correct, because other runs
             may fail.{/if}
           {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}

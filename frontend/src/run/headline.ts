@@ -217,9 +217,10 @@ function describeAllWell(
     (has.positions || shown.key_count ? `, ${plural(shown.key_count, "key")}` : "");
   if (!rows.length) return { text: `${size}.`, tone: "good" };
   // Do not say "All well" while a relevant property is unchecked, because an answer may still be wrong.
-  return rows.some(
-    ({ name, isUntested, unchanged }) => isUntested && (unchanged.length || (lacking?.includes(name) ?? true)),
-  )
+  const lacksProperty = lacking?.some((name) => rows.every((row) => row.name !== name));
+  const isUnproven = ({ name, isUntested, unchanged }: PropertyRow) =>
+    isUntested && (unchanged.length || (lacking?.includes(name) ?? true));
+  return lacksProperty || rows.some(isUnproven)
     ? { text: `Nothing wrong so far: ${size}.${roles}`, tone: "plain" }
     : { text: `All is well: ${size}.${roles}`, tone: "good" };
 }

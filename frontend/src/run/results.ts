@@ -95,7 +95,7 @@ export function passedChecks(grade: RunGrade | null, subject = ""): Headline | n
 }
 
 /** Return the start of a clause about properties, such as "accuracy was" or "3 guarantees were". */
-function propertiesWere(rows: readonly PropertyRow[]): string {
+function propertiesWere(rows: readonly { readonly name: string }[]): string {
   const names = rows.length > 2 ? `${rows.length} guarantees` : joinWords(rows.map(({ name }) => name));
   return `${names} ${rows.length > 1 ? "were" : "was"}`;
 }
@@ -117,7 +117,7 @@ function describeViolations(violated: readonly PropertyRow[]): Headline | null {
 
 /** Return a clause about properties that are undecided, or required but unchecked. Returns null if there are none. */
 function describeUndecided({ lacking_evidence }: RunGrade, rows: readonly PropertyRow[]): Headline | null {
-  const [open, lacking] = [rows.filter(isUndecided), rows.filter(({ name }) => lacking_evidence.includes(name))];
+  const [open, lacking] = [rows.filter(isUndecided), lacking_evidence.map((name) => ({ name }))];
   const outside = open.find(({ name }) => name === "assumptions");
   if (outside)
     return { text: "the run did not meet the node's assumptions", tone: "doubtful", tick: outside.changedAt - 1 };

@@ -97,6 +97,13 @@ def test_cancelling_keeps_the_run_that_is_being_shrunk() -> None:
 
 
 @pytest.mark.slow
+def test_search_of_a_node_needs_no_scenario_and_starts_with_nothing_checked(client) -> None:
+    started = client.post("/api/hunts", json={"node": "paxos", "seconds": 0.1}).json
+    assert started["lacking"] == ["code", "invariant", "consistency", "progress"]
+    assert poll(has_ended, client, started["job"]).tried > 0
+
+
+@pytest.mark.slow
 def test_search_uses_the_requested_rules_version(client: FlaskClient) -> None:
     job = start(client, rules=6, faults=["growth"]).job
     found = poll(lambda hunt: bool(hunt.findings), client, job).findings[0]

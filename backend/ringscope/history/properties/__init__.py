@@ -276,6 +276,11 @@ class PropertyMonitor:
         last = self._last.get(name)
         return None if last is None else "holds" if last.unchanged else last.standing
 
+    @builtins.property
+    def seems_idle(self) -> bool:
+        """Whether the peers run a user's code, and no event has shown that it does anything."""
+        return self._activity is not None
+
     def due_records(self) -> dict[str, DueRecord]:
         """Return, by property name, whether the run was long enough to test the property.
 

@@ -22,7 +22,7 @@ import cloudpickle
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.events import Caller, OperationKind
 from ringscope.nodes.assumptions import assumptions_of
-from ringscope.nodes.claims import claims_of, recovery_of
+from ringscope.nodes.claims import claims_of, find_ignored_conditions, recovery_of
 from ringscope.nodes.constants import NodeConstants
 from ringscope.nodes.inspection.feature_use import FeatureUse, features_of
 from ringscope.nodes.inspection.mentions import Mentions
@@ -77,6 +77,7 @@ class NodeCode:
         texts: The known source texts of these functions, by file.
         entered_at_import: The file and first line of each function called during the import.
         notes: Warnings about declarations in the class that have no effect.
+        ignored_conditions: The methods that look like invariants, but have another name.
         mistake: The message for the first error found in the code, or None.
         _doubts: Warnings about lines that did nothing in a run, which may be harmless.
         has_limits: Whether a run stops if the code sends, logs or loops too much. A sandbox has its
@@ -139,6 +140,12 @@ class NodeCode:
             "the class calls this function; move the code that both need into a helper function "
             "with a different name"
             for helper in claims.helpers
+        )
+        self.ignored_conditions = find_ignored_conditions(self.members, self._mentions)
+        notes += (
+            f"{self.name}: the function {name} is not checked; if it is a condition, rename it to "
+            f"invariant_{name} or eventually_{name}"
+            for name in self.ignored_conditions
         )
         notes += (f"{self.name}: t{fix[1:-1]}" for fix in claims.flawed.values())
         self.recovery, self.notes = recovery_of(self.name, self.members, notes), notes

@@ -120,6 +120,9 @@ class Capabilities(NamedTuple):
         check_choices: Raises `ScenarioError` if an argument of an action is not one of the values
             of its `Literal` type.
         liveness_forms: The form of each of the `eventualities`, such as "eventually_always".
+        listed_properties: The `properties` if the author has listed them, and else nothing.
+        checks_itself: Returns whether the author relies on exceptions, such as a failed `assert`,
+            to find bugs.
     """
 
     name: str
@@ -170,6 +173,8 @@ class Capabilities(NamedTuple):
     constants: NodeConstants = NodeConstants()
     check_choices: Callable[[Action], None] = accept_any_words
     liveness_forms: Sequence["LivenessForm"] = ()
+    listed_properties: Sequence[str] = ()
+    checks_itself: Callable[[], bool] = bool
 
     @property
     def has_clients(self) -> bool:

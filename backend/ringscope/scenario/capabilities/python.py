@@ -1,6 +1,7 @@
 """The capabilities of a user's Python `Node`, derived from inspecting its code."""
 
 from collections.abc import Collection, Sequence
+from functools import lru_cache, partial
 from typing import TYPE_CHECKING
 
 from ringscope.nodes.constants import NodeConstants
@@ -49,6 +50,7 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
     gossip, messages = code.kinds
     constants = settable_constants(code, membership, rules)
     unread = _unread(code, features, membership)
+    properties = _node_properties(code, features)
     may_block, check_choices = False, accept_any_words
     if workload := code.workload:
         from ringscope.workloads.shipped import WORKLOADS
@@ -61,7 +63,7 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         kind="Python",
         words=_words(code),
         operations=code.operations,
-        properties=_node_properties(code, features),
+        properties=properties,
         invariants=[text for text, _ in code.invariants],
         has_member_lists=features.keeps_members or membership != "NODE",
         needs_protocol=features.uses_members and not features.keeps_members,
@@ -92,7 +94,16 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         unread={word: clause for word, clause in unread.items() if word not in constants},
         constants=constants,
         check_choices=check_choices,
+        listed_properties=() if code.cls.properties is None else properties,
+        checks_itself=partial(_checks_itself, code),
     )
+
+
+@lru_cache(maxsize=16)  # A search calls this after every run.
+def _checks_itself(code: "NodeCode") -> bool:
+    from ringscope.nodes.inspection.self_checks import checks_itself
+
+    return checks_itself(code)
 
 
 def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeConstants:

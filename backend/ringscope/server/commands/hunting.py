@@ -5,6 +5,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
+from ringscope.scenario import ScenarioError
 from ringscope.server.access import check_code
 from ringscope.server.commands.runs import Seed
 from ringscope.server.commands.scenario_choice import (
@@ -15,9 +16,11 @@ from ringscope.server.commands.scenario_choice import (
     StoredName,
     check_empty_node,
     choose_scenario,
+    served_run,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ONE_CONF
+from ringscope.server.problems import invalid
 from ringscope.server.services import Services
 from ringscope.server.wire import Hunt
 
@@ -58,12 +61,21 @@ def start_hunt(
     """Search for runs that violate a guarantee, by adding random faults and operations."""
     check_empty_node(server, node, [scenario])
     faults = [name for name in faults if name]
+    if node and scenario is None and text is None:
+        text = _scenario_text_of(server, node)
     conf = choose_scenario(server, scenario, text, name, node, membership, "hunt", rules)
     server.library.check_name(conf.name)
     base = server.library.check(conf.text, conf.name)
     check_code(base, server.caller.trusted)
     is_guest = not server.caller.trusted
     return server.hunts.start(base, seed, faults, promise, seconds, rules, is_guest, allow)
+
+
+def _scenario_text_of(server: Services, node: str) -> str:
+    try:
+        return served_run(server, node, None).scenario.text
+    except ScenarioError as error:
+        raise invalid(str(error), "invalid-scenario") from None
 
 
 @rest("GET /api/hunts/<job>")

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from msgspec.structs import replace
 
 from ringscope.hunting import RandomSchedules, search
+from ringscope.hunting.coverage import initial_coverage
 from ringscope.hunting.guarantees import read_promise
 from ringscope.hunting.schedules import allowing, check_assumptions
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
@@ -111,7 +112,8 @@ class HuntJobs(Jobs[Hunt]):
             Assumption(key, declared.describe(key), key not in kept) for key in declared.declared
         ]
         node, text = scenario.code.reference if scenario.code else None, scenario.text
-        hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node)
+        lacking = initial_coverage(scenario).lacking
+        hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node, lacking=lacking)
         seconds = min(seconds, self._limits.hunt_seconds)
         task = hunt_failures(hunt, text, seed, faults, promise, seconds)
         return self._launch(hunt, worker.results(task), worker.close)
