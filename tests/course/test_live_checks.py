@@ -50,6 +50,19 @@ def colours_over_time(engine):
     }
 
 
+@pytest.mark.slow
+def test_checks_stay_red_if_the_code_had_crashed_before_the_added_fault():
+    class Crashing(rs.Node):
+        def create(self, client, key, value):
+            raise KeyError(key)
+
+        def read(self, client, key):
+            self.refuse(client)
+
+    engine = finished("read", "AT 120 DROP 0.5", node=Crashing, keys=2)
+    assert colour(checks_at(engine)["read.1"]) == "red"
+
+
 def test_a_read_check_has_its_result_when_the_read_ends():
     engine = finished("read", keys=4)
     checks = checks_at(engine).values()

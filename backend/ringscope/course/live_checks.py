@@ -6,6 +6,7 @@ and `passed` stay as the course's rules give them.
 """
 
 from collections.abc import Sequence
+from math import inf
 
 from msgspec.structs import replace
 
@@ -100,6 +101,9 @@ class LiveChecks:
         failed_at = None if check.passed or check.provisional else check.result_at
         if failed_at is None or not (actions := self._added.until(failed_at)):
             return check
+        errors = (c.tick for c in changes if c.kind == "exception" and c.standing == "violated")
+        if next(errors, inf) <= min(added.began_at or 0 for added in actions):
+            return check  # The peers' code had crashed by itself, so no action is known to matter.
         if plan.is_membership:
             so_far = [change for change in changes if change.tick <= tick]
             is_final = tick >= self._scenario.ticks
