@@ -144,7 +144,9 @@ def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
         r"singlefailure fails in [1-7] of 8 runs \(for example with seed (\d+)\)", lines[-1]
     )
     assert (code, bool(found)) == (1, True), lines
-    assert f"(MP1Node.cpp:{line_of(mp1, 'id % 2', 'MP1Node.cpp')})" in lines[0]
+    # The trace cannot tell this filter from a correct one, so only the text names the condition.
+    assert "(in nodeLoop)" in lines[0]
+    assert f"(MP1Node.cpp:{line_of(mp1, 'id % 2', 'MP1Node.cpp')}) is false" in " ".join(lines)
     [command] = re.findall("See the run: ringscope (.*)", "\n".join(lines))
     assert grade_seed(single, int(command.split()[-1])).mp1.total < 30
     assert (
