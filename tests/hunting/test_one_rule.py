@@ -127,6 +127,12 @@ def test_condition_that_is_never_due_and_rarely_true_does_not_pass_a_search():
     assert ([*search], search.coverage.lacking) == ([], ["eventually"])
 
 
+def test_checked_answers_before_the_last_fault_count_for_listed_progress():
+    judged = judge_seed(rs.load("cassandra"), 425)
+    assert [prop.name for prop in judged.properties if prop.is_unchecked] == ["progress"]
+    assert judged.verdict.outcome == "passed"
+
+
 def test_search_that_has_not_started_lacks_every_property():
     assert rs.hunt(load(INVARIANT)).coverage.lacking == ["code", "invariant"]
 

@@ -66,6 +66,9 @@ def find_unproven(
     required = {*peers.listed_properties}
     if peers.has_clients and not requests:
         required -= _OF_CLIENTS  # The scenario tests something else, such as an election.
+    if Consistency.name in proven:
+        # Clients got answers. Progress is then unchecked only if no request follows the last fault.
+        required.discard("progress")
     required |= {Invariant.name, Eventually.name, *peers.flawed_claims, *promised}
     if requests is Requests.READS or (requests and Replicas.name not in proven):
         required.add(Consistency.name)
