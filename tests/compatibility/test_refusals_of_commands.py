@@ -29,7 +29,7 @@ class Mine(rs.Node):
     def start(self):
         self.period = self.PERIOD
 """
-EVERY = "hunt small.conf --every FAIL --ticks 25-25 --jobs 1"
+EVERY = "hunt longer.conf --every FAIL --ticks 25-25 --jobs 1"
 SWEEP = "sweep small.conf --measure messages --seeds 1-1 --jobs 1"
 
 
@@ -37,6 +37,8 @@ SWEEP = "sweep small.conf --measure messages --seeds 1-1 --jobs 1"
 def in_empty_folder(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     Path("small.conf").write_text(SMALL)
+    # A search passes only if its runs last until the peers have noticed the crash.
+    Path("longer.conf").write_text(SMALL.replace("TICKS: 40", "TICKS: 80"))
 
 
 def ringscope(command: str) -> Result:

@@ -124,7 +124,9 @@ def test_properties_count_unless_the_run_is_a_plain_course_test(text, lines, cou
 )
 def test_a_failing_make_fails_only_a_course_test(text, results, monkeypatch):
     run = RunInputs("test", text, 1)
-    monkeypatch.setattr(type(run.scenario.capabilities), "make_error", lambda _: "no Makefile")
+    monkeypatch.setattr(type(run.scenario), "capabilities", run.scenario.capabilities)
+    code = Mock(review=Mock(errors=["no Makefile"]))
+    monkeypatch.setattr(type(run.scenario), "code", property(lambda _: code), raising=False)
     assert [
         check.passed for check in run_report(run, (EMPTY, EMPTY), [], NodeErrors()).properties
     ] == results

@@ -159,8 +159,9 @@ def _explain_linker(name: str, printed: str, sources: NodeSources) -> tuple[_Pla
 def _changed_framework_message(name: str, sign: str) -> str:
     return (
         f"{name} has changed the course's framework ({_quote(sign)}), so Ringscope cannot "
-        "simulate its peers; use `ringscope grade-program` to grade the solution with its own "
-        "Application.cpp"
+        "simulate its peers, and your MP1Node and MP2Node files may not build once you submit "
+        "them; copy them into a fresh template, or, if your course takes the whole folder, use "
+        "`ringscope grade-program` to grade the solution with its own Application.cpp"
     )
 
 

@@ -112,7 +112,8 @@ class Capabilities(NamedTuple):
         tick_ms: The length of a tick in milliseconds on the peers' clocks, or None if their clocks
             count ticks.
         has_course_points: Whether the course's scenarios and points apply.
-        make_error: Returns the first error that `make` would report for the C++, or "" if none.
+        make_error: Returns the first error that `make` would report for the C++, or "" if none. It
+            remains for programs written for release 0.12.
         unread: The settings that the peers ignore, each with a note for the user or "". The word
             `KEEP` is included if a restart restores no data.
         has_steps: Whether a crash can interrupt a handler at any of its sends.
