@@ -247,6 +247,114 @@ def test_stuck_run_shows_the_call_that_ended_the_recovery_from_a_lost_message():
     assert calls[7, 1, "on_ack"].fact.cancelled == ("push",)
 
 
+class Mailroom(rs.Node):
+    """Stores a parcel, and passes it on in `tick`. Peer 2 breaks its seal."""
+
+    def start(self):
+        self.inbox, self.complained = [True] * (self.id == 1), False
+
+    def on_parcel(self, sender, sealed):
+        if self.id == 2:
+            sealed = False
+        self.inbox.append(sealed)
+
+    def tick(self):
+        if self.inbox and self.now == 5 * self.id:
+            if self.id == 3:
+                self.complained = not self.inbox.pop()
+            else:
+                self.send(self.id + 1, "parcel", sealed=self.inbox.pop())
+
+    @staticmethod
+    def invariant(nodes):
+        return not any(node.complained for node in nodes)
+
+
+def test_stored_message_is_followed_to_its_sender_and_to_the_write_that_the_sender_read():
+    calls = printed_calls(Mailroom, "invariant")
+    assert {(6, 2, "on_parcel"), (10, 2, "tick"), (11, 3, "on_parcel"), (15, 3, "tick")} <= {*calls}
+
+
+class Guests(rs.Node):
+    """Forgets a ban that arrives before the invitation."""
+
+    def start(self):
+        self.guests = {}
+
+    def tick(self):
+        if self.id == 1 and self.now in (3, 5):
+            self.send([2, 3], "invite" if self.now == 3 else "ban", name="eve")
+
+    def on_invite(self, sender, name):
+        self.guests.setdefault(name, self.now)
+
+    def on_ban(self, sender, name):
+        if name in self.guests:
+            self.guests[name] = 0
+
+    @staticmethod
+    def invariant(nodes):
+        return all(node.guests.get("eve", 0) < 6 for node in nodes)
+
+
+def test_call_that_skipped_a_write_is_shown_with_the_sender_of_the_message_that_it_overtook():
+    calls = printed_calls(Guests, "invariant", "3 DELAY 5 FROM 1 TO 2 UNTIL 4")
+    assert {(3, 1, "tick"), (6, 2, "on_ban"), (9, 2, "on_invite")} <= {*calls}
+
+
+class Auction(rs.Node):
+    """Peer 2 picks a winner in round 2. Peer 3 misses that bid, and picks another in round 9."""
+
+    def start(self):
+        self.rounds, self.winner = {"lot": 0}, None
+
+    def tick(self):
+        for peer, lucky in ((2, 2), (3, 9)) if self.id == 1 else ():
+            self.send(peer, "bid", number=self.now, is_high=self.now == lucky)
+
+    def on_bid(self, sender, number, is_high):
+        self.rounds["lot"] = number
+        if is_high:
+            self.winner = number
+
+    @staticmethod
+    def invariant(nodes):
+        return len({node.winner for node in nodes} - {None}) < 2
+
+
+def test_disagreement_shows_how_the_other_peer_ended_the_round_of_the_first_decision():
+    assert (3, 3, "on_bid") in printed_calls(Auction, "invariant")
+
+
+class Counter(rs.Node):
+    """Peer 1 serves only the first customer in its queue."""
+
+    recovers_within = 30
+
+    def start(self):
+        self.queue, self.served = [], self.id == 1
+
+    def tick(self):
+        if self.now == self.id > 1:
+            self.send(1, "order")
+        if (self.id, self.now) == (1, 9):
+            self.send(self.queue.pop(0), "meal")
+
+    def on_order(self, sender):
+        self.queue.append(sender)
+
+    def on_meal(self, sender):
+        self.served = True
+
+    @staticmethod
+    def eventually_always(nodes):
+        return all(node.served for node in nodes)
+
+
+def test_stuck_request_is_followed_to_the_last_call_that_used_its_queue():
+    assert {(4, 1, "on_order"), (9, 1, "tick")} <= {*printed_calls(Counter, "eventually")}
+
+
 def test_word_limit_hides_no_essential_step_root_cause_or_effect():
     long = "word " * SCREEN_WORDS
     steps = [

@@ -2,8 +2,8 @@
 
 The protocol is unknown here, so explanations consist of recorded handler calls. Start with
 `handler_calls`, whose `HandlerTracker` records them. `data_flow` links the calls through their
-values, `suspects` ranks them, and `story` selects the ones to show. `counterexample` finds the
-values that make an invariant false.
+values, `omissions` finds those that failed to act, `suspects` ranks them, and `story` selects the
+ones to show. `counterexample` finds the values that make an invariant false.
 """
 
 from ringscope.scenario import Scenario

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Collection, Iterable, Iterator, Sequence
+from itertools import islice
 
 from ringscope.events import NodeFailed
 from ringscope.history.incidents import Incident
@@ -10,9 +11,9 @@ from ringscope.why.causes import CauseTracker
 from ringscope.why.explanation import ExplanationStep, as_essential, in_order
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.counterexample import Counterexample, ValueChange
-from ringscope.why.nodes.data_flow import DataFlow, find_sender, inputs_of, is_first_start
-from ringscope.why.nodes.handler_calls import HandlerCall
+from ringscope.why.nodes.data_flow import DataFlow, find_sender, is_first_start
 from ringscope.why.nodes.handler_steps import call_steps
+from ringscope.why.nodes.omissions import skipped_writes, stalled_request
 from ringscope.why.nodes.state import show, stem
 from ringscope.why.nodes.story import Story, calls_leading_to, record_story, story_ticks
 from ringscope.why.nodes.waiting import waiting_step
@@ -50,7 +51,9 @@ def claim_steps(
     written = {change.new for call in symptoms for change in call.changes if "'" in change.new}
     story = Story(rerun.cache.operations, flow.calls, symptoms, written, is_stuck, flow=flow)
     story.keep_writes(writes)
-    story.keep([*_ignored_elsewhere(flow, symptoms, found.peers)][:1])
+    story.keep(islice(skipped_writes(flow, writes, found.peers[:_FOLLOWED_PEERS]), 1))
+    stuck = [*found.values][:_STUCK] if is_stuck else ()
+    story.keep_new(call for peer in stuck for call in stalled_request(flow, peer))
     # If the run is stuck, the values that did arrive are not the problem.
     if not is_stuck:
         _keep_origins(story, flow, writes)
@@ -58,7 +61,6 @@ def claim_steps(
     story.show(symptoms)
     steps = story.steps()
     missing = [*MissingMessages(story.missed, incidents, found.tick).steps()][:_MISSING]
-    stuck = [*found.values][:_STUCK] if is_stuck else ()
     waits = [
         step for peer in stuck for step in waiting_step(handlers, peer, ticks.start, found.tick)
     ]
@@ -70,26 +72,14 @@ def _keep_origins(story: Story, flow: DataFlow, writes: Iterable[Write]) -> None
     for write in (write for write in writes if not is_first_start(write.call)):
         trail = flow.trail(write.call, write.new) if _is_recognizable(write) else []
         story.keep_trail(trail)
-        # A sender that changed nothing only reported its state, perhaps in another form.
-        sender = find_sender(write.call)
-        if sender and not sender.changes and sender not in trail[:-1] and story.is_short:
-            for writer in flow.writers(sender)[:1]:
-                story.keep([writer, find_sender(writer)])
-
-
-def _ignored_elsewhere(
-    flow: DataFlow, writers: Iterable[HandlerCall], peers: Collection[int]
-) -> Iterator[HandlerCall]:
-    """Yield calls in which another of `peers` got the same message as a writer, without effect."""
-    for writer in writers:
-        same = [
-            call
-            for call in flow.calls
-            if call.name == writer.name and call.peer in peers and call.handled
-            if inputs_of(call) == inputs_of(writer)
-        ]
-        changed = {call.peer for call in same if flow.writes[call]}
-        yield from (call for call in same if call.peer not in changed)
+        sender = find_sender(flow.receipt(write.call))
+        if sender and sender not in trail[:-1] and story.is_short:
+            # A sender that changed nothing only reported its state, perhaps in another form.
+            if not sender.changes:
+                for writer in flow.writers(sender)[:1]:
+                    story.keep([writer, find_sender(writer)])
+            else:
+                story.keep_new([flow.receipt(sender)])
 
 
 def _is_recognizable(write: Write) -> bool:

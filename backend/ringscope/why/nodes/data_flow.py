@@ -98,6 +98,14 @@ class DataFlow:
         others = (other for other in earlier if other and other.name != call.name)
         return next((other for other in others if not is_first_start(other)), None)
 
+    def receipt(self, call: HandlerCall) -> HandlerCall:
+        """Return the call that received the message which `call` acted on, or else `call`.
+
+        A handler often only stores a message, and `tick` or a timer acts on it later.
+        """
+        trigger = None if call.handled else self.find_trigger(call)
+        return trigger if trigger and trigger.handled else call
+
     def distances(self, ends: Iterable[HandlerCall]) -> dict[HandlerCall, int]:
         """Return the calls that `ends` depend on, each with the number of links in between.
 
