@@ -94,11 +94,25 @@ def test_advice_for_a_store_on_a_blank_mp1_points_to_mp1(tmp_path):
     assert standing_of(node_code(folder)).next.shows_at.startswith("MP1Node.cpp:")
 
 
-def test_advice_names_a_crash_before_other_lost_points(tmp_path):
+def test_heading_of_a_failed_assertion_names_only_the_function(tmp_path):
+    folder = mp1(tmp_path, ("heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300);"))
+    cause, line = standing_of(node_code(folder)).next, line_of(folder, "assert", "MP1Node.cpp")
+    assert (cause.kind, cause.tick, cause.shows_at) == ("crash", 300, f"MP1Node.cpp:{line}")
+    assert (cause.place, cause.function) == ("", "nodeLoopOps")
+
+
+def test_check_that_was_lost_before_a_crash_comes_first(tmp_path):
     crash = "heartbeat++;", "heartbeat++; assert(par->getcurrtime() < 300);"
     folder = mp1(tmp_path, crash, ("log->logNodeAdd(&memberNode->addr, &address);", ""))
-    cause, line = standing_of(node_code(folder)).next, line_of(folder, "assert", "MP1Node.cpp")
-    assert (cause.kind, cause.tick, cause.place) == ("crash", 300, f"MP1Node.cpp:{line}")
+    cause = standing_of(node_code(folder)).next
+    assert (cause.id, "Later the program crashes" in cause.finding) == ("join-unlogged", True)
+
+
+def test_unsigned_countdown_is_blamed_for_a_crash_in_its_loop(tmp_path):
+    loop = "i = list.size(); i--;", "i = list.size() - 1; i >= 0; i--"
+    folder = mp1(tmp_path, loop, ("list[i].timestamp", "list.at(i).timestamp"))
+    line = line_of(folder, "i >= 0", "MP1Node.cpp")
+    assert standing_of(node_code(folder)).next.place == f"MP1Node.cpp:{line}"
 
 
 def test_advice_names_an_earlier_defect_before_a_later_crash(tmp_path):

@@ -66,9 +66,12 @@ IN_MP2 = {
         "`par->getcurrtime()` = 2", "< 100",
         ("  stabilizationProtocol();", "if (par->getcurrtime() < 100)\nstabilizationProtocol();")),
     "no timeout": (
-        "may be missing", "::checkMessages",
+        "may be missing", "",
         ("    report(true, false, it->first, it->second.type, it->second.key, it->second.value);",
          "")),
+    "timeout is tested too rarely": (
+        "This condition is not tested at tick 279", "",
+        ("  for (auto it = pending", "  if (par->getcurrtime() == 280) for (auto it = pending")),
     "flag is never set": (
         "`bool found = false;`", "::serve",
         ("  report(false, ok,", "  bool found = false;\n  report(false, found,")),

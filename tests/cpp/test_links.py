@@ -89,15 +89,15 @@ IN_MP1 = {
         "changes from heartbeat", "heard.heartbeat >=",
         ("heard.heartbeat > entry", "heard.heartbeat >= entry")),
     "single.accuracy stored wrong-heartbeat": (
-        "own heartbeat has only reached", "::recvCallBack",
+        "own heartbeat has only reached", "::merge",
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;"),
         ("entry = heard;", "entry = heard, entry.heartbeat += 300;")),
     "single.join stored member-not-stored": (
-        "is never added", "::recvCallBack",
+        "is never added", "::merge",
         ("  memberNode->memberList.push_back",
          "  if (heard.id == 7) return;\n  memberNode->memberList.push_back")),
     "single.join stored overwritten": (
-        "Now it contains", "::recvCallBack", ("entry.id == heard.id", "entry.id = heard.id")),
+        "Now it contains", "::merge", ("entry.id == heard.id", "entry.id = heard.id")),
     "single.accuracy stored stranger": (
         "the id 0. No peer has this id", "",
         ("i < message->count", "i < message->count + (message->sender == 4)")),
@@ -123,14 +123,14 @@ IN_MP1 = {
         ("  MessageHdr *message = (MessageHdr *)data;",
          "  MessageHdr *message = (MessageHdr *)data;\n"
          f"  Address address(message->sender); if ({NOW} == 50) {REMOVE}")),
-    "single.join logged join-unlogged": ("never logs this join", "::recvCallBack", (ADD, "")),
+    "single.join logged join-unlogged": ("never logs this join", "::merge", (ADD, "")),
     "single.join logged wrong-joined": (
-        "'Node 3.0.0.0:0 joined", "::merge",
+        "'Node 3.0.0.0:0 joined", "",
         ("Address address(heard.id);", "Address address(heard.id + 1);")),
     "single.completeness logged removal-unlogged": (
         "does not log this removal", "::nodeLoopOps", (REMOVE, "")),
     "single.completeness logged wrong-removed": (
-        "It erases peer 10", "::nodeLoopOps",
+        "It erases peer 10", "",
         ("Address address(list[i].id);", "Address address(i + 1);")),
     "multi.accuracy logged logged-twice": (
         "the entry is still in the member list", "> TREMOVE",
@@ -155,15 +155,15 @@ IN_MP2 = {
         "but it is still in the ring", "::updateRing",
         ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
     "read.1 stored read-not-handled": (
-        "does not log or send", "::checkMessages",
+        "does not log or send", "",
         ("    else serve(", "    else if (type != READ) serve(")),
     "read.1 stored not-kept": (
         "No peer ever has a key in its hash table",
-        "::checkMessages", ("  else if (ok) table[key] = value;", "")),
+        "", ("  else if (ok) table[key] = value;", "")),
     "read.1 stored wrong-copy": (
-        "for that key, but the correct value is", "::checkMessages",
+        "for that key, but the correct value is", "",
         ("table[key] = value;", "table[key] = key;")),
-    "create.1 answered no-replies": ("sends no reply", "::checkMessages", (REPLY, "")),
+    "create.1 answered no-replies": ("sends no reply", "", (REPLY, "")),
     "create.1 answered replies-astray": (
         "sends REPLY to", "id, REPLY", ("send(from, id, REPLY", "send(member->addr, id, REPLY")),
     "create.1 answered late-replies": (
@@ -184,7 +184,7 @@ IN_MP2 = {
     "create.1 counted shared-number": (
         "is also used for", "", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
-        "It should call logDeleteFail", "::checkMessages",
+        "It should call logDeleteFail", "::serve",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
         "does not have the key", "type != READ ||",
@@ -199,7 +199,7 @@ IN_MP2 = {
         "but the correct value is", 'open.key, ""',
         ("open.type, open.key, value", 'open.type, open.key, ""')),
     "create.1 logged repeated-results": (
-        "and again at tick", "::checkMessages", ("  pending.erase(id);", "")),
+        "and again at tick", "::count", ("  pending.erase(id);", "")),
     "create.1 logged copies-logged": (
         "does not belong to any client operation", "",
         ("if (id == REPAIR) return;",
@@ -304,6 +304,17 @@ def test_advice_blames_a_join_request_without_a_sender_and_not_the_reply(tmp_pat
 
 
 @pytest.mark.slow
+def test_own_entry_that_only_one_peer_neglects_is_not_called_slow_gossip(tmp_path):
+    update = (
+        "  for (auto &entry : list) if (entry.id == memberNode->addr.id() && entry.id != 3)"
+        " entry.heartbeat = memberNode->heartbeat;\n"
+    )
+    folder = mp1(tmp_path, MENDED, *OWN_ENTRY, (GOSSIP, update + GOSSIP))
+    edited(folder, "Framework.h", "  Address addr;", "  Address addr;\n  long heartbeat = 0;")
+    assert_link(folder, "MP1Node.cpp", "single.accuracy raised own-entry", "peer 3 has incr", "")
+
+
+@pytest.mark.slow
 def test_correct_log_call_is_not_blamed_for_a_wrong_list_entry(tmp_path):
     folder = mp1(tmp_path, MENDED, ("push_back(heard);", "push_back({heard.id + 48});"))
     assert_link(folder, "MP1Node.cpp", "single.join stored stranger", "the id 50", "")
@@ -315,7 +326,7 @@ def test_overwritten_list_entry_is_not_reported_as_removed(tmp_path):
     for file in folder.glob("MP2Node.*"):
         file.unlink()
     assert_link(
-        folder, "MP1Node.cpp", "single.join stored overwritten", "Now it contains", "::nodeLoop"
+        folder, "MP1Node.cpp", "single.join stored overwritten", "Now it contains", "::merge"
     )
 
 

@@ -92,7 +92,7 @@ class Cause(msgspec.Struct, frozen=True, gc=False):
         if not others:
             return f"{self.finding} Cause: {last}."
         return (
-            f"{self.finding} The cause is uncertain. It could be any of these: "
+            f"{self.finding} The cause is uncertain. Possible causes include: "
             f"{'; '.join(others)}; or {last}."
         )
 

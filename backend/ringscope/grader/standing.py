@@ -125,7 +125,7 @@ class Standing(msgspec.Struct, frozen=True):
         if len(cause.reasons) == 1:
             yield f"  Cause: {cause.reasons[0]}."
         elif cause.reasons:
-            yield "  The cause is uncertain. It could be any of these:"
+            yield "  The cause is uncertain. Possible causes include:"
             yield from (f"  - {reason}" for reason in cause.reasons)
 
 
@@ -310,8 +310,10 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     If the code crashed, the one cause is the crash, or an earlier defect that may explain it.
     """
     if run.errors:
-        return [explain_crash(_cause_of_error(run.errors[0]), run)]
-    checks = in_fixing_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
+        error = _cause_of_error(run.errors[0])
+        is_cpp_crash = run.names.is_cpp and error.id == defects.CRASHES.id
+        return [explain_crash(error, run, _checks(run) if is_cpp_crash else ())]
+    checks = _checks(run)
     failed = [check for check in checks if check.points < check.max and only in (None, check.id)]
     lost: list[Check] = failed[:1]
     if len(run.log.lines) <= MAX_EXPLAINED:
@@ -319,6 +321,10 @@ def _causes(run: LiveRun, only: str | None = None) -> list[Cause]:
     ticks = [check.tick for check in lost]
     causes = (defect.cause for defect in what_to_mend(lost))
     return [cause if cause.tick is not None else replace(cause, tick=ticks[0]) for cause in causes]
+
+
+def _checks(run: LiveRun) -> list[Check]:
+    return in_fixing_order(grade_official(run.log, run.inputs.scenario, NEWEST_EDITION).checks)
 
 
 def _review(code: NodeCode | None) -> "Review | None":

@@ -23,7 +23,7 @@
         {#if cause.reasons.length === 1}
           <p><strong>Cause:</strong> {cause.reasons[0]}.</p>
         {:else if cause.reasons.length}
-          <p><strong>The cause is uncertain.</strong> It could be any of these:</p>
+          <p><strong>The cause is uncertain.</strong> Possible causes include:</p>
           <ul>
             {#each cause.reasons as reason (reason)}<li>{reason}</li>{/each}
           </ul>

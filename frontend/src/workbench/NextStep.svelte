@@ -128,7 +128,7 @@
           {#if next.reasons.length === 1}
             <strong>Cause:</strong> {next.reasons[0]}.
           {:else if next.reasons.length}
-            <strong>The cause is uncertain.</strong> It could be any of these:
+            <strong>The cause is uncertain.</strong> Possible causes include:
             <ul>
               {#each next.reasons as reason (reason)}<li>{reason}</li>{/each}
             </ul>

@@ -54,14 +54,14 @@ def test_peer_that_never_adds_members_is_diagnosed(
         "logged a removal"
     )
     deaf = explain("singlefailure", without(lines, "removed", " 4.0.0.0:0 ["))["single.join"]
-    assert "uncertain. It could be any of these: the JOINREP and the gossip are not sent" in causes(
+    assert "uncertain. Possible causes include: the JOINREP and the gossip are not sent" in causes(
         deaf
     )
     lines = without(lines, "Node 4.0.0.0:0 joined")
     text = causes(explain("singlefailure", lines)["single.join"])
     assert (
         "Peer 4 never logged that another peer joined, and no other peer added it. The cause is "
-        "uncertain. It could be any of these: the JOINREQ" in text
+        "uncertain. Possible causes include: the JOINREQ" in text
     )
 
 
@@ -166,7 +166,7 @@ def test_removal_before_the_failure_is_diagnosed(
     [
         (
             [(0, 1)],
-            "uncertain. It could be any of these: new heartbeats do not arrive often enough",
+            "uncertain. Possible causes include: new heartbeats do not arrive often enough",
         ),
         ([(0, k) for k in range(1, 9)], "made all these removals"),
         ([(k, 0) for k in range(1, 9)], "The removed member is always peer"),

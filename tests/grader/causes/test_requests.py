@@ -78,7 +78,7 @@ def test_fail_logged_too_late_for_the_grader_is_diagnosed(
     text = causes(checks[f"{name}.3.1"])
     assert "was logged at tick 275" in text
     assert (
-        "counts only ticks 225 to 274. The cause is uncertain. It could be any of these: "
+        "counts only ticks 225 to 274. The cause is uncertain. Possible causes include: "
         "the timeout is too long" in text
     )
 

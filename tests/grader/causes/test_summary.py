@@ -58,7 +58,7 @@ def test_logged_stabilisation_copies_are_not_diagnosed_as_an_open_transaction(
 def test_cause_of_extra_copies_is_uncertain_if_no_ring_has_changed(explain: Explain) -> None:
     lines = without((LOGS / "copies/create.log").read_text().splitlines(), "removed")
     [fix] = official(explain("create", lines))
-    assert "The cause is uncertain. It could be any of these: stabilisation" in fix.cause.text
+    assert "The cause is uncertain. Possible causes include: stabilisation" in fix.cause.text
     assert "or the coordinator sends or logs a finished request again" in fix.cause.text
 
 

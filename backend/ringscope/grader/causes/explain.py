@@ -6,6 +6,7 @@ from msgspec.structs import replace
 
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
+from ringscope.events import NodeFailed
 from ringscope.grader.causes import store_defects
 from ringscope.grader.causes.defects import CRASHES, DEBUG_OUTPUT
 from ringscope.grader.causes.links.heartbeat import diagnose_before_crash, heartbeat
@@ -25,6 +26,8 @@ from ringscope.phrasing import escape_undecoded
 MAX_CAUSES, MAX_NAMED = 6, 20
 #: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
+#: The course's tests wait at most this long for the result of an operation.
+_RESULT_WAIT_TICKS = 50
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
@@ -43,24 +46,43 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
     return Section.of([_explain(LostCheck.of(log, check, names), live) for check in section.checks])
 
 
-def explain_crash(crash: Cause, live: LiveRun) -> Cause:
+def explain_crash(crash: Cause, live: LiveRun, checks: Sequence[Check] = ()) -> Cause:
     """Return the cause to report for a run in which the student's program crashed.
 
     An earlier defect may have led to the crash. If one is found, it is returned with a note about
     the crash. Otherwise the result describes only the crash.
+
+    Args:
+        checks: The run's checks in fixing order. One that was lost before the crash comes first.
     """
     is_membership = live.log.test in MEMBERSHIP_TESTS
     earlier = None
     if live.is_plain:
         earlier = diagnose_before_crash(live) if is_membership else find_empty_ring(live, crash)
+        earlier = earlier or _find_earlier_loss(checks, live, crash.tick or 0)
     if earlier:
         cause = _to_cause(Found(id_of(heartbeat if is_membership else operation), earlier), live)
         return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
     if not (live.names.is_cpp and crash.id == CRASHES.id and crash.place):
         return crash
+    if any(isinstance(error, NodeFailed) and error.is_endless for error in live.errors[:1]):
+        return crash  # Its line is the loop that does not end.
     from ringscope.grader.causes.crash_site import with_crash_site
 
     return with_crash_site(crash, live)
+
+
+def _find_earlier_loss(checks: Sequence[Check], live: LiveRun, tick: int) -> LossCause | None:
+    """Diagnose the first lost check, unless the program's crash at `tick` could have cost it."""
+    check = next((check for check in checks if check.points < check.max), None)
+    if check is None:
+        return None
+    lost = LostCheck.of(live.log, check, live.names)
+    if live.log.test in MEMBERSHIP_TESTS:
+        is_decided = lost.part == "join" and tick >= live.log.conditions.crash_tick
+        return next(heartbeat(lost, live), None) if is_decided else None
+    is_decided = all(request.tick + _RESULT_WAIT_TICKS <= tick for request, _ in lost.requests)
+    return next(operation(lost, live), None) if is_decided else None
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:

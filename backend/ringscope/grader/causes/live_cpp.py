@@ -173,6 +173,19 @@ class LiveCppRun(LiveRun):
                 return Function(body.function, place_of(file, text, head))
         return Function("")
 
+    def functions_with(self, pattern: str, root: Function) -> set[str]:
+        """Return the names of the functions that have a statement which matches `pattern`.
+
+        Only `root` and the functions of the same file that it calls, also indirectly, are searched.
+        """
+        from ringscope.grader.causes.branches.trace import CallGraph
+
+        file = root.place.rpartition(":")[0]
+        bodies = parse_functions(file, self._source_texts.get(file, ""))
+        statements = [statement for body in bodies for statement in body.walk()]
+        matching = {s.function for s in statements if re.search(pattern, s.code)}
+        return matching & CallGraph(statements).reachable_from(root.name)
+
     def builder(self, message: Sent, *, of_type: bool) -> str:
         """Return the `file:line` that constructs `message`, or names its type if `of_type`.
 

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from ringscope.course.report import Cause
 from ringscope.grader.causes import defects
-from ringscope.grader.causes.live_run import LiveRun
+from ringscope.grader.causes.live_run import Function, LiveRun
 
 #: Defects whose mistake is often in another function than the one in which they show.
 _FUNCTION_UNKNOWN = {
@@ -20,10 +20,29 @@ _FUNCTION_UNKNOWN = {
         defects.KEY_MISSING, defects.COPY_ERASED, defects.COPY_NOT_KEPT, defects.COPIES_LOGGED,
         defects.REPEATED_REPLIES, defects.SHARED_NUMBER, defects.WRONG_KIND, defects.WRONG_KEY,
         defects.WRONG_VALUE, defects.NOT_CARRIED, defects.LEFT_OUT, defects.REFUSED,
+        defects.WRONG_JOINED, defects.WRONG_REMOVED,
     )
 }  # fmt: skip
-#: Defects that often show in a logging helper. The message handler has chosen the result.
+#: Defects that often show in a logging helper. Only a trace shows which function chose the result.
 _WRONG_RESULTS = defects.FALSE_FAIL.id, defects.FALSE_SUCCESS.id, defects.REPEATED_RESULTS.id
+_ADDS_MEMBER = r"(?i)(?:list|members|table)\w*(?:\.|->)(?:push_back|emplace|insert)"
+_MERGES_HEARTBEAT = r"(?i)\bset_?heartbeat\b|heartbeat(?:\(\))?\s*[=<>]"
+#: By defect, a pattern for the C++ next to which the mistake is, in a message handler or a helper.
+_NEARBY_CODE = {
+    defects.JOIN_UNLOGGED.id: _ADDS_MEMBER,
+    defects.MEMBER_NOT_STORED.id: _ADDS_MEMBER,
+    defects.OVERWRITTEN.id: _ADDS_MEMBER,
+    defects.LISTED_TWICE.id: _ADDS_MEMBER,
+    defects.WRONG_HEARTBEAT.id: _MERGES_HEARTBEAT,
+    defects.NOT_STORED.id: _MERGES_HEARTBEAT,
+    defects.OLD_TIMESTAMP.id: _MERGES_HEARTBEAT,
+    defects.KEPT_FRESH.id: _MERGES_HEARTBEAT,
+    defects.REMOVAL_UNLOGGED.id: r"[.>]\s*(?:erase|pop_back)\b",
+    defects.BACKLOG.id: r"\bmp1q\b",
+    defects.LATE_REPLIES.id: r"\bmp2q\b",
+}
+#: A handler that leaves all such statements to its helpers only dispatches messages.
+_HANDLES_MESSAGE = r"[.>]\s*log(?:Node|Create|Read|Update|Delete)|\binGroup\s*=(?!=)"
 
 
 def with_location(cause: Cause, live: LiveRun) -> Cause:
@@ -35,10 +54,26 @@ def with_location(cause: Cause, live: LiveRun) -> Cause:
         return replace(cause, function=function.name)
     is_new = cause.shows_at != function.place and cause.shows_at not in cause.finding
     sentence = describe_related_code(cause, live) if is_new else ""
-    if live.names.is_cpp and (cause.link == "counted" or cause.id in _WRONG_RESULTS):
-        function = live.function("serve")
-    name = "" if cause.id in _FUNCTION_UNKNOWN else function.name
+    name = _choose_function(cause, live, function)
     return replace(cause, finding=cause.finding + sentence, function=name)
+
+
+def _choose_function(cause: Cause, live: LiveRun, shown: Function) -> str:
+    """Return the function to change for a defect that shows in `shown`, or "" if it is unknown."""
+    if cause.id in _FUNCTION_UNKNOWN:
+        return ""
+    if not live.names.is_cpp or cause.kind == "start":
+        return shown.name
+    is_handler = shown.name in (live.function("receive").name, live.function("serve").name)
+    if cause.shows_at != shown.place:
+        may_only_log = cause.link == "counted" or cause.id in _WRONG_RESULTS
+        return "" if may_only_log and not is_handler else shown.name
+    # The detector knows only the entry point, which may leave the work to other functions.
+    if cause.id in _NEARBY_CODE:
+        names = live.functions_with(_NEARBY_CODE[cause.id], shown)
+        return names.pop() if len(names) == 1 else ""
+    workers = live.functions_with(_HANDLES_MESSAGE, shown) if is_handler else set()
+    return "" if workers and shown.name not in workers else shown.name
 
 
 def describe_related_code(cause: Cause, live: LiveRun) -> str:

@@ -60,7 +60,7 @@ def explain_official_runs(
     if known and is_shared and not is_only_slow(live):
         if report and known.kind != "crash":
             crash = _crash_cause(report)
-            errors = errors if crash.place in known.finding else [crash]
+            errors = errors if (crash.place or crash.shows_at) in known.finding else [crash]
         network = _find_measured_network_cause(failure)
         return replace(live, warnings=(*errors, *([network] if network else []), *live.warnings))
     # The live cause has cost no official points, so it is not the first thing to fix.
@@ -156,8 +156,11 @@ def _crash_cause(report: CrashReport) -> Cause:
     freeing = [line for line in report.damaging if line.freed_at]
     first = report.fatal or (freeing or report.damaging)[0]
     finding = f"The program crashes with the course's driver. {report.text}"
+    function = "" if first.freed_at else first.function.rpartition("::")[2]
     # The mistake is more likely in the line that frees the memory than in the line that uses it.
-    return defects.CRASHES.cause(finding, place=first.freed_at or first.place, kind="crash")
+    return defects.CRASHES.cause(
+        finding, place=first.freed_at, shows_at=first.place, function=function, kind="crash"
+    )
 
 
 def _find_network_cause(failure: FailedRun, scenario: Scenario) -> Cause | None:

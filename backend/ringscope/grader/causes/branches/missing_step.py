@@ -22,6 +22,7 @@ _MAX_BRANCHES = 2
 _CALLED_BY_DRIVER = re.compile(
     "MP[12]Node|nodeStart|nodeLoop|recvLoop|finishUpThisNode|updateRing|checkMessages|client[A-Z].*"
 )
+_LOGS_RESULT = re.compile(r"[.>]\s*log(?:Create|Read|Update|Delete)(?:Success|Fail)\b")
 _MAX_LIVE_AGE_TICKS = 40
 _MISSING_REMOVALS = defects.NOT_TIMED_OUT.id, defects.NOT_REMOVED.id, defects.NOT_EVERYWHERE.id
 _UNREAD_QUEUES = defects.BACKLOG.id, defects.LATE_REPLIES.id
@@ -35,6 +36,8 @@ def explain_missing_step(
     calls = CallGraph(code.statements)
     root = live.function(step.task).name if step.task else None
     functions = calls.reachable_from(root) if root else {s.function for s in code.statements}
+    if step.is_timeout is False:  # Some solutions evaluate the replies outside the message handler.
+        functions |= calls.reachable_from("updateRing") | calls.reachable_from("recvLoop")
     matching = [
         site
         for statement in code.statements
@@ -45,6 +48,9 @@ def explain_missing_step(
         matching = _guarded_at(cause.shows_at, code) or matching
     # Other steps can be written in many ways, so a failed search proves too little.
     if not matching and (step.logger or cause.id == defects.NOT_RAISED.id):
+        loggers = {s.function for s in code.statements if _LOGS_RESULT.search(s.code)}
+        if step.logger and len(loggers) == 1:  # One function logs all the other results.
+            cause = replace(cause, function=loggers.pop())
         return with_sentence(cause, f"Ringscope found no code that {step.does}.")
     if not (targets := [statement for statement in matching if statement.function in functions]):
         return _explain_uncalled(cause, code, calls, step, matching) or cause
@@ -228,13 +234,18 @@ def _explain_blocker(
     if step.is_timeout and tested and tested[-1].tick < step.ticks[-1]:
         sentence = f"In these ticks, the condition is last tested at tick {tested[-1].tick}."
         return with_sentence(cause, f"{sentence} A timeout must be tested in every tick.")
+    # Another function may reach the same counter through another variable.
+    fields = [re.sub(r".*(?:\.|->)(?=\w+$)", "", name) for name in operands]
     counting = [
         statement
         for statement in trace.counts
-        if re.search(r"\+[+=]", statement.code) and any(name in statement.code for name in operands)
+        if re.search(r"\+[+=]", statement.code) and any(name in statement.code for name in fields)
     ]
     if conditions.is_lookup(branch):  # Any function could have stored what the search misses.
         cause = replace(cause, function="")
+    elif cause.function or step.logger:
+        updaters = {s.function for s in counting} if cause.link == "counted" else {guard.function}
+        cause = replace(cause, function=guard.function if updaters == {guard.function} else "")
     return _explain_copy(cause, code, counting) or with_sentence(
         cause, "This condition itself may be correct, and other code may be wrong or missing."
     )

@@ -99,7 +99,7 @@ _UNWANTED = {
     for defect in (
         defects.TOO_SOON, defects.REMOVED_ON_MESSAGE, defects.FALSE_FAIL, defects.FALSE_SUCCESS,
         defects.WRONG_KIND, defects.WRONG_KEY, defects.WRONG_VALUE,
-        defects.LOGGED_TWICE, defects.NO_QUORUM, defects.REPEATED_RESULTS, defects.LATE_RESULTS,
+        defects.LOGGED_TWICE, defects.NO_QUORUM, defects.REPEATED_RESULTS,
     )
 }  # fmt: skip
 
@@ -122,6 +122,8 @@ def find_question(cause: Cause, live: LiveRun) -> MissingStep | WrongStep | None
         # A store may well have repaired the first failure, so only the last one counts.
         ticks = range(max(failures, default=0) + 1, tick + 1)
         return MissingStep(peer, ticks, *_DUE_AFTER_FAILURE[cause.id])
+    if cause.id == defects.LATE_RESULTS.id:  # The tick before shows whether a timeout was tested.
+        return WrongStep(peer, range(tick - 1, tick + 1), cause.shows_at)
     if cause.id in _UNWANTED:
         return WrongStep(peer, at_once, cause.shows_at)
     if cause.id == defects.NO_HEARTBEATS.id:

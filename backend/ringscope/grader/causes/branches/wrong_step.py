@@ -25,6 +25,11 @@ _KIND = re.compile(r"\b(?:CREATE|READ|UPDATE|DELETE)\b")
 #: The name and the index of the wrong argument in a call such as `logReadSuccess`, by defect.
 _ARGUMENTS = {defects.WRONG_KEY.id: ("key", 3), defects.WRONG_VALUE.id: ("value", 4)}
 _WRONG_TIMES = defects.REPEATED_RESULTS.id, defects.LATE_RESULTS.id
+_MAY_BE_CORRECT = "This condition itself may be correct."
+_CLOSE_OPERATION = (
+    "So this code also runs for an operation that already has a result. Erase the operation after "
+    "its first result, or mark it as finished and test that mark."
+)
 
 
 def explain_wrong_step(cause: Cause, live: LiveRun, code: Instrumented, step: WrongStep) -> Cause:
@@ -67,14 +72,26 @@ class _LogCall:
         if not limits:
             return cause
         timeout = next(filter(conditions.is_about_time, limits), None)
-        # A repeated result needs code that closes the transaction. A late success needs code that
-        # logs it before the timeout. In both cases, the condition may be right.
-        if timeout is None or is_success or cause.id == defects.REPEATED_RESULTS.id:
+        if cause.id == defects.REPEATED_RESULTS.id:
+            return self._with_guard(limits[0], is_faulty=False, note=_CLOSE_OPERATION)
+        # A late success needs code that logs it before the timeout, so the condition may be right.
+        if timeout is None or is_success:
             return self._with_guard(limits[0], is_faulty=False)
         if cause.id == defects.LOGGED_TWICE.id:
             is_only_call = len(self._live.lines_with(r"[.>]\s*logNodeRemove\b")) == 1
             return self._with_guard(timeout, is_faulty=is_only_call)
+        first_test = self._trace.evaluations[timeout.statement][0].tick
+        if cause.id == defects.LATE_RESULTS.id and first_test == cause.tick:
+            note = (
+                f"This condition is not tested at tick {first_test - 1}. A timeout must be tested "
+                "in every tick, even if no message arrives."
+            )
+            return self._with_guard(timeout, is_faulty=False, note=note)
         cause = self._with_guard(timeout, is_faulty=True)
+        for name in filter(str.isidentifier, conditions.operand_ranges(timeout)):
+            source = trace_value(self._trace, self._step, name).statement
+            if source is not self._statement and source.body is timeout.statement.body:
+                cause = with_sentence(cause, f"`{name}` comes from {cite(source, self._code)}.")
         # Once the student sees both the age and the limit, it is clear which of the two is wrong.
         is_settled = cause.id == defects.TOO_SOON.id and len(conditions.operand_ranges(timeout)) > 1
         return replace(cause, reasons=()) if is_settled else cause
@@ -129,7 +146,7 @@ class _LogCall:
             cause = self._with_origin(
                 "The result", flag, is_faulty=bool(is_faulty) and not flag.is_initial
             )
-            return replace(cause, function=source.function)
+            return replace(cause, function=source.function if is_faulty or flag.is_initial else "")
         if guard is None:
             sentence = f"The result is logged by {cite(source, self._code)}."
             return with_sentence(self._cause, sentence)
@@ -172,14 +189,16 @@ class _LogCall:
                 return trace_value(self._trace, step, flag[1])
         return None
 
-    def _with_guard(self, guard: Branch, *, is_faulty: bool) -> Cause:
+    def _with_guard(self, guard: Branch, *, is_faulty: bool, note: str = _MAY_BE_CORRECT) -> Cause:
         sentence = (
             f"At tick {self._cause.tick}, the code at {self._statement.place} runs because "
             f"{describe(guard, self._code)}."
         )
         if is_faulty:
             return with_sentence(self._cause, sentence, guard.statement)
-        return with_sentence(self._cause, f"{sentence} This condition itself may be correct.")
+        # A correct timeout only reveals what other code has left undone.
+        function = "" if conditions.is_about_time(guard) else guard.statement.function
+        return with_sentence(replace(self._cause, function=function), f"{sentence} {note}")
 
     def _with_origin(self, subject: str, origin: Origin, *, is_faulty: bool) -> Cause:
         source = cite(origin.statement, self._code)
