@@ -226,6 +226,8 @@ def _explain_blocker(
             return with_sentence(cause, sentence, earlier.statement if is_faulty else None)
         if not operands and (source := flow.find_assignment(guard)):
             sentence = f"The variable in this condition is set in {cite(source, code)}."
+            if step.logger and not conditions.is_lookup(branch):
+                cause = replace(cause, function=guard.function)
             return with_sentence(cause, sentence)
     if is_faulty:
         faulty = branch.jump if branch.jump and branch.jump.code.startswith("break") else guard
