@@ -64,13 +64,13 @@ EVERYDAY = [
     quick("why read --operation 103", Bound(194, 61_000)),
     quick("grade", Bound(132, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(238, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(275, 180_000, "numpy rich"), "hunt"),
+    slow(command("grade gossip --jobs 1"), Bound(239, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(277, 180_000, "numpy rich"), "hunt"),
     slow(command(SWEEP), Bound(239, 111_000), "sweep"),
-    slow(command("export read --format html"), Bound(347, 790_000), "saved page"),
+    slow(command("export read --format html"), Bound(350, 790_000), "saved page"),
     slow(JUMPS, Bound(196, 46_000), "jumps"),
     slow(LARGE, Bound(221, 3_100), "1000 peers"),
-    slow(SERVE, Bound(619, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(624, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

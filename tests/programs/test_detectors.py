@@ -88,7 +88,13 @@ def test_an_unchecked_detector_passes_neither_run_nor_hunt(detector, tmp_path, p
 @pytest.mark.parametrize("value", [False, None])
 def test_a_program_can_opt_out_of_detector_checks_with_keeps_members(detector, value):
     file = detector(BEATING, "999 999", f"keeps_members = {value}")
-    assert (rs.run(file).verdict.outcome, [*rs.hunt(file, schedules=1)]) == ("passed", [])
+    assert ([*judged(file)], [*rs.hunt(file, schedules=1)]) == (["code"], [])
+    assert rs.run(file).verdict.outcome == "undecided"  # Nothing is left to check.
+
+
+def test_a_program_that_checks_itself_only_with_assert_passes(detector):
+    file = detector(f"assert 1 + 1 == 2\n{BEATING}", "999 999", "keeps_members = False")
+    assert rs.run(file).verdict.outcome == "passed"
 
 
 # --- bounds ---------------------------------------------------------------------------------------

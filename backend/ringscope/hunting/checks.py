@@ -12,7 +12,6 @@ from typing import NamedTuple
 
 import msgspec
 
-from ringscope.course.verdict import ONLY_CODE_CHECKED
 from ringscope.history.properties.calm import recovery_ticks
 from ringscope.history.properties.evidence import Requests, find_unproven, missing_invariant
 from ringscope.history.properties.nodes import FORMS_ADVICE, Code, Invariant, describe_unchanged
@@ -224,6 +223,8 @@ def summarize_checks(
                 f"example: {counts.open_reason}"
             )
         if [*counter.counts] == [Code.name] and not counts.violated:
+            from ringscope.course.verdict import ONLY_CODE_CHECKED  # Few searches need this module.
+
             is_enough = scenario.capabilities.checks_itself()
             sentences.append(ONLY_CODE_CHECKED if is_enough else missing_invariant(scenario).text)
         sentences += _advise(scenario, name, counts, schedules)

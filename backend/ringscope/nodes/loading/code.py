@@ -11,6 +11,7 @@ from contextlib import ExitStack, nullcontext, suppress
 from functools import cached_property
 from hashlib import sha256
 from inspect import iscoroutinefunction, isfunction, isgeneratorfunction, signature
+from itertools import filterfalse
 from operator import attrgetter
 from pathlib import Path, PurePath
 from traceback import walk_stack, walk_tb
@@ -270,6 +271,18 @@ class NodeCode:
     def kinds(self) -> tuple[Sequence[str], Sequence[str]]:
         """The node's message kinds, as a pair of (membership layer, store layer)."""
         return (), [name[3:] for name in self.members if name.startswith("on_")]
+
+    def _checks_itself(self) -> bool:
+        """Return whether the author relies on exceptions, as from `assert`, to find bugs."""
+        from ringscope.nodes.inspection.self_checks import can_raise, has_assertion
+
+        if self.cls.properties is not None:  # The class says that exceptions are enough.
+            return True
+        if self.ignored_conditions:  # The author expects more to be checked.
+            return False
+        if self.language == "program" and self.sources:
+            return has_assertion(self.sources)
+        return can_raise((*self.functions,), frozenset(filterfalse(self.is_handler, self.members)))
 
     def prepare(self, keys: Sequence[str] = ()) -> None:
         """Do slow preparation, such as compiling, before a run that uses these keys.

@@ -1,7 +1,6 @@
 """The capabilities of a user's Python `Node`, derived from inspecting its code."""
 
 from collections.abc import Collection, Sequence
-from functools import lru_cache, partial
 from typing import TYPE_CHECKING
 
 from ringscope.nodes.constants import NodeConstants
@@ -95,15 +94,8 @@ def python_capabilities(code: "NodeCode", membership: str, rules: int) -> Capabi
         constants=constants,
         check_choices=check_choices,
         listed_properties=() if code.cls.properties is None else properties,
-        checks_itself=partial(_checks_itself, code),
+        checks_itself=code._checks_itself,
     )
-
-
-@lru_cache(maxsize=16)  # A search calls this after every run.
-def _checks_itself(code: "NodeCode") -> bool:
-    from ringscope.nodes.inspection.self_checks import checks_itself
-
-    return checks_itself(code)
 
 
 def settable_constants(code: "NodeCode", membership: str, rules: int) -> NodeConstants:
