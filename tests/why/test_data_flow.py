@@ -56,6 +56,7 @@ class Decider(rs.Node):
         return len(seen) == len(dict(seen))
 
 
+@pytest.mark.slow
 def test_invariant_over_many_entries_shows_only_the_writes_of_the_violating_entry():
     calls = printed_calls(Decider, "invariant")
     assert [*calls] == [(2, 1, "tick"), (3, 2, "on_decide"), (9, 1, "tick"), (10, 3, "on_decide")]
@@ -86,6 +87,7 @@ class Rumours(rs.Node):
         return all("v1.1.8" not in node.table.values() for node in nodes if node.id == 3)
 
 
+@pytest.mark.slow
 def test_copied_entry_is_followed_to_its_origin_and_is_listed_before_other_changes():
     calls = printed_calls(Rumours, "invariant")
     assert (1, 1, "tick") in calls
@@ -131,6 +133,7 @@ class Cache(rs.Node):
             self.reply(number)
 
 
+@pytest.mark.slow
 def test_stale_value_is_followed_to_its_client_although_it_equals_an_operation_number():
     lines = "2 WRITE x 2 VIA 1", "10 READ x VIA 2", "12 WRITE x 7 VIA 1", "30 READ x VIA 2"
     calls = printed_calls(Cache, "consistency", *lines, "10 DELAY MESSAGE row BY 4")
@@ -353,6 +356,65 @@ class Counter(rs.Node):
 
 def test_stuck_request_is_followed_to_the_last_call_that_used_its_queue():
     assert {(4, 1, "on_order"), (9, 1, "tick")} <= {*printed_calls(Counter, "eventually")}
+
+
+class Till(rs.Node):
+    """Peer 2 adds up payments, but ignores the one that comes during a pause."""
+
+    def start(self):
+        self.total = self.opens = 0
+
+    def tick(self):
+        if self.id == 1:
+            self.send(2, "pay", amount=10)
+        if self.id == 3 and self.now in (3, 7):
+            self.send(2, "pause", until=6 if self.now == 3 else 0)
+
+    def on_pause(self, sender, until):
+        self.opens = until
+
+    def on_pay(self, sender, amount):
+        if self.now >= self.opens:
+            self.total += amount
+
+    @staticmethod
+    def invariant(nodes):
+        return all(node.total < 100 for node in nodes)
+
+
+def test_sum_shows_an_ignored_message_and_the_write_that_made_the_handler_ignore_it():
+    calls = printed_calls(Till, "invariant")
+    assert {(3, 3, "tick"), (4, 2, "on_pause"), (5, 2, "on_pay")} <= {*calls}
+
+
+class Stamps(rs.Node):
+    """Collects five stamps. Two of the requests pass a handler that writes nothing."""
+
+    def start(self):
+        self.stamps = set()
+        if self.id == 1:
+            self.send(2, "ask")
+
+    def on_ask(self, sender):
+        self.send(1, "stamp")
+
+    def on_stamp(self, sender):
+        self.stamps.add(self.now)
+        self.send(2, {1: "check", 2: "sign"}.get(len(self.stamps), "ask"))
+
+    def on_check(self, sender):
+        self.send(3, "ask")
+
+    def on_sign(self, sender):
+        self.send(3, "ask")
+
+    @staticmethod
+    def invariant(nodes):
+        return not any({2, 5, 8, 10, 12} <= node.stamps for node in nodes)
+
+
+def test_long_story_shows_the_call_between_two_shown_messages():
+    assert {(3, 2, "on_check"), (6, 2, "on_sign")} <= {*printed_calls(Stamps, "invariant")}
 
 
 def test_word_limit_hides_no_essential_step_root_cause_or_effect():

@@ -13,7 +13,7 @@ from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.counterexample import Counterexample, ValueChange
 from ringscope.why.nodes.data_flow import DataFlow, find_sender, is_first_start
 from ringscope.why.nodes.handler_steps import call_steps
-from ringscope.why.nodes.omissions import skipped_writes, stalled_request
+from ringscope.why.nodes.omissions import dropped_input, skipped_writes, stalled_request
 from ringscope.why.nodes.state import show, stem
 from ringscope.why.nodes.story import Story, calls_leading_to, record_story, story_ticks
 from ringscope.why.nodes.waiting import waiting_step
@@ -58,6 +58,8 @@ def claim_steps(
     if not is_stuck:
         _keep_origins(story, flow, writes)
     story.show_causes(roots, incidents, found.tick)
+    if writes and not is_stuck and _is_recognizable(writes[0]):
+        story.keep(dropped_input(flow, writes[0]))
     story.show(symptoms)
     steps = story.steps()
     missing = [*MissingMessages(story.missed, incidents, found.tick).steps()][:_MISSING]

@@ -41,6 +41,25 @@ def skipped_writes(
                 yield from twins[:1]
 
 
+def dropped_input(flow: DataFlow, total: Write) -> list[HandlerCall | None]:
+    """If a handler accumulated the number in `total`, find the last message that it ignored.
+
+    Returns that call, the last writer of what it read, and the sender of that writer's message.
+    """
+    adder = flow.trail(total.call, total.new)[-1:] if type(total.new) in (int, float) else []
+    handlers = {
+        (call.peer, call.name)
+        for call in adder
+        if call.handled and any(writer.name == call.name for writer in flow.writers(call))
+    }
+    for call in reversed(flow.calls):
+        is_ignored = not (call.changes or call.sent or call.events or call.is_repeated)
+        if is_ignored and (call.peer, call.name) in handlers and call.number < total.call.number:
+            guards = flow.writers(call)[:1]
+            return [call, *guards, *map(find_sender, guards)]
+    return []
+
+
 def overtaking_calls(flow: DataFlow, late: HandlerCall) -> list[HandlerCall]:
     """Return the calls whose message overtook that of `late`, and that use a variable it wrote."""
     sender, written = find_sender(late), {write.name for write in flow.writes[late]}
