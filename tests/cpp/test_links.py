@@ -158,7 +158,7 @@ IN_MP2 = {
         "does not log or send", "",
         ("    else serve(", "    else if (type != READ) serve(")),
     "read.1 stored not-kept": (
-        "No peer ever has a key in its hash table",
+        "No peer has a key in its hash table",
         "", ("  else if (ok) table[key] = value;", "")),
     "read.1 stored wrong-copy": (
         "for that key, but the correct value is", "",

@@ -93,7 +93,7 @@ def test_a_program_can_opt_out_of_detector_checks_with_keeps_members(detector, v
 
 
 def test_a_program_that_checks_itself_only_with_assert_passes(detector):
-    file = detector(f"assert 1 + 1 == 2\n{BEATING}", "999 999", "keeps_members = False")
+    file = detector(f"\n    assert sys.argv{BEATING}", "999 999", "keeps_members = False")
     assert rs.run(file).verdict.outcome == "passed"
 
 

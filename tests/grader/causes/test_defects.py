@@ -90,6 +90,7 @@ MEMBERSHIP = {
     "logNodeAdd when it handles a JOINREQ": drop(r"^ 1\..*joined"),
     "instead of writing the line yourself": replace(r"\.0\.0\.0(:0 removed)", r"\1"),
     "entries are never updated": expire(21),
+    "remove live members all at once": lambda lines: replace(r"\b7\d\b", "90")(expire(70)(lines)),
     "the timeout is too short": expire(5),
     "no heartbeats reach the peer": expire(5),
     "does not set inGroup": expire(21, range(1, 2)),
