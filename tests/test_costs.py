@@ -60,17 +60,17 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(128, 85_000)),
-    quick("why read --operation 103", Bound(194, 61_000)),
-    quick("grade", Bound(132, 200_000)),
+    quick("run read", Bound(131, 85_000)),
+    quick("why read --operation 103", Bound(197, 61_000)),
+    quick("grade", Bound(135, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(239, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(277, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(239, 111_000), "sweep"),
-    slow(command("export read --format html"), Bound(350, 790_000), "saved page"),
-    slow(JUMPS, Bound(196, 46_000), "jumps"),
-    slow(LARGE, Bound(221, 3_100), "1000 peers"),
-    slow(SERVE, Bound(624, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(command("grade gossip --jobs 1"), Bound(242, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(280, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(242, 111_000), "sweep"),
+    slow(command("export read --format html"), Bound(353, 790_000), "saved page"),
+    slow(JUMPS, Bound(199, 46_000), "jumps"),
+    slow(LARGE, Bound(224, 3_100), "1000 peers"),
+    slow(SERVE, Bound(627, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

@@ -38,7 +38,7 @@ def _signatures() -> Iterator[tuple[Any, str]]:
     for name in {protocol.turn: name for name, protocol in PROTOCOLS.items()}.values():
         yield (
             member_lists._ticks(name),
-            f"i8, i8, b1, i2[:, :, ::1], {_TABLE}, UniTuple(i8, 4), {_CODES}, {_ROWS}, {_CODES}, "
+            f"i8, i8, b1, i2[:, :, ::1], {_TABLE}, UniTuple(i8, 5), {_CODES}, {_ROWS}, {_CODES}, "
             f"{_EFFECTS}, {_CODES}, {_CODES}, {_TABLE}",
         )
     # The argument is a column of a table, which is contiguous only if the table has one row.

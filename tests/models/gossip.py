@@ -10,6 +10,8 @@ from dataclasses import dataclass, field
 
 JOIN_RETRY_TICKS = 5
 RECONNECT_TICKS = 10
+#: From rules 12 on: how long a peer counts as starting, and the limit of its stretch.
+STARTING_TICKS, MAX_CONTACTS = 25, 251
 
 Message = tuple[str, int, int]  # kind, source, target
 Arrival = tuple[int, Message]  # tick in which it was sent, message
@@ -35,7 +37,7 @@ class Due:
 
     exactly: these, in order; some: number of gossip messages to different `trusted` members.
     reconnect: removed members, one of which gets gossip too, if there are any.
-    requests: join requests of a peer that seeks the group; they come last.
+    requests: the messages of a peer that seeks the group; they come last.
     """
 
     exactly: list[Message] = field(default_factory=list)
@@ -61,7 +63,8 @@ class Due:
 
 
 class GossipModel:
-    def __init__(self, t_fail: int, t_cleanup: int, fanout: int) -> None:
+    def __init__(self, t_fail: int, t_cleanup: int, fanout: int, rules: int) -> None:
+        self.has_one_search = rules >= 12
         self.t_fail, self.t_cleanup, self.fanout = t_fail, t_cleanup, fanout
         self.peers: dict[int, Peer] = {}
         self.started: set[int] = set()
@@ -69,9 +72,11 @@ class GossipModel:
         self.rows: dict[tuple[int, int], dict[int, int]] = {}  # what was sent, by tick and peer
         self.due: dict[int, Due] = {}
 
-    def start(self, peer: int, now: int, founder: bool, seeks: bool) -> None:
+    def start(self, peer: int, now: int, founder: bool, seeks: bool, size: int) -> None:
         self.started.add(peer)
         known = {1: -1} if peer > 1 else {}  # it knows the introducer
+        if seeks and self.has_one_search:
+            known = {other: -1 for other in range(1, size + 1) if other != peer}
         listed = {peer: (now - 1, now)}
         self.peers[peer] = Peer(
             peer, now - 1, founder, now, now - 1, seeks, listed=listed, removed=known
@@ -105,7 +110,9 @@ class GossipModel:
             }
             self._record_changes(peer, row)
             self._send(peer, now, size, row, due)
-            if peer.seeks and not peer.leaving and _is_time_to_ask(peer, now):
+            if self.has_one_search:
+                due.requests = [] if peer.leaving else self._search(peer, now, size, row)
+            elif peer.seeks and not peer.leaving and _is_time_to_ask(peer, now):
                 self._seek_group(peer, (now - peer.since) // JOIN_RETRY_TICKS, size, due)
             peer.last = now
 
@@ -119,10 +126,38 @@ class GossipModel:
         elif peer.group:
             due.trusted = set(row) - {number}
             due.some = min(self.fanout, len(due.trusted))
-            if _passed(RECONNECT_TICKS, peer.last + number - 1, now + number - 1):
+            is_due = _passed(RECONNECT_TICKS, peer.last + number - 1, now + number - 1)
+            if is_due and not self.has_one_search:
                 due.reconnect = set(peer.removed)
-        elif not peer.seeks and _is_time_to_ask(peer, now):
+        elif not (peer.seeks or self.has_one_search) and _is_time_to_ask(peer, now):
             self._request_join(peer, (now - peer.since) // JOIN_RETRY_TICKS, size, due)
+
+    def _search(self, peer: Peer, now: int, size: int, row: dict[int, int]) -> list[Message]:
+        """Return the messages of the table in docs/explanation/protocol.md, "Finding the group"."""
+        number, age = peer.number, now - peer.since
+        suspected = len(peer.listed) - len(row)
+        if 4 * suspected > len(peer.listed) and suspected > 2 * self.fanout:  # noqa: SIM102
+            if _passed(2, peer.last - peer.since, age):
+                stretch = _stretch(number, size, {*row}, now // 2, overlap=64)
+                return [("join-request", number, other) for other in stretch if other != number]
+        turns = peer.heartbeat - peer.since + 1
+        if not (peer.group or peer.seeks) and turns > STARTING_TICKS:
+            peer.group = True
+            self.facts.append(("joined", number, number))
+        is_starting = age < STARTING_TICKS
+        period = JOIN_RETRY_TICKS if is_starting or not peer.group else RECONNECT_TICKS
+        if not _passed(period, peer.last - peer.since, age):
+            return []
+        stretch = _stretch(number, size, {*row}, 0 if is_starting else now // period)
+        if is_starting:
+            stretch = stretch[: 4 ** (age // period) if age >= period or number == 1 else 0]
+        if not peer.group:
+            targets = dict.fromkeys([1, *stretch])
+            return [("join-request", number, other) for other in targets if other != number]
+        missing = peer.removed or {*range(1, number)} - peer.listed.keys()
+        if not missing:
+            return []
+        return [("gossip", number, other) for other in stretch if other not in peer.listed]
 
     def _request_join(self, peer: Peer, attempt: int, size: int, due: Due) -> None:
         """Request to join from the introducer, and every second time from another peer in turn."""
@@ -163,9 +198,11 @@ class GossipModel:
             peer.removed[source] = heartbeat
             return
         if kind == "join-request":
-            if not (peer.group or peer.seeks) or peer.leaving:
+            if not (peer.group or peer.seeks or self.has_one_search) or peer.leaving:
                 return
             due.exactly.append(("join-reply", peer.number, source))
+            if self.has_one_search:
+                row = {source: row[source]}
         peer.group = True
         for member, heartbeat in row.items():
             if heartbeat > self._known(peer, member):
@@ -197,6 +234,14 @@ class GossipModel:
             if new != old:
                 fact = "joined" if old is None and new == "trusted" else new
                 self.facts.append((fact, peer.number, member))
+
+
+def _stretch(number: int, size: int, trusted: set[int], search: int, overlap: int = 1) -> list[int]:
+    """Return the peers below `number`, down to the `overlap`-th trusted one, after turning."""
+    circle = [*range(number - 1, 0, -1), *range(size, number - 1, -1)]
+    ends = [index + 1 for index, peer in enumerate(circle) if peer in trusted]
+    turn = search * MAX_CONTACTS % size
+    return (circle[turn:] + circle[:turn])[: min(ends[:overlap][-1], MAX_CONTACTS)]
 
 
 def _is_time_to_ask(peer: Peer, now: int) -> bool:

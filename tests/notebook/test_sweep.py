@@ -80,9 +80,9 @@ def test_bytes_are_counted_as_in_the_gossip_paper() -> None:
     assert found.membership_bytes.diff()[1] == 10 * 6 * 6 * 8
     # three replicas are told the key, with a version, and answer; then they are told to store it
     assert {*found.store_bytes} == {6 * (8 + 3 + 8) + 6 * 8}
-    # a heartbeat to each of the others, and five times a list for who asks for one
+    # a heartbeat to each of the others
     found = rs.sweep(group, rs.measures.traffic, seeds=[1], ticks=[30, 40], membership="ALL_TO_ALL")
-    assert found.membership_bytes.diff()[1] == 10 * 6 * 5 * 8 + 5 * 6 * 8
+    assert found.membership_bytes.diff()[1] == 10 * 6 * 5 * 8
 
 
 def test_an_interrupted_sweep_resumes_with_the_unfinished_runs(tmp_path: Path) -> None:

@@ -7,7 +7,7 @@ difference is reported with the scenario that shows it, without the lines that i
 
 from collections import Counter
 from collections.abc import Iterator
-from itertools import islice
+from itertools import dropwhile, islice
 
 import numpy as np
 import pytest
@@ -78,6 +78,15 @@ EXPECTED = {
     **{f"fan-out {fanout}": 20 for fanout in range(1, 6)},
     **{f"T_fail {t_fail}": 20 for t_fail in range(1, 7)},
 }
+#: From rules 12 on, only leaving peers ignore a request, and there is no random reconnect gossip.
+EXPECTED_IN_12 = EXPECTED | {
+    "request ignored": 0,
+    "there after its goodbye": 100,
+    "reconnect gossip": 0,
+    "separation ended by reconnect gossip": 0,
+    "search for a missing peer": 1000,
+    "request of a member that suspects many": 100,
+}
 
 
 # --- random scenarios -----------------------------------------------------------------------------
@@ -86,8 +95,10 @@ EXPECTED = {
 class RandomScenario:
     """Draws the text of a scenario whose lines do not contradict each other."""
 
-    def __init__(self, number: int) -> None:
+    def __init__(self, number: int, rules: int) -> None:
         self._chance = RandomStream(number, "model")
+        # Under rules 12, a peer founds a group only if it reaches nobody at all.
+        self._starts_silent = rules >= 12 and number % 10 == 0
         self.size = 1 + self._below(8)
         self.up = set(range(1, self.size + 1))
         self.failed: set[int] = set()
@@ -101,13 +112,16 @@ class RandomScenario:
             f"T_FAIL: {t_fail}",
             f"T_CLEANUP: {t_fail + 1 + self._below(8)}",
             f"SEED: {number}",
-            f"RULES: {7 if number % 3 else 6}",  # they differ in restarts and goodbyes
+            f"RULES: {rules}",
         ]
 
     def lines(self) -> list[str]:
         tick = 2 + self._below(12)
         timeline = []
-        if self._below(3) == 0:
+        if self._starts_silent:
+            timeline.append("AT 0 DROP 1 UNTIL 30")
+            tick += 30
+        elif self._below(3) == 0:
             timeline.append(f"AT 0 DROP 0.{1 + self._below(6)}")
         if self._below(2) == 0:  # who holds keys stays for a while after its goodbye
             timeline += [f"AT {self.size + 3} CREATE key{number} value" for number in range(3)]
@@ -188,7 +202,7 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
     """Run a scenario beside the model; return how they differ first, None if they agree."""
     scenario = parse_scenario("\n".join(lines), "model")
     cluster = Cluster(scenario)
-    model = GossipModel(scenario.t_fail, scenario.t_cleanup, scenario.fanout)
+    model = GossipModel(scenario.t_fail, scenario.t_cleanup, scenario.fanout, scenario.rules)
     tally = Tally(seen, scenario.fanout, scenario.peers)
     watched = Watched(cluster)
     while not cluster.finished:
@@ -198,7 +212,9 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
         for peer in watched.leaving:
             model.leave(peer)
         model.tick(now, cluster.size, watched.arriving, watched.resting)
-        said = sorted(facts(events))
+        # When a peer has left, the cluster admits a joining peer that is now the only one.
+        after_leaving = [*dropwhile(lambda event: not isinstance(event, PeerLeft), events)]
+        said = sorted(facts(events[: len(events) - len(after_leaving)]))
         if said != sorted(model.facts):
             return f"tick {now}: the kernels say {said}, the model {sorted(model.facts)}"
         sent = sent_by_peer(events)
@@ -211,9 +227,11 @@ def difference(lines: list[str], seen: Counter[str]) -> str | None:
         seen["turn skipped"] += len(watched.resting & model.peers.keys())
         seen["message late"] += sum(sent < now - 1 for sent, _ in watched.arriving)
         watched.sent(now, [message for message, fate in messages(events) if fate == 0])
-        for event in events:
+        for event in after_leaving:
             if isinstance(event, PeerLeft):
                 model.stop(event.peer)
+            elif isinstance(event, MembersJoined):
+                model.peers[event.observers[0]].group = True
     seen[f"fan-out {scenario.fanout}"] += 1
     seen[f"T_fail {scenario.t_fail}"] += 1
     return None
@@ -262,7 +280,9 @@ def tell(model: GossipModel, events: list[AnyEvent], now: int, scenario: Scenari
     for event in events:
         if isinstance(event, PeerStarted):
             is_late = event.peer > scenario.peers or event.peer in model.started
-            model.start(event.peer, now, event.starts_group, is_late and scenario.rules > 6)
+            seeks = is_late and scenario.rules > 6
+            size = max(scenario.peers, event.peer, *model.started)
+            model.start(event.peer, now, event.starts_group, seeks, size)
         elif isinstance(event, PeerFailed):
             model.stop(event.peer)
 
@@ -324,6 +344,9 @@ class Tally:
             self.seen["everybody gossiped to"] += 0 < len(due.trusted) == due.some
             if model.peers[peer].group:
                 self.seen["request of a member that seeks the group"] += len(due.requests)
+                kinds = Counter(kind for kind, _, _ in due.requests)
+                self.seen["search for a missing peer"] += kinds["gossip"]
+                self.seen["request of a member that suspects many"] += kinds["join-request"]
             if due.reconnect:
                 self.seen["reconnect gossip"] += 1
                 self.called.add((sent_by_peer(events)[peer][-1 - len(due.requests)][2], peer))
@@ -383,13 +406,18 @@ def without_needless_lines(lines: list[str]) -> list[str]:
 @pytest.mark.parametrize(
     "numbers", [range(150), pytest.param(range(150, 500), marks=pytest.mark.release)]
 )
-def test_gossip_kernels_produce_the_same_events_and_messages_as_the_model(numbers: range) -> None:
+@pytest.mark.parametrize(
+    ("all_rules", "expected"), [((6, 7, 7), EXPECTED), ((12,), EXPECTED_IN_12)], ids=["6-7", "12"]
+)
+def test_gossip_kernels_produce_the_same_events_and_messages_as_the_model(
+    numbers, all_rules, expected
+):
     seen: Counter[str] = Counter()
     for number in numbers:
-        lines = RandomScenario(number).lines()
+        lines = RandomScenario(number, all_rules[number % len(all_rules)]).lines()
         if difference(lines, seen):
             lines = without_needless_lines(lines)
             pytest.fail("\n".join([str(difference(lines, Counter())), *lines]))
     shares = len(numbers) / SHARE
-    rare = {what: seen[what] for what, least in EXPECTED.items() if seen[what] < least * shares}
+    rare = {what: seen[what] for what, least in expected.items() if seen[what] < least * shares}
     assert not rare, f"these clusters hardly reach {rare}"

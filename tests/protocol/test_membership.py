@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from ringscope.emulnet.codes import Codes, decode
-from ringscope.protocol.membership import all_to_all, gossip
+from ringscope.protocol.membership import all_to_all, gossip, joining, legacy
 from ringscope.protocol.membership import lists as m
 from ringscope.simulation import member_lists
 
@@ -20,7 +20,7 @@ def uncompiled(monkeypatch: pytest.MonkeyPatch) -> None:
 
     `test_gossip_model` and `test_protocols` run the machine code.
     """
-    for module in (m, gossip, all_to_all, member_lists):
+    for module in (m, gossip, all_to_all, joining, legacy, member_lists):
         for name, value in [*vars(module).items()]:
             if hasattr(value, "py_func") and name != "draw_below":
                 monkeypatch.setattr(module, name, value.py_func)
@@ -150,21 +150,21 @@ def test_diff_reports_ignores_the_previous_report_of_a_starting_peer() -> None:
 
 
 def test_join_requests_go_to_the_introducer_and_sometimes_to_other_peers() -> None:
-    assert [m.join_target(3, attempt, 5) for attempt in range(8)] == [0, 4, 0, 0, 0, 1, 0, 2]
+    assert [legacy.join_target(3, attempt, 5) for attempt in range(8)] == [0, 4, 0, 0, 0, 1, 0, 2]
 
 
 @pytest.mark.parametrize(("ticks_since_turn", "sent"), [(1, []), (2, [(m.JOIN_REQUEST, 1, 2)])])
 def test_a_slow_peer_sends_the_join_request_that_fell_due_between_its_turns(ticks_since_turn, sent):
     me, now = a_peer(1, m.JOINING, heartbeat=row(-1, 0, -1)), m.JOIN_RETRY_TICKS + 1
     me.own[m.LAST_TURN] = now - ticks_since_turn
-    m.send_join_request(me, now, outbox := box())
+    legacy.send_join_request(me, now, outbox := box())
     assert content(outbox) == sent
 
 
 def test_a_peer_starts_a_new_group_after_all_join_requests_fail() -> None:
-    assert m.join_target(3, 9, 5) == m.join_target(3, 20, 5) == -1
-    assert [m.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
-    assert m.join_target(0, 0, 1) == -1
+    assert legacy.join_target(3, 9, 5) == legacy.join_target(3, 20, 5) == -1
+    assert [legacy.join_target(0, attempt, 3) for attempt in range(3)] == [1, 2, -1]
+    assert legacy.join_target(0, 0, 1) == -1
 
 
 # --- gossip --------------------------------------------------------------------------------------
@@ -241,7 +241,7 @@ def test_a_late_peer_asks_the_introducer_and_then_four_times_as_many_peers_each_
     for now in range(16):
         assert me.own[m.SEEKS]
         me.own[m.LAST_TURN], outbox = now - 1, box()
-        m.seek_group(me, now, outbox)
+        legacy.seek_group_once(me, now, outbox)
         if outbox[0]:
             asked[now] = len(content(outbox))
     assert asked == {0: 1, 5: 1 + 4, 10: 1 + 16, 15: 19}

@@ -107,7 +107,7 @@ def explanation(name):
 
 def test_a_wait_with_a_known_end_gets_no_suggested_fix():
     text, played = explanation("needless-cure"), load("needless-cure")
-    wait = at(played, 66).store_node(1).hand_over.outage_wait()
+    wait = at(played, 66).store_node(3).hand_over.outage_wait()
     assert "FORGET" not in text
     assert f"continues by itself at tick {wait.ends_at}" in text
     assert at(played, wait.ends_at + 3).store_node(1).hand_over.state is State.SERVING

@@ -457,12 +457,22 @@ ALIASES = {
     "ringscope.notebook.memory_warning": {"warn_of_memory": "warn_of_uninitialised_memory"},
     "ringscope.notebook.run": {"Moment": "RunSnapshot"},
     "ringscope.phrasing": {"count(one)": "noun"},
+    "ringscope.protocol.membership.gossip": {
+        "has_removed": "protocol.membership.legacy:has_removed"
+    },
     "ringscope.protocol.membership.lists": {
         "Kind": "MessageKind",
         "Membership": "MembershipProtocol",
         "beat": "advance_heartbeat",
         "brings_news": "handle_membership",
+        "is_time_to_reconnect": "protocol.membership.legacy:is_time_to_reconnect",
+        "join_or_leave": "protocol.membership.joining:join_or_leave",
+        "join_target": "protocol.membership.legacy:join_target",
         "opened": "unpack_message",
+        "remove_absent": "protocol.membership.legacy:remove_absent",
+        "seek_group": "protocol.membership.legacy:seek_group_once",
+        "send_goodbye": "protocol.membership.joining:send_goodbye",
+        "send_join_request": "protocol.membership.legacy:send_join_request",
     },
     "ringscope.protocol.store.messages": {"Logbook": "GroupView"},
     "ringscope.protocol.store.recovery": {"Recovery": "OutageRecovery"},

@@ -45,6 +45,12 @@ RULES: dict[int, str] = {
         "write gets no promise.  A repair takes its version from the promise that it overrides, "
         "not from a clock (the previous store is in `legacy.rules10`)."
     ),
+    12: (
+        "Peers that start, restart or miss other peers all search for the group in the same way "
+        "(the previous searches are in `membership.legacy`).  In the store, a coordinator keeps "
+        "sending a confirmed write to the replicas that have missed it (the previous store is in "
+        "`legacy.rules11`)."
+    ),
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on, a key's old replicas hand over their copies before the new replicas answer.
@@ -85,6 +91,8 @@ MORE_ASSUMPTIONS = 10
 STRICT_RECOVERY = 11
 #: From these rules on a repair in the store does not take its version from a clock.
 REPAIRS_KEEP_RANK = 11
+#: From these rules on, all peers search for the group with `joining.seek_group`.
+ONE_SEARCH = 12
 
 
 def engine_name(rules: int) -> str:

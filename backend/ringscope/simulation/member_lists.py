@@ -36,6 +36,8 @@ from ringscope.events import (
 from ringscope.kernel import borrowed, kernel, kernel_with
 from ringscope.protocol.membership import lists
 from ringscope.protocol.membership.gossip import has_at_most
+from ringscope.protocol.membership.joining import seek_group
+from ringscope.protocol.membership.legacy import seek_group_once
 from ringscope.protocol.membership.lists import (
     ABSENT,
     DOWN,
@@ -45,6 +47,10 @@ from ringscope.protocol.membership.lists import (
     MEMBER,
     REMOVED,
     SEEKS,
+    SEEKS_ALWAYS,
+    SEEKS_NEVER,
+    SEEKS_ONCE,
+    SEEKS_OR_FOUNDS,
     SINCE,
     STATE,
     SUSPECT,
@@ -53,7 +59,6 @@ from ringscope.protocol.membership.lists import (
     LocalView,
     Row,
     Rows,
-    seek_group,
     send,
 )
 from ringscope.protocol.membership.registry import PROTOCOLS
@@ -61,7 +66,7 @@ from ringscope.protocol.ring import Placement, Ring, listed_peers
 from ringscope.protocol.store.messages import SavedMembers
 from ringscope.randomness import stream_key
 from ringscope.scenario import Scenario
-from ringscope.scenario.rules import SAVED_MEMBERS
+from ringscope.scenario.rules import ONE_SEARCH, SAVED_MEMBERS
 
 #: The index of the membership layer in `EmulNet`.
 MEMBERSHIP = 0
@@ -107,7 +112,7 @@ def run_ticks(
     alert: bool,
     rows: Layers,
     peers: PeerTable,
-    rules: tuple[int, int, int, int],
+    rules: tuple[int, int, int, int, int],
     arriving: Codes,
     reports: Rows,
     senders: Codes,
@@ -139,7 +144,7 @@ def run_ticks(
     first = now
     facts[0] = earlier_facts = 0
     rows, peers, senders = borrowed(rows), borrowed(peers), borrowed(senders)
-    carried = borrowed(reports)
+    carried, config = borrowed(reports), lists.MembershipConfig(*rules)
     while True:
         starts, messages = by_target(arriving, size)
         reports_now, reports_before = rows[REPORT + now % 2], rows[REPORT + (now + 1) % 2]
@@ -161,15 +166,11 @@ def run_ticks(
             me = LocalView(
                 number, size, status, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
             )
-            turn(
-                me,
-                now,
-                lists.MembershipConfig(*rules),
-                Inbox(inbox, carried, senders),
-                borrowed(outbox),
-            )
-            if status[SEEKS]:
-                seek_group(me, now, borrowed(outbox))
+            turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
+            if status[SEEKS] >= SEEKS_ALWAYS:
+                seek_group(me, now, config, borrowed(outbox))
+            elif status[SEEKS] == SEEKS_ONCE:
+                seek_group_once(me, now, borrowed(outbox))
             starting = status[LAST_TURN] < status[SINCE]
             if starting or reports_differ(report, before):
                 diff_reports(number, starting, report, before, facts)
@@ -229,10 +230,13 @@ def reports_differ(report: Row, before: Row) -> bool:
 
     Only a member's status counts: trusted, suspected or unlisted.
     """
-    found = False
+    # The casts keep all values as narrow as the cells, so that a vector holds as many as possible.
+    cell = report.dtype.type
+    trusted = differences = cell(0)
     for member in range(len(report)):
-        found |= min(report[member], 0) != min(before[member], 0)
-    return found
+        changed = min(report[member], trusted) ^ min(before[member], trusted)
+        differences = cell(differences | changed)
+    return bool(differences != 0)
 
 
 @kernel
@@ -354,7 +358,13 @@ class MemberLists:
 
     def __init__(self, size: int, scenario: Scenario, ticks: int, seed: int) -> None:
         key = stream_key(seed, "gossip")
-        self._rules = (scenario.t_fail, scenario.t_cleanup, scenario.fanout, key)
+        spreads_lists = int(PROTOCOLS[scenario.membership].kind.is_list)
+        self._rules = (scenario.t_fail, scenario.t_cleanup, scenario.fanout, key, spreads_lists)
+        has_one_search = self.has_protocol and scenario.rules >= ONE_SEARCH
+        #: How a peer looks for the group after its first start, and after a later start.
+        self._searches = (
+            (SEEKS_OR_FOUNDS, SEEKS_ALWAYS) if has_one_search else (SEEKS_NEVER, SEEKS_ONCE)
+        )
         self.t_fail = scenario.t_fail
         self.placement = scenario.placement
         self._protocol = scenario.membership
@@ -414,16 +424,17 @@ class MemberLists:
     def start(self, peer: int, now: int, founder: bool, seeks: bool = False) -> None:
         """Start a peer with a member list that contains no other peer.
 
-        A `founder` is a member at once, while any other peer has to join. If `seeks` is True, the
-        peer sends join requests to more and more peers, not only to the introducer.
+        A `founder` is a member at once, while any other peer has to join. `seeks` is True if the
+        peer restarts or joins late, so that the group may exist although the introducer is down.
         """
         self.heartbeat[peer] = UNLISTED
-        self.last_seen[peer] = ABSENT
+        search = self._searches[seeks]
+        self.last_seen[peer] = REMOVED if search == SEEKS_ALWAYS else ABSENT
         # Every peer knows the introducer, and keeps contacting it like a removed member.
         self.last_seen[peer, 0] = REMOVED
         self.heartbeat[peer, peer] = now - 1  # Its first turn adds one.
         self.last_seen[peer, peer] = now
-        self._peers[peer, SINCE], self._peers[peer, SEEKS] = now, seeks
+        self._peers[peer, SINCE], self._peers[peer, SEEKS] = now, search
         self.last_turn[peer] = now - 1
         self.state[peer] = MEMBER if founder else JOINING
         self.invalidate_ring(peer)
@@ -433,6 +444,7 @@ class MemberLists:
         self.state[:] = MEMBER
         self._rows[:, :, : self.size] = now
         self._peers[:, SINCE] = self.last_turn[:] = now
+        self._peers[:, SEEKS] = self._searches[False]
         for peer in range(self.size):
             self.invalidate_ring(peer)
 

@@ -4,19 +4,18 @@ This is the simplest failure detector of the course. It is complete, accurate an
 messages per tick.
 
 A regular message carries only the heartbeat of its sender. Member lists travel only in replies to
-join requests. So members also send a join request from time to time. That lets peers find each
-other even if they joined through different members.
+join requests. So in `joining`, each member has to contact all missing peers itself.
 """
 
 from ringscope.emulnet.codes import Codes
 from ringscope.kernel import kernel
+from ringscope.protocol.membership.joining import join_or_leave
+from ringscope.protocol.membership.legacy import has_old_rules, send_heartbeats_and_reconnect
 from ringscope.protocol.membership.lists import (
     JOIN_REPLY,
-    JOIN_REQUEST,
     MEMBER,
     RECONNECT_TICKS,
     REGULAR,
-    REMOVED,
     STATE,
     Inbox,
     LocalView,
@@ -25,13 +24,11 @@ from ringscope.protocol.membership.lists import (
     MessageKind,
     advance_heartbeat,
     handle_membership,
-    is_time_to_reconnect,
-    join_or_leave,
     merge,
+    merge_sender,
     send,
     unpack_message,
 )
-from ringscope.randomness import draw_below
 
 
 @kernel
@@ -44,9 +41,8 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
             continue
         if kind == JOIN_REPLY:
             merge(me.heartbeat, me.last_seen, report, now)
-        elif report[source] > me.heartbeat[source]:
-            me.heartbeat[source] = report[source]
-            me.last_seen[source] = now
+        else:
+            merge_sender(me, source, report, now)
     advance_heartbeat(me, now, rules)
     if me.own[STATE] == MEMBER:
         send_heartbeats(me, now, rules, outbox)
@@ -56,26 +52,19 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 
 @kernel
 def send_heartbeats(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send this peer's heartbeat to all members.
-
-    Every `RECONNECT_TICKS`, removed peers get it too, and one random peer is picked. If that is
-    another member, its heartbeat is sent as a join request, so that it returns its member list.
-    """
-    reconnect = is_time_to_reconnect(me, now)
-    asked = draw_below(me.size, rules.key, now, me.number, 0) if reconnect else me.number
+    """Send this peer's heartbeat to all members."""
+    if has_old_rules(me):
+        send_heartbeats_and_reconnect(me, now, rules, outbox)
+        return
     for member in range(me.size):
-        if member == me.number:
-            continue
-        if me.last_seen[member] >= 0:
-            send(outbox, JOIN_REQUEST if member == asked else REGULAR, me.number, member)
-        elif reconnect and me.last_seen[member] == REMOVED:
+        if member != me.number and me.last_seen[member] >= 0:
             send(outbox, REGULAR, me.number, member)
 
 
 def spread(peers: int) -> int:
     """Return the number of ticks until a membership change usually reaches all `peers`.
 
-    A peer that missed the change finds out when it next requests a member list.
+    A peer that missed the change finds out when it next searches for missing peers.
     """
     return 2 * RECONNECT_TICKS if peers > 1 else 1
 

@@ -12,10 +12,12 @@ from math import ceil, log, log2
 
 from ringscope.emulnet.codes import PEER_MASK, Codes
 from ringscope.kernel import kernel
+from ringscope.protocol.membership.joining import join_or_leave
+from ringscope.protocol.membership.legacy import gossip_to_removed, has_old_rules
 from ringscope.protocol.membership.lists import (
+    JOIN_REQUEST,
     MEMBER,
     REGULAR,
-    REMOVED,
     STATE,
     Inbox,
     LocalView,
@@ -25,9 +27,8 @@ from ringscope.protocol.membership.lists import (
     Row,
     advance_heartbeat,
     handle_membership,
-    is_time_to_reconnect,
-    join_or_leave,
     merge,
+    merge_sender,
     send,
     unpack_message,
 )
@@ -39,9 +40,13 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
     """Run one turn of a peer: merge the received member lists, increase its heartbeat, gossip."""
     for message in inbox.messages:
         kind, index = unpack_message(message)
-        report = inbox.reports[index]
-        if handle_membership(me, kind, inbox.senders[index], report, outbox):
+        source, report = inbox.senders[index], inbox.reports[index]
+        if not handle_membership(me, kind, source, report, outbox):
+            continue
+        if kind != JOIN_REQUEST or has_old_rules(me):
             merge(me.heartbeat, me.last_seen, report, now)
+        else:
+            merge_sender(me, source, report, now)
     advance_heartbeat(me, now, rules)
     if me.own[STATE] == MEMBER:
         gossip(me, now, rules, outbox)
@@ -51,24 +56,15 @@ def turn(me: LocalView, now: int, rules: MembershipConfig, inbox: Inbox, outbox:
 
 @kernel
 def gossip(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
-    """Send this peer's member list to up to `FANOUT` random members that it does not suspect.
-
-    Every `RECONNECT_TICKS`, also send it to one random removed peer, so that partitions can merge.
-    """
+    """Send this peer's member list to up to `FANOUT` random members that it does not suspect."""
     if has_at_most(me.report, rules.fanout + 1):
         for member in range(me.size):
             if member != me.number and me.report[member] >= 0:
                 send(outbox, REGULAR, me.number, member)
     else:
         send_to_random(me, now, rules, outbox)
-    if is_time_to_reconnect(me, now) and has_removed(me.last_seen):
-        # Start far above the attempts of `send_to_random`, so that the draws are independent.
-        attempt = 1 << 20
-        member = draw_below(me.size, rules.key, now, me.number, attempt)
-        while me.last_seen[member] != REMOVED:
-            attempt += 1
-            member = draw_below(me.size, rules.key, now, me.number, attempt)
-        send(outbox, REGULAR, me.number, member)
+    if has_old_rules(me):
+        gossip_to_removed(me, now, rules, outbox)
 
 
 @kernel
@@ -101,15 +97,6 @@ def send_to_random(me: LocalView, now: int, rules: MembershipConfig, outbox: Cod
             is_excluded = is_excluded or outbox[earlier] & PEER_MASK == member
         if not is_excluded:
             send(outbox, REGULAR, me.number, member)
-
-
-@kernel
-def has_removed(last_seen: Row) -> bool:
-    """Return whether any peer in this member list is marked as `REMOVED`."""
-    found = False
-    for member in range(last_seen.shape[0]):
-        found |= last_seen[member] == REMOVED
-    return found
 
 
 def spread(peers: int) -> int:

@@ -40,11 +40,13 @@ UNLISTED, SUSPECT = -1, -2
 STATE, SINCE, LAST_TURN, SEEKS = range(4)
 # The values of `own[STATE]`.
 DOWN, JOINING, MEMBER, LEAVING = 0, 1, 2, 3
+# The values of `own[SEEKS]`. The first two select the searches in `legacy`. The others select
+# `joining.seek_group`, and differ in whether a peer that gets no answer founds a group.
+SEEKS_NEVER, SEEKS_ONCE, SEEKS_ALWAYS, SEEKS_OR_FOUNDS = range(4)
 
 #: Ticks until a join request without an answer is repeated.
 JOIN_RETRY_TICKS = 5
-#: Ticks between messages to removed members. These messages merge the sides of a healed partition,
-#: and find a restarted introducer.
+#: Ticks between messages to missing peers. These messages merge the sides of a healed partition.
 RECONNECT_TICKS = 10
 
 
@@ -55,7 +57,7 @@ class LocalView(NamedTuple):
         number: The peer's number, from 0.
         size: The number of peers in the run.
         own: Four cells: the peer's state, the tick of its start, the tick of its last turn, and
-            whether it is looking for the group with `seek_group`.
+            how it looks for the group, such as `SEEKS_ALWAYS`.
         heartbeat: The highest known heartbeat of each member.
         last_seen: The tick in which each heartbeat last grew, or `ABSENT` or `REMOVED`.
         report: The member list as it is sent: each heartbeat, or `SUSPECT` or `UNLISTED`.
@@ -89,12 +91,14 @@ class MembershipConfig(NamedTuple):
         t_cleanup: A member is removed after more than this number of such ticks.
         fanout: The number of members that a peer gossips to in each tick.
         key: The key of the protocol's random stream.
+        spreads_lists: 1 if the protocol's regular message carries the sender's member list, or 0.
     """
 
     t_fail: int
     t_cleanup: int
     fanout: int
     key: int
+    spreads_lists: int = 1
 
 
 class MessageKind(NamedTuple):
@@ -182,14 +186,22 @@ def merge(heartbeat: Row, last_seen: Row, report: Row, now: int) -> None:
 
 
 @kernel
+def merge_sender(me: LocalView, source: int, report: Row, now: int) -> None:
+    """Like `merge`, but take only the heartbeat of the sender `source` from its `report`."""
+    if report[source] > me.heartbeat[source]:
+        me.heartbeat[source] = report[source]
+        me.last_seen[source] = now
+
+
+@kernel
 def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox: Codes) -> bool:
     """Update the join state and the member list for a received message of the given `kind`.
 
     Returns whether the caller should merge `report`, the member list in the message.
 
     - A goodbye removes its sender.
-    - A join request gets a reply if this peer is a member. If this peer is rejoining or joins late,
-      it makes itself a member and replies. Otherwise nobody could join after all peers were down.
+    - A join request gets a reply unless this peer is leaving. A joining peer makes itself a member
+      first. Otherwise nobody could join while the introducer is down.
     - Any other message makes a joining peer a member.
     """
     if kind == GOODBYE:
@@ -209,6 +221,24 @@ def handle_membership(me: LocalView, kind: int, source: int, report: Row, outbox
 
 
 # --- each turn -----------------------------------------------------------------------------------
+
+
+@kernel
+def is_due(me: LocalView, now: int, period: int, phase: int) -> bool:
+    """Return whether this peer must do a task that is due whenever `period` divides `now + phase`.
+
+    A peer that was paused at that tick does the task in its next turn.
+    """
+    return bool((now + phase) % period < now - me.own[LAST_TURN])
+
+
+@kernel
+def has_cell(row: Row, value: int) -> bool:
+    """Return whether `row` contains `value`. The loop has no early exit, so that it vectorises."""
+    wanted, found = row.dtype.type(value), False
+    for member in range(row.shape[0]):
+        found |= row[member] == wanted
+    return found
 
 
 @kernel
@@ -246,99 +276,3 @@ def write_report(
             seen = min(seen, cell(REMOVED))
         report[member] = value
         last_seen[member] = seen
-
-
-# --- joining and leaving -------------------------------------------------------------------------
-
-
-@kernel
-def join_or_leave(me: LocalView, now: int, outbox: Codes) -> None:
-    """Send the join request of a joining peer, or the goodbye of a leaving peer, if one is due."""
-    if me.own[STATE] == JOINING:
-        if not me.own[SEEKS]:
-            send_join_request(me, now, outbox)
-    elif me.last_seen[me.number] >= 0:
-        send_goodbye(me, outbox)
-
-
-@kernel
-def join_target(me: int, attempt: int, size: int) -> int:
-    """Return the peer to which peer `me` sends its join request number `attempt` (from 0).
-
-    Every second request goes to peer 0, the introducer: peer 3 tries 0, 4, 0, 5, and so on. Peer 0
-    itself tries 1, 2, 3, and so on. Returns -1 once all other peers have been tried.
-    """
-    if me == 0:
-        return attempt + 1 if attempt + 1 < size else -1
-    if attempt + 1 >= 2 * size:
-        return -1
-    return (me + 1 + attempt // 2) % size if attempt % 2 else 0
-
-
-@kernel
-def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
-    """Send a join request if one is due, which is every `JOIN_RETRY_TICKS`.
-
-    After trying all peers without success, this peer starts a group of its own. It then marks the
-    others as removed, so that it still contacts them from time to time.
-    """
-    waited = now - me.own[SINCE]
-    if waited % JOIN_RETRY_TICKS >= now - me.own[LAST_TURN]:
-        return
-    target = join_target(me.number, waited // JOIN_RETRY_TICKS, me.size)
-    if target >= 0:
-        send(outbox, JOIN_REQUEST, me.number, target)
-        return
-    me.own[STATE] = MEMBER
-    remove_absent(me)
-
-
-@kernel
-def seek_group(me: LocalView, now: int, outbox: Codes) -> None:
-    """Send the join requests of a peer that has restarted or joins late, if they are due.
-
-    Each attempt asks more peers: first the introducer, and then the next 4, 16, 64, ... by number.
-    Peers that are already in its member list are skipped. The attempts continue after the peer is
-    admitted, because the peer that admitted it may be cut off from the group. They end once all
-    peers have been tried and the peer is a member.
-    """
-    attempt, waited = divmod(now - me.own[SINCE], JOIN_RETRY_TICKS)
-    if waited >= now - me.own[LAST_TURN] or me.own[STATE] == LEAVING:
-        return
-    reach = 1 << min(2 * attempt, PEER_BITS) if attempt or me.number == 0 else 0
-    for peer in range(me.size):
-        if me.last_seen[peer] < 0 and (peer == 0 or (peer - me.number) % me.size <= reach):
-            send(outbox, JOIN_REQUEST, me.number, peer)
-    if reach >= me.size and me.own[STATE] == MEMBER:
-        me.own[SEEKS] = False
-        remove_absent(me)
-
-
-@kernel
-def remove_absent(me: LocalView) -> None:
-    """Make this peer contact the peers that it has never heard of, so that groups can merge.
-
-    They are marked as `REMOVED`, because removed peers get a message from time to time.
-    """
-    for member in range(me.size):
-        if me.last_seen[member] == ABSENT:
-            me.last_seen[member] = REMOVED
-
-
-@kernel
-def send_goodbye(me: LocalView, outbox: Codes) -> None:
-    """Send a goodbye to all members, and remove this peer from its own list."""
-    for member in range(me.size):
-        if member != me.number and me.last_seen[member] >= 0:
-            send(outbox, GOODBYE, me.number, member)
-    me.last_seen[me.number] = REMOVED
-
-
-@kernel
-def is_time_to_reconnect(me: LocalView, now: int) -> bool:
-    """Return whether this peer should contact removed members in this turn.
-
-    That is due every `RECONNECT_TICKS`. A peer that was paused at that tick does it in its next
-    turn.
-    """
-    return bool((now + me.number) % RECONNECT_TICKS < now - me.own[LAST_TURN])

@@ -1,0 +1,149 @@
+"""How peers look for each other under rules 11 and earlier. `joining` replaces all of this.
+
+Do not change its behaviour, because stored runs must stay reproducible. There are three searches:
+
+- A peer that starts for the first time asks one peer at a time (`send_join_request`).
+- From rules 7 on, a peer that restarts or joins late asks more and more peers (`seek_group_once`).
+- A member contacts the members that it has removed (for example, `gossip_to_removed`).
+"""
+
+from ringscope.emulnet.codes import PEER_BITS, Codes
+from ringscope.kernel import kernel
+from ringscope.protocol.membership.lists import (
+    ABSENT,
+    JOIN_REQUEST,
+    JOIN_RETRY_TICKS,
+    LAST_TURN,
+    LEAVING,
+    MEMBER,
+    RECONNECT_TICKS,
+    REGULAR,
+    REMOVED,
+    SEEKS,
+    SEEKS_ALWAYS,
+    SEEKS_NEVER,
+    SINCE,
+    STATE,
+    LocalView,
+    MembershipConfig,
+    Row,
+    has_cell,
+    is_due,
+    send,
+)
+from ringscope.randomness import draw_below
+
+
+@kernel
+def has_old_rules(me: LocalView) -> bool:
+    """Return whether this peer uses the searches of this module."""
+    return bool(me.own[SEEKS] < SEEKS_ALWAYS)
+
+
+@kernel
+def join_target(me: int, attempt: int, size: int) -> int:
+    """Return the peer to which peer `me` sends its join request number `attempt` (from 0).
+
+    Every second request goes to peer 0, the introducer: peer 3 tries 0, 4, 0, 5, and so on. Peer 0
+    itself tries 1, 2, 3, and so on. Returns -1 once all other peers have been tried.
+    """
+    if me == 0:
+        return attempt + 1 if attempt + 1 < size else -1
+    if attempt + 1 >= 2 * size:
+        return -1
+    return (me + 1 + attempt // 2) % size if attempt % 2 else 0
+
+
+@kernel
+def send_join_request(me: LocalView, now: int, outbox: Codes) -> None:
+    """Send a join request if one is due, which is every `JOIN_RETRY_TICKS`.
+
+    After trying all peers without success, this peer starts a group of its own. It then marks the
+    others as removed, so that it still contacts them from time to time.
+    """
+    waited = now - me.own[SINCE]
+    if waited % JOIN_RETRY_TICKS >= now - me.own[LAST_TURN]:
+        return
+    target = join_target(me.number, waited // JOIN_RETRY_TICKS, me.size)
+    if target >= 0:
+        send(outbox, JOIN_REQUEST, me.number, target)
+        return
+    me.own[STATE] = MEMBER
+    remove_absent(me)
+
+
+@kernel
+def seek_group_once(me: LocalView, now: int, outbox: Codes) -> None:
+    """Send the join requests of a peer that has restarted or joins late, if they are due.
+
+    Each attempt asks more peers: first the introducer, and then the next 4, 16, 64, ... by number.
+    Peers that are already in its member list are skipped. The attempts continue after the peer is
+    admitted, because the peer that admitted it may be cut off from the group. They end once all
+    peers have been tried and the peer is a member.
+    """
+    attempt, waited = divmod(now - me.own[SINCE], JOIN_RETRY_TICKS)
+    if waited >= now - me.own[LAST_TURN] or me.own[STATE] == LEAVING:
+        return
+    reach = 1 << min(2 * attempt, PEER_BITS) if attempt or me.number == 0 else 0
+    for peer in range(me.size):
+        if me.last_seen[peer] < 0 and (peer == 0 or (peer - me.number) % me.size <= reach):
+            send(outbox, JOIN_REQUEST, me.number, peer)
+    if reach >= me.size and me.own[STATE] == MEMBER:
+        me.own[SEEKS] = SEEKS_NEVER
+        remove_absent(me)
+
+
+@kernel
+def remove_absent(me: LocalView) -> None:
+    """Make this peer contact the peers that it has never heard of, so that groups can merge.
+
+    They are marked as `REMOVED`, because removed peers get a message from time to time.
+    """
+    for member in range(me.size):
+        if me.last_seen[member] == ABSENT:
+            me.last_seen[member] = REMOVED
+
+
+@kernel
+def is_time_to_reconnect(me: LocalView, now: int) -> bool:
+    """Return whether this peer should contact removed members in this turn."""
+    return is_due(me, now, RECONNECT_TICKS, me.number)
+
+
+@kernel
+def has_removed(last_seen: Row) -> bool:
+    """Return whether any peer in this member list is marked as `REMOVED`."""
+    return has_cell(last_seen, REMOVED)
+
+
+@kernel
+def gossip_to_removed(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
+    """Every `RECONNECT_TICKS`, send this peer's member list to one random removed peer."""
+    if is_time_to_reconnect(me, now) and has_removed(me.last_seen):
+        # Start far above the attempts of `send_to_random`, so that the draws are independent.
+        attempt = 1 << 20
+        member = draw_below(me.size, rules.key, now, me.number, attempt)
+        while me.last_seen[member] != REMOVED:
+            attempt += 1
+            member = draw_below(me.size, rules.key, now, me.number, attempt)
+        send(outbox, REGULAR, me.number, member)
+
+
+@kernel
+def send_heartbeats_and_reconnect(
+    me: LocalView, now: int, rules: MembershipConfig, outbox: Codes
+) -> None:
+    """Send the heartbeats of the all-to-all protocol to all members.
+
+    Every `RECONNECT_TICKS`, removed peers get one too, and one random peer is picked. If that is
+    another member, its heartbeat is sent as a join request, so that it returns its member list.
+    """
+    reconnect = is_time_to_reconnect(me, now)
+    asked = draw_below(me.size, rules.key, now, me.number, 0) if reconnect else me.number
+    for member in range(me.size):
+        if member == me.number:
+            continue
+        if me.last_seen[member] >= 0:
+            send(outbox, JOIN_REQUEST if member == asked else REGULAR, me.number, member)
+        elif reconnect and me.last_seen[member] == REMOVED:
+            send(outbox, REGULAR, me.number, member)
