@@ -73,7 +73,7 @@ def test_a_read_has_one_round_if_the_copies_are_equal() -> None:
 
 def test_a_read_has_a_write_round_if_the_copies_differ() -> None:
     via, (first, second, third) = REST[0], TEA
-    missed = f"AT 35 CUT FROM {via} TO {third} UNTIL 40\nAT 35 UPDATE tea warm VIA {via}\n"
+    missed = f"AT 35 CUT FROM {via} TO {third} UNTIL 42\nAT 35 UPDATE tea warm VIA {via}\n"
     explanation = explain(
         f"AT 30 CREATE tea hot\n{missed}AT 41 FAIL {second}\nAT 42 READ tea VIA {via}\n", 3
     )

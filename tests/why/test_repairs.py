@@ -24,7 +24,7 @@ CASES = {
         f"{UNASKED} Operation 3 (create tea, refused) had reserved the key. So the repair had to "
         "override that reservation.",
     ),
-    "rules 11": (
+    "today": (
         parse_scenario(EXAMPLES[0], "limit"),
         f"{UNASKED} Operation 2 (create tea, refused) had reserved the key. So the repair had to "
         "override that reservation.",
@@ -56,7 +56,7 @@ def test_a_second_query_round_is_explained_by_the_missing_promise():
     text = """MAX_NNB: 3
         TICKS: 40
         AT 20 CREATE tea hot VIA 1
-        AT 22 CUT FROM 1 TO 2 UNTIL 25
+        AT 22 CUT FROM 1 TO 2 UNTIL 26
         AT 26 FAIL 3
         AT 26 UPDATE tea cold VIA 1"""
     explanation = WhyOperation(2).answer(RunInputs.of(parse_scenario(text, "stale")).rerun())

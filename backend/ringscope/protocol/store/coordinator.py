@@ -100,6 +100,12 @@ class PendingOperation(msgspec.Struct, gc=False):
                 newest = copy
         return newest
 
+    def write_request(self, proposal: Copy) -> WriteRequest:
+        """Return the message of the write round that sends `proposal` to the replicas."""
+        request = self.request
+        kind = request.kind if self.writes else None
+        return WriteRequest(request.transaction, request.key, proposal, kind, self.voters)
+
     def is_settled(self, newest: Copy | None) -> bool:
         """Return whether a quorum holds the copy `newest`, so that no later operation misses it.
 
@@ -514,11 +520,7 @@ class Coordinator:
     def _send_round(self, operation: PendingOperation) -> None:
         """Send the message of the current round to all replicas that have not replied to it."""
         request, proposal = operation.request, operation.goal
-        message: StoreMessage = request
-        if proposal is not None:
-            write_kind = request.kind if operation.writes else None
-            voters = operation.voters
-            message = WriteRequest(request.transaction, request.key, proposal, write_kind, voters)
+        message: StoreMessage = request if proposal is None else operation.write_request(proposal)
         for replica in request.replicas:
             if replica not in operation.held:
                 self._send(replica, message)

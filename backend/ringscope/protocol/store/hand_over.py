@@ -185,11 +185,13 @@ class HandOver:
         be a member and must not have restarted. A voter that is gone or has lost its disk no longer
         blocks conflicting writes, so two creates of one key could both succeed.
         """
-        has_promised = voters.get(self._peer) == self._incarnation(self._peer)
-        if has_promised:
+        if self._peer in voters and voters[self._peer] == self._incarnation(self._peer):
             return True
         listed = self.ring.listed if self.ring else ()
-        return all(peer in listed and self._incarnation(peer) <= voters[peer] for peer in voters)
+        for peer, incarnation in voters.items():  # A generator would take twice as long.
+            if peer not in listed or self._incarnation(peer) > incarnation:
+                return False
+        return True
 
     def awaited(self, key: str) -> list[int]:
         """Return the peers that have yet to hand over the range with `key` to this peer."""

@@ -415,7 +415,7 @@ class Relay(msgspec.Struct, frozen=True, gc=False):
     transaction: ClassVar = 0
     source: int
     target: int
-    message: HandOverRequest | HandOverReply | TermNotice
+    message: HandOverRequest | HandOverReply | TermNotice | Transfer
 
     @property
     def keys(self) -> tuple[str, ...]:
@@ -423,7 +423,7 @@ class Relay(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def copies(self) -> tuple[tuple[str, Copy], ...]:
-        return self.message.copies if isinstance(self.message, HandOverReply) else ()
+        return self.message.copies if isinstance(self.message, HandOverReply | Transfer) else ()
 
 
 class LeaveTransfer(msgspec.Struct, frozen=True, gc=False):

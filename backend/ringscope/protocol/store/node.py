@@ -22,6 +22,7 @@ from ringscope.events import (
     ReplicaAnswered,
 )
 from ringscope.protocol.ring import ReplicaSet, Ring, key_position
+from ringscope.protocol.store.catch_up import CatchUp
 from ringscope.protocol.store.coordinator import (
     NEVER,
     RESEND_TICKS,
@@ -92,8 +93,10 @@ class KeyValueNode:
     #: The classes of the node's parts. Buggy stores and earlier rules override them.
     make_replica, make_coordinator, make_stabiliser = Replica, Coordinator, Stabiliser
     make_hand_over, make_recovery, make_settler = HandOver, OutageRecovery, Settler
+    make_catch_up = CatchUp
 
     __slots__ = (
+        "_catch_up",
         "_emit",
         "_expire_at",
         "_handlers",
@@ -124,6 +127,7 @@ class KeyValueNode:
         self.coordinator = self.make_coordinator(peer, config, self._send)
         self.stabiliser = self.make_stabiliser(peer, self.replica)
         self._settler = self.make_settler(peer, self.replica)
+        self._catch_up = self.make_catch_up(peer)
         late = late or LateStart()
         recovery = self.make_recovery(peer, late.view, roster, config.t_cleanup)
         self.hand_over = self.make_hand_over(peer, late.tick, recovery, emit)
@@ -168,7 +172,9 @@ class KeyValueNode:
         """Return the data that represents this object in the hash of a run's state."""
         parts = self.replica, self.coordinator, self.stabiliser
         changes = self.hand_over, self.decommission, self._parked
-        return self._expire_at, self._settler, *parts, changes
+        # The hashes of older rules, which have no catch-up, must not change.
+        catch_up = [self._catch_up] if self._catch_up.writes else []
+        return self._expire_at, self._settler, *parts, changes, *catch_up
 
     def can_answer(self, key: str, replicas: ReplicaSet) -> bool:
         """Return whether this peer would reply to a query for `key`.
@@ -247,6 +253,8 @@ class KeyValueNode:
             return min(self.decommission.run_due(now, ring, self._send), self.coordinator.due)
         if (due := self.stabiliser.run_due(now, self._send)) < wake:
             wake = due
+        if self._catch_up.writes and ring:
+            wake = min(wake, self._catch_up.run_due(now, ring, self._send))
         if self.replica.contested and ring:
             wake = min(wake, self._settle(now, ring))
         return wake if wake < self.coordinator.due else self.coordinator.due
@@ -267,8 +275,9 @@ class KeyValueNode:
     def _receive(self, now: int, inbox: Sequence[StoreEnvelope], ring: Ring | None) -> int:
         """Handle one tick's messages. Return the next tick in which a ring change needs more work.
 
-        The order is: other messages, then writes, then queries. The last two are sorted by version,
-        so that all replicas handle the writers of a key in the same order.
+        The order is: other messages, writes, forwarded copies, and queries. Writes and queries are
+        sorted by version, so that all replicas handle the writers of a key in the same order. A
+        forwarded copy comes after its write, because only the write gets a line in the log.
         """
         hand_over, wake = self.hand_over, NEVER
         if ring is not None and ring is not hand_over.ring and ring != hand_over.ring:
@@ -277,6 +286,7 @@ class KeyValueNode:
             inbox = [envelope for envelope in inbox if type(envelope[2]) in _WHILE_LEAVING]
         writes: list[Envelope[Any]] = []
         queries: list[Envelope[Any]] = []
+        forwarded: list[Envelope[Any]] = []
         for envelope in inbox:
             kind = type(envelope[2])
             if kind is QueryRequest:
@@ -287,6 +297,10 @@ class KeyValueNode:
             elif type(envelope[2]) is Reply:
                 if ended := self.coordinator.on_reply(envelope[0], envelope[2], now):
                     self._report(now, ended)
+                elif self._catch_up.writes:
+                    self._catch_up.on_reply(envelope[0], envelope[2])
+            elif type(envelope[2]) is Relay and type(envelope[2].message) is Transfer:
+                forwarded.append(envelope)
             else:
                 self._handlers[kind](now, envelope[0], envelope[2])
         if (hand_over.pending.bounds or hand_over.uninformed) and not self.decommission:
@@ -297,6 +311,8 @@ class KeyValueNode:
             writes.sort(key=_written_version)
         for source, _, write in writes:
             self._on_write(now, source, write)
+        for source, _, relay in forwarded:
+            self._on_relay(now, source, relay)
         if len(queries) > 1:
             queries.sort(key=_announced_version)
         for source, _, query in queries:
@@ -380,6 +396,8 @@ class KeyValueNode:
         ended = self.coordinator.on_reply(source, reply, now)
         if ended is not None:
             self._report(now, ended)
+        else:
+            self._catch_up.on_reply(source, reply)
 
     def _on_digest(self, now: int, source: int, digest: Digest) -> None:
         self.stabiliser.on_digest(source, digest, self._send)
@@ -422,7 +440,7 @@ class KeyValueNode:
         elif isinstance(relay.message, TermNotice):
             self._on_term(now, relay.source, relay.message)
         elif not self.decommission:
-            self._on_hand_over(now, relay.source, relay.message)
+            self._handlers[type(relay.message)](now, relay.source, relay.message)
 
     def _on_term(self, now: int, source: int, notice: TermNotice) -> None:
         if reply := self.hand_over.on_term(now, source, notice):
@@ -462,8 +480,11 @@ class KeyValueNode:
             self.stabiliser.on_write(key)
 
     def _report(self, now: int, ended: OperationResult) -> None:
+        """Report the end of an operation, and pass its write on to the catch-up."""
         operation = ended.operation
         request = operation.request
+        if operation.goal:
+            self._catch_up.add(operation, operation.goal)
         if request.settles:
             return
         self._emit(

@@ -309,7 +309,7 @@ class Replica:
         if lease := self._leases.get(key):
             if self._outlasts_write(key, lease):
                 return []
-            self._end_lease(key, now)
+            lease.until = now
         if key not in self._waiting:
             return []
         waiting = self._waiting.pop(key).values()

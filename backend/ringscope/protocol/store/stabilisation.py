@@ -336,14 +336,12 @@ class Stabiliser:
                 recent[key] = before
                 continue
             replicas = ring.replicas(key)
-            change = _as_number(after) - _as_number(before)
+            change = (_as_number(after) if after else 0) - (_as_number(before) if before else 0)
             digests[replicas] = digests.get(replicas, 0) + change * key_position(key)
         return recent
 
 
-def _as_number(version: Version | None) -> int:
-    if version is None:
-        return 0
+def _as_number(version: Version) -> int:
     number = (version[TIME] << 32) + version[TRANSACTION]
     # A repair shares its time and transaction with the version that it overrides.
     return number + (version[AUTHOR] << 64) if version[AUTHOR] > REPAIRS_PER_TICK else number

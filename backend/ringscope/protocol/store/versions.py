@@ -5,6 +5,7 @@ from ringscope.protocol.store.legacy.rules7 import KeyValueNode7
 from ringscope.protocol.store.legacy.rules8 import KeyValueNode8
 from ringscope.protocol.store.legacy.rules9 import KeyValueNode9
 from ringscope.protocol.store.legacy.rules10 import KeyValueNode10
+from ringscope.protocol.store.legacy.rules11 import KeyValueNode11
 from ringscope.protocol.store.node import KeyValueNode
 
 #: The node classes, by the first rules number that uses them.
@@ -14,5 +15,6 @@ SOUND_STORES: dict[int, type[KeyValueNode]] = {
     8: KeyValueNode8,
     9: KeyValueNode9,
     10: KeyValueNode10,
-    11: KeyValueNode,
+    11: KeyValueNode11,
+    12: KeyValueNode,
 }

@@ -42,7 +42,7 @@ _CONTENTS = {
         "its term. The term is the tick at which the group last decided to continue without a "
         "missing peer"
     ),
-    "relay": "a hand-over message that travels through a third peer",
+    "relay": "a hand-over message or a missed copy that travels through a third peer",
     "leave-transfer": "copies of {key}, to hand them over before it leaves the group",
     "leave-reply": "its confirmation that it has taken over {key}",
 }

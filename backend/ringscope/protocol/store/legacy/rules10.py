@@ -1,4 +1,4 @@
-"""Version 10 of the store protocol ("rules 10"), written as overrides of the current store.
+"""Version 10 of the store protocol ("rules 10"), written as overrides of version 11.
 
 Do not change its behaviour, because stored runs must stay reproducible. It differs as follows:
 
@@ -15,6 +15,7 @@ from msgspec.structs import astuple, replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
+from ringscope.protocol.store.legacy.rules11 import KeyValueNode11
 from ringscope.protocol.store.messages import (
     NO_VERSION,
     TIME,
@@ -25,7 +26,6 @@ from ringscope.protocol.store.messages import (
     Reply,
     Version,
 )
-from ringscope.protocol.store.node import KeyValueNode
 from ringscope.protocol.store.replica import Replica
 from ringscope.protocol.store.settling import Settler
 
@@ -111,7 +111,7 @@ class Settler10(Settler):
         return max(now, newest[TIME] + 1), write, self._peer
 
 
-class KeyValueNode10(KeyValueNode):
+class KeyValueNode10(KeyValueNode11):
     """One peer of the key-value store under protocol version 10.
 
     When it sends its copies to a new replica, it does not mark those that need a repair.
