@@ -20,7 +20,7 @@ from ringscope.hunting.profiles import profile_of
 from ringscope.scenario import Scenario, ScenarioError
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.play import EventDispatcher, deferred_gc, play
-from ringscope.tolerance.blame import ALWAYS_COUNTED, sort_violations
+from ringscope.tolerance.blame import ALWAYS_COUNTED, find_late_lists, sort_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import (
     LOST_STATE,
@@ -76,8 +76,9 @@ def first_violation(
 ) -> Violation | None:
     """Run `scenario` and return the earliest violation that breaks a guarantee, or None.
 
-    A violation is ignored if the property recovers by the end of the run. It is also ignored if it
-    is *exempt*: the peers are not to blame, for example because all replicas had crashed.
+    A violation is ignored if the property recovers by the end of the run, unless the member lists
+    of the built-in store have missed their deadline. It is also ignored if it is *exempt*: the
+    peers are not to blame, for example because all replicas had crashed.
 
     Args:
         chosen: The properties whose violations count even if they are exempt.
@@ -105,7 +106,12 @@ def first_violation(
             ]
         )
     run = Evidence(scenario, events)
-    counted, excused = sort_violations(run, verdicts, profile_of(scenario).excuses, chosen)
+    profile = profile_of(scenario)
+    counted, excused = sort_violations(run, verdicts, profile.excuses, chosen)
+    if profile.reports_late_lists and (
+        late := find_late_lists(run, monitor.changes, profile.excuses)
+    ):
+        counted.insert(0, late)
     if on_excused and excused and not counted:
         on_excused(excused)
     if on_checked:

@@ -29,7 +29,7 @@ from ringscope.faults.registry import VERBS, all_faults, parse_action, validate
 from ringscope.faults.steps import StepCrash
 from ringscope.faults.validation import TimelineValidator
 from ringscope.history.properties.property import recovery_limits
-from ringscope.hunting.aimed import AIMED, LATER_CLASSES, aimed_actions
+from ringscope.hunting.aimed import AIMED, FULL_SIZE_CLASSES, LATER_CLASSES, aimed_actions
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,
@@ -364,6 +364,8 @@ def _vary_group(scenario: Scenario, faults: str, randbelow: RandBelow) -> Scenar
         scenario = scenario.with_(replicas=(1, 1, 2, 3, 3, 3, 3, 3, 4, 5)[randbelow(10)])
     if faults == "haste" and "OPERATION_TIMEOUT" not in named:
         scenario = scenario.with_(operation_timeout=(4, 4, 5, 6)[randbelow(4)])
+    if faults in FULL_SIZE_CLASSES:
+        return scenario
     peers = scenario.replicas + (-1, 0, 1, 1, 1, 2, 2, 3, 4, 7)[randbelow(10)]
     return scenario.with_(peers=min(max(peers, 2), scenario.peers))
 

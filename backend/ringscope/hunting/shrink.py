@@ -40,6 +40,7 @@ from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.scenario import find_errors
 from ringscope.scenario.settings import SETTINGS, ScenarioSettings, word_of
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.blame import LIST_PROPERTIES
 from ringscope.tolerance.violation import Violation
 
 #: Returns the violation of a run of a scenario with a seed, or None.
@@ -633,6 +634,9 @@ def _use_readable_names(state: ShrinkState) -> None:
 def _round_up_length(state: ShrinkState) -> None:
     """Try to end the run at a multiple of 10 that is at least 5 ticks after the violation.
 
-    The extra ticks let the user see the consequences.
+    The extra ticks let the user see the consequences. Late member lists get none, because they
+    could recover in these ticks, and the finding would then pass as a run.
     """
+    if profile_of(state.scenario).reports_late_lists and state.broken.property in LIST_PROPERTIES:
+        return
     state.try_change(rules={"ticks": -(-(state.broken.tick + 5) // 10) * 10})

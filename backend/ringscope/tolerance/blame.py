@@ -19,12 +19,14 @@ from ringscope.events import AnyEvent, MembersRemoved, OperationEnded, Operation
 from ringscope.history.breaches import BreachTracker
 from ringscope.history.properties import (
     NODE_PROPERTIES,
+    PropertyChange,
     PropertySummary,
     assumptions,
     new_monitor,
     properties_of,
     summarize_properties,
 )
+from ringscope.history.properties.membership import Agreement, Completeness
 from ringscope.history.properties.store import Consistency
 from ringscope.scenario import Scenario
 from ringscope.simulation.play import EventDispatcher
@@ -42,6 +44,8 @@ ALWAYS_COUNTED = tuple(prop.name for prop in NODE_PROPERTIES)
 #: The properties whose verdict is about one key, and the maximum number of exempted keys that are
 #: skipped in search of a violation that counts.
 _PER_KEY_PROPERTIES, _MAX_EXCUSED_KEYS = ("consistency", "durability", "replicas"), 10
+#: The properties that member lists must meet by a deadline.
+LIST_PROPERTIES = Completeness.name, Agreement.name
 
 
 def sort_violations(
@@ -69,6 +73,28 @@ def sort_violations(
     if any(verdict.kind == "outside" and verdict.name != assumptions.NAME for verdict in verdicts):
         excused.append(Violation(assumptions.NAME, 0, "", excuse_name=OUTSIDE))
     return counted, excused
+
+
+def find_late_lists(
+    run: Evidence, changes: Iterable[PropertyChange], excuses: Collection[str]
+) -> Violation | None:
+    """Return the first missed deadline of the member lists that was not exempt at that time.
+
+    The final verdicts do not show such a violation if the lists have recovered later. `changes` are
+    all verdicts of the run, in order.
+    """
+    was_violated = dict.fromkeys(LIST_PROPERTIES, False)
+    for change in changes:
+        if change.name not in was_violated:
+            continue
+        is_violated = change.standing == "violated"
+        if is_violated and not was_violated[change.name]:
+            until_then = [event for event in run.events if event.tick < change.tick]
+            [missed] = _violations(summarize_properties([change]))
+            if not with_excuse(missed, Evidence(run.scenario, until_then), excuses).excuse:
+                return missed
+        was_violated[change.name] = is_violated
+    return None
 
 
 def find_dirty_read(run: Evidence) -> Violation | None:

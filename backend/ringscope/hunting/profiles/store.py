@@ -13,5 +13,6 @@ class StoreProfile(SearchProfile):
 
     unfit_classes = ("swarm",)
     excuses = STORE_EXCUSES
+    reports_late_lists = True
     is_unknown_code = False
     runs_in_any_group = True

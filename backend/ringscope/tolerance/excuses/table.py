@@ -114,6 +114,8 @@ def _active_fault(run: Evidence, broken: Violation) -> int | None:
 
 
 def _no_member(run: Evidence, broken: Violation) -> int | None:
+    if broken.kind == "no-group" and run.scenario.code is None:
+        return None  # Two running peers must find each other. A user's code is not to blame for it.
     is_gone = run.group.is_gone and run.scenario.membership != "NODE"
     return run.group.presence.changed if is_gone else None
 
