@@ -67,10 +67,10 @@ EVERYDAY = [
     slow(command("grade gossip --jobs 1"), Bound(242, 680_000), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(280, 180_000, "numpy rich"), "hunt"),
     slow(command(SWEEP), Bound(242, 111_000), "sweep"),
-    slow(command("export read --format html"), Bound(353, 790_000), "saved page"),
+    slow(command("export read --format html"), Bound(354, 790_000), "saved page"),
     slow(JUMPS, Bound(199, 46_000), "jumps"),
     slow(LARGE, Bound(224, 3_100), "1000 peers"),
-    slow(SERVE, Bound(627, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(628, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

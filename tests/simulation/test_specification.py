@@ -16,6 +16,7 @@ from ringscope.protocol.store.messages import QueryRequest, make_repair_version
 from ringscope.protocol.store.node import KeyValueNode
 from ringscope.protocol.store.replica import Replica
 from ringscope.scenario import parse_scenario
+from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.run import run
 from zoo.planting import Change, planted
@@ -77,7 +78,7 @@ def test_a_planted_bug_violates_the_invariant(name):
 @pytest.mark.slow
 @pytest.mark.parametrize("faults", [[], ["--faults", ",".join(DEFAULT_CLASSES)]])
 def test_the_invariants_hold_in_every_tick_of_random_schedules(faults):
-    assert judge.main(["300", "--rules", "11", *faults]) == 0
+    assert judge.main(["300", "--rules", str(NEWEST_RULES), *faults]) == 0
 
 
 # --- refusals and reads ---
@@ -105,7 +106,7 @@ def test_rules_10_lose_the_confirmed_write_as_in_release_0_11(name):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("rules", "exit_code"), [("10", 1), ("11", 0)])
+@pytest.mark.parametrize(("rules", "exit_code"), [("10", 1), ("11", 0), ("12", 0)])
 def test_removing_refusals_and_reads_changes_no_final_value(rules, exit_code):
     assert refusals.main(["400", "--rules", rules]) == exit_code
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from ringscope.emulnet.emulnet import EmulNet
 from ringscope.hunting.schedules import DEFAULT_CLASSES
-from ringscope.protocol.membership import gossip, lists
+from ringscope.protocol.membership import gossip, joining, lists
 from ringscope.protocol.ring import _ReplicaSets
 from ringscope.protocol.store.buggy_stores import BUGGY_STORES
 from ringscope.protocol.store.coordinator import Coordinator, PendingOperation
@@ -655,9 +655,9 @@ BUGS: dict[str, Bug] = {
     "never-calls-back": bug(
         "Nobody calls on those it has removed.",
         "completeness",
-        lists.is_time_to_reconnect,
-        "bool(",
-        "False and bool(",
+        joining._misses_a_peer,
+        "return has_cell(me.last_seen, REMOVED) or",
+        "return False and",
         faults="partition",
     ),
     "last-never-told": bug(

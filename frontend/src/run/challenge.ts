@@ -19,7 +19,7 @@ const HEAD_START_TICKS = 5;
  * Suggest a fault that should make the run fail, or return null if there is none to suggest.
  *
  * The fault crashes enough replicas of the tested key to leave it without a quorum. In a membership test, or a graded
- * run that tests no key, it cuts off the introducer instead, so that peers cannot join.
+ * run that tests no key, it cuts off the introducer instead, so that the other peers cannot list it.
  */
 export function challengeOf(info: RunInfo, operations: readonly OperationView[], grade: RunGrade): Challenge | null {
   const { tested_key: key, replicas, read_quorum, write_quorum, peers } = info;
