@@ -25,6 +25,7 @@ class Peer:
     since: int
     last: int  # tick of its last turn
     seeks: bool  # it has restarted or is new, and has not asked all peers yet
+    has_run_before: bool
     leaving: bool = False
     listed: dict[int, tuple[int, int]] = field(default_factory=dict)  # member: (heartbeat, seen)
     removed: dict[int, int] = field(default_factory=dict)  # member: last heartbeat
@@ -73,13 +74,22 @@ class GossipModel:
         self.due: dict[int, Due] = {}
 
     def start(self, peer: int, now: int, founder: bool, seeks: bool, size: int) -> None:
+        has_run_before = peer in self.started
         self.started.add(peer)
         known = {1: -1} if peer > 1 else {}  # it knows the introducer
-        if seeks and self.has_one_search:
+        if has_run_before and self.has_one_search:
             known = {other: -1 for other in range(1, size + 1) if other != peer}
         listed = {peer: (now - 1, now)}
         self.peers[peer] = Peer(
-            peer, now - 1, founder, now, now - 1, seeks, listed=listed, removed=known
+            peer,
+            now - 1,
+            founder,
+            now,
+            now - 1,
+            seeks,
+            has_run_before,
+            listed=listed,
+            removed=known,
         )
 
     def stop(self, peer: int) -> None:
@@ -150,7 +160,8 @@ class GossipModel:
             return []
         stretch = _stretch(number, size, {*row}, 0 if is_starting else now // period)
         if is_starting:
-            stretch = stretch[: 4 ** (age // period) if age >= period or number == 1 else 0]
+            attempt = age // period + peer.has_run_before
+            stretch = stretch[: 4**attempt if attempt else 0]
         if not peer.group:
             targets = dict.fromkeys([1, *stretch])
             return [("join-request", number, other) for other in targets if other != number]

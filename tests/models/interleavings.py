@@ -25,7 +25,6 @@ For longer checks, run `cd tests && python -m models.interleavings` with argumen
 """
 
 import argparse
-import time
 from collections import deque
 from collections.abc import Iterator, Sequence
 from enum import StrEnum
@@ -428,10 +427,8 @@ def main(words: Sequence[str] | None = None) -> int:
     bounds = given.has_key, given.queries, given.late_replies, given.decline, given.restart
     verdicts = set()
     for kinds in given.cases:
-        began = time.process_time()
         verdict, states, steps = explore(Case(kinds, *bounds), given.states)
-        seconds = time.process_time() - began
-        print(f"{','.join(kinds)}: {verdict}, {states} states, {seconds:.1f} s", flush=True)
+        print(f"{','.join(kinds)}: {verdict}, {states} states", flush=True)
         if steps:
             print(describe(steps))
         verdicts.add(verdict)

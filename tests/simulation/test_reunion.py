@@ -153,6 +153,14 @@ def test_a_peer_contacts_at_most_251_peers_at_once_and_still_reaches_the_last_on
     assert (cluster.group.last_seen[:2, :2] >= 0).all()
 
 
+def test_a_restarted_peer_is_a_member_after_one_round_trip_although_the_introducer_is_down():
+    text = conf(10, 80, *crashes(20, (1, 7)), "60 RESTART 7")
+    cluster = Cluster(parse_scenario(text, "return"), trace=False)
+    while cluster.tick < 63:
+        cluster.step()
+    assert cluster.state_of(7) == "member"
+
+
 # --- a peer that is alone ---
 
 

@@ -47,10 +47,11 @@ from ringscope.protocol.membership.lists import (
     MEMBER,
     REMOVED,
     SEEKS,
-    SEEKS_ALWAYS,
+    SEEKS_AS_INITIAL,
+    SEEKS_AS_NEW,
+    SEEKS_AS_RETURNING,
     SEEKS_NEVER,
     SEEKS_ONCE,
-    SEEKS_OR_FOUNDS,
     SINCE,
     STATE,
     SUSPECT,
@@ -167,7 +168,7 @@ def run_ticks(
                 number, size, status, rows[HEARTBEAT, number], rows[LAST_SEEN, number], report
             )
             turn(me, now, config, Inbox(inbox, carried, senders), borrowed(outbox))
-            if status[SEEKS] >= SEEKS_ALWAYS:
+            if status[SEEKS] > SEEKS_ONCE:
                 seek_group(me, now, config, borrowed(outbox))
             elif status[SEEKS] == SEEKS_ONCE:
                 seek_group_once(me, now, borrowed(outbox))
@@ -360,11 +361,7 @@ class MemberLists:
         key = stream_key(seed, "gossip")
         spreads_lists = int(PROTOCOLS[scenario.membership].kind.is_list)
         self._rules = (scenario.t_fail, scenario.t_cleanup, scenario.fanout, key, spreads_lists)
-        has_one_search = self.has_protocol and scenario.rules >= ONE_SEARCH
-        #: How a peer looks for the group after its first start, and after a later start.
-        self._searches = (
-            (SEEKS_OR_FOUNDS, SEEKS_ALWAYS) if has_one_search else (SEEKS_NEVER, SEEKS_ONCE)
-        )
+        self._has_one_search = self.has_protocol and scenario.rules >= ONE_SEARCH
         self.t_fail = scenario.t_fail
         self.placement = scenario.placement
         self._protocol = scenario.membership
@@ -428,8 +425,8 @@ class MemberLists:
         peer restarts or joins late, so that the group may exist although the introducer is down.
         """
         self.heartbeat[peer] = UNLISTED
-        search = self._searches[seeks]
-        self.last_seen[peer] = REMOVED if search == SEEKS_ALWAYS else ABSENT
+        search = self._choose_search(peer, is_late=seeks)
+        self.last_seen[peer] = REMOVED if search == SEEKS_AS_RETURNING else ABSENT
         # Every peer knows the introducer, and keeps contacting it like a removed member.
         self.last_seen[peer, 0] = REMOVED
         self.heartbeat[peer, peer] = now - 1  # Its first turn adds one.
@@ -439,12 +436,20 @@ class MemberLists:
         self.state[peer] = MEMBER if founder else JOINING
         self.invalidate_ring(peer)
 
+    def _choose_search(self, peer: int, *, is_late: bool) -> int:
+        """Return the value of `SEEKS` for `peer`. Call this before its member list is reset."""
+        if not self._has_one_search:
+            return SEEKS_ONCE if is_late else SEEKS_NEVER
+        if not is_late:
+            return SEEKS_AS_INITIAL
+        return SEEKS_AS_NEW if self.last_seen[peer, peer] == ABSENT else SEEKS_AS_RETURNING
+
     def settle(self, now: int) -> None:
         """Skip joining: make every peer a member that last heard from all peers at tick `now`."""
         self.state[:] = MEMBER
         self._rows[:, :, : self.size] = now
         self._peers[:, SINCE] = self.last_turn[:] = now
-        self._peers[:, SEEKS] = self._searches[False]
+        self._peers[:, SEEKS] = self._choose_search(0, is_late=False)
         for peer in range(self.size):
             self.invalidate_ring(peer)
 

@@ -13,8 +13,9 @@ is. A peer that is alone contacts all others, and a complete group sends nothing
     misses a peer         its heartbeats  10 ticks  the missing peers in its stretch
     suspects many peers   a join request  2 ticks   all peers in a much longer stretch
 
-A peer that has just started searches every 5 ticks even as a member. Its stretch grows with each
-attempt, to 4, 16, 64 and `_MAX_CONTACTS` peers, so that one lost request causes few messages.
+A peer that has just started searches every 5 ticks even as a member. A new peer first asks only the
+introducer. The stretch then grows with each attempt, to 4, 16, 64 and `_MAX_CONTACTS` peers, so
+that one lost request causes few messages.
 """
 
 from ringscope.emulnet.codes import Codes
@@ -31,8 +32,9 @@ from ringscope.protocol.membership.lists import (
     REGULAR,
     REMOVED,
     SEEKS,
+    SEEKS_AS_INITIAL,
+    SEEKS_AS_RETURNING,
     SEEKS_NEVER,
-    SEEKS_OR_FOUNDS,
     SINCE,
     STATE,
     SUSPECT,
@@ -60,8 +62,8 @@ _URGENT_OVERLAP = 64
 def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) -> None:
     """Contact other peers if that is due, because this peer is joining or misses some of them.
 
-    At its first start, a peer that gets no answer for `_STARTING_TICKS` turns founds a group. A
-    peer that restarts keeps waiting, because the group may exist without it.
+    One of the initial peers founds a group if it gets no answer for `_STARTING_TICKS` turns. A
+    peer that starts later keeps waiting, because the group may exist without it.
     """
     if me.own[STATE] == LEAVING:
         return
@@ -70,7 +72,7 @@ def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) 
         _contact(me, JOIN_REQUEST, _MAX_CONTACTS, _URGENT_OVERLAP, now // _URGENT_TICKS, outbox)
         return
     # The heartbeat counts turns, so a pause does not count as time without an answer.
-    if me.own[SEEKS] == SEEKS_OR_FOUNDS and me.heartbeat[me.number] - since >= _STARTING_TICKS:
+    if me.own[SEEKS] == SEEKS_AS_INITIAL and me.heartbeat[me.number] - since >= _STARTING_TICKS:
         me.own[STATE] = MEMBER
     is_joining, is_starting = me.own[STATE] == JOINING, now - since < _STARTING_TICKS
     period = JOIN_RETRY_TICKS if is_joining or is_starting else RECONNECT_TICKS
@@ -79,7 +81,9 @@ def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) 
     reach, search = _MAX_CONTACTS, now // period
     if is_starting:  # Peers with lower numbers have started, so the circle is not turned yet.
         attempt, search = (now - since) // period, 0
-        reach = min(1 << 2 * attempt, reach) if attempt or me.number == _INTRODUCER else 0
+        # A crash that stopped this peer may have stopped the introducer, too.
+        attempt += me.own[SEEKS] == SEEKS_AS_RETURNING
+        reach = min(1 << 2 * attempt, reach) if attempt else 0
     # If messages carry no lists, no member can search on behalf of the others.
     overlap = 1 if rules.spreads_lists else me.size
     _contact(me, JOIN_REQUEST if is_joining else REGULAR, reach, overlap, search, outbox)
@@ -90,8 +94,8 @@ def _misses_a_peer(me: LocalView) -> bool:
     """Return whether a peer that has certainly started is not in this peer's member list.
 
     Peers start in the order of their numbers. So a group that is still growing misses nobody, but
-    every group without the introducer does. A peer that starts late begins with all others marked
-    as `REMOVED`.
+    every group without the introducer does. A peer that has run before begins with all others
+    marked as `REMOVED`.
     """
     return has_cell(me.last_seen, REMOVED) or has_cell(me.report[: me.number], UNLISTED)
 

@@ -20,8 +20,8 @@ from ringscope.protocol.membership.lists import (
     REGULAR,
     REMOVED,
     SEEKS,
-    SEEKS_ALWAYS,
     SEEKS_NEVER,
+    SEEKS_ONCE,
     SINCE,
     STATE,
     LocalView,
@@ -37,7 +37,7 @@ from ringscope.randomness import draw_below
 @kernel
 def has_old_rules(me: LocalView) -> bool:
     """Return whether this peer uses the searches of this module."""
-    return bool(me.own[SEEKS] < SEEKS_ALWAYS)
+    return bool(me.own[SEEKS] <= SEEKS_ONCE)
 
 
 @kernel

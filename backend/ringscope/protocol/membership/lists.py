@@ -41,8 +41,9 @@ STATE, SINCE, LAST_TURN, SEEKS = range(4)
 # The values of `own[STATE]`.
 DOWN, JOINING, MEMBER, LEAVING = 0, 1, 2, 3
 # The values of `own[SEEKS]`. The first two select the searches in `legacy`. The others select
-# `joining.seek_group`, and differ in whether a peer that gets no answer founds a group.
-SEEKS_NEVER, SEEKS_ONCE, SEEKS_ALWAYS, SEEKS_OR_FOUNDS = range(4)
+# `joining.seek_group`, for one of the initial peers, a peer that is added later, and a peer that
+# has run before.
+SEEKS_NEVER, SEEKS_ONCE, SEEKS_AS_INITIAL, SEEKS_AS_NEW, SEEKS_AS_RETURNING = range(5)
 
 #: Ticks until a join request without an answer is repeated.
 JOIN_RETRY_TICKS = 5
@@ -57,7 +58,7 @@ class LocalView(NamedTuple):
         number: The peer's number, from 0.
         size: The number of peers in the run.
         own: Four cells: the peer's state, the tick of its start, the tick of its last turn, and
-            how it looks for the group, such as `SEEKS_ALWAYS`.
+            how it looks for the group, such as `SEEKS_AS_NEW`.
         heartbeat: The highest known heartbeat of each member.
         last_seen: The tick in which each heartbeat last grew, or `ABSENT` or `REMOVED`.
         report: The member list as it is sent: each heartbeat, or `SUSPECT` or `UNLISTED`.
