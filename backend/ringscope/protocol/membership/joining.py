@@ -74,6 +74,9 @@ def seek_group(me: LocalView, now: int, rules: MembershipConfig, outbox: Codes) 
     # The heartbeat counts turns, so a pause does not count as time without an answer.
     if me.own[SEEKS] == SEEKS_AS_INITIAL and me.heartbeat[me.number] - since >= _STARTING_TICKS:
         me.own[STATE] = MEMBER
+    # Both periods below are multiples of this constant, and dividing by a constant is much faster.
+    if not is_due(me, now, JOIN_RETRY_TICKS, -since):
+        return
     is_joining, is_starting = me.own[STATE] == JOINING, now - since < _STARTING_TICKS
     period = JOIN_RETRY_TICKS if is_joining or is_starting else RECONNECT_TICKS
     if not (is_due(me, now, period, -since) and (is_joining or _misses_a_peer(me))):
