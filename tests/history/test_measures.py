@@ -47,9 +47,10 @@ def test_balance_ignores_deleted_keys() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(("back", "change"), [(109, "suspected"), (119, "removed")])
 def test_an_alarm_about_a_peer_before_its_restart_is_not_false(back: int, change: str) -> None:
-    late = 0
+    # In a smaller group, the restarted peer would contact all members at once.
+    late, twelve = 0, "MAX_NNB: 12\nTICKS: 200\n"
     for seed in range(1, 6):
-        run = rs.run(SIX, f"AT 100 FAIL 3\nAT {back} RESTART 3", seed=seed)
+        run = rs.run(twelve, f"AT 100 FAIL 3\nAT {back} RESTART 3", seed=seed)
         late += len(run.members.query(f"change == '{change}' and tick >= {back + 2}"))
         row = measured(run, rs.measures.false_alarms)
         assert (row.false_suspicions, row.false_removals) == (0, 0)
