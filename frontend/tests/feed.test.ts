@@ -119,6 +119,11 @@ describe("a list that has no room for all lines", () => {
   const all = feedLines(events, events.length);
   const ticks = (room: number, size = 1) => chooseLines(all, room, () => size).map(({ tick }) => tick);
 
+  it("keeps the operation with the focus even if it does not fit", () => {
+    expect(ticks(0)).not.toContain(24);
+    expect(chooseLines(all, 0, () => 1, 2).map(({ tick }) => tick)).toContain(24);
+  });
+
   it("recognizes the user's faults and operations", () => {
     expect(all.filter(({ isOwn }) => isOwn).map(({ tick }) => tick)).toEqual([30, 12]);
   });

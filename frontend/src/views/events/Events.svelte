@@ -30,6 +30,8 @@
   let [width, height] = $state([0, 0]);
   /** The measured height of each rendered line, by its text. Lines can wrap, so heights are not known in advance. */
   const heights = new SvelteMap<string, number>();
+  /** The operation whose line has the focus, if any. */
+  let focusedTransaction: number | undefined = $state();
   const lineHeight = $derived(24 * scale.value);
 
   const searchText = $derived(compact ? "" : run.focus.words.trim());
@@ -54,9 +56,10 @@
     if (!compact) return chooseLines(all, MAX_LINES, () => 1);
     const availableHeight = isPhone.current ? PHONE_LINES * lineHeight : height;
     const heightOf = ({ text }: FeedLine) => heights.get(text) ?? lineHeight;
-    const fitting = chooseLines(all, availableHeight, heightOf);
+    const fitting = chooseLines(all, availableHeight, heightOf, focusedTransaction);
     // If some lines are hidden, reserve one line for the "more events" button.
-    return fitting.length < all.length ? chooseLines(all, availableHeight - lineHeight, heightOf) : fitting;
+    if (fitting.length === all.length) return fitting;
+    return chooseLines(all, availableHeight - lineHeight, heightOf, focusedTransaction);
   });
   const newestUserLine = $derived(lines.find(({ isOwn }) => isOwn));
   const hidden = $derived(all.length - lines.length);
@@ -143,7 +146,8 @@
           class:chosen={operation && operation.transaction === run.operation?.transaction}
           class:pinned={compact && line === newestUserLine}
           data-tone={tone}
-          onfocusin={() => (focusedKey = keys[i]!)}
+          onfocusin={() => ([focusedKey, focusedTransaction] = [keys[i]!, line.operation?.transaction])}
+          onfocusout={() => (focusedTransaction = undefined)}
           data-transaction={line.operation?.transaction}
         >
           <button

@@ -273,19 +273,23 @@ const MAX_RED = 4;
 /**
  * Select the most important lines whose total size fits into `capacity`, and return them in their original order.
  *
- * `lines` must be sorted newest first, and `sizeOf` returns the size of one line. The user's actions, the faults and
- * the newest line are selected even if they do not fit. The remaining space is filled in this order: the newest red
- * operation, the newest operation, other red lines, the newest operation without an answer, and then all other lines.
+ * `lines` must be sorted newest first, and `sizeOf` returns the size of one line. The user's actions, the faults, the
+ * newest line and the operation with the focus are selected even if they do not fit. The remaining space is filled in
+ * this order: the newest red operation, the newest operation, other red lines, the newest operation without an answer,
+ * and then all other lines.
  */
 export function chooseLines(
   lines: readonly FeedLine[],
   capacity: number,
   sizeOf: (line: FeedLine) => number,
+  focusedTransaction?: number,
 ): FeedLine[] {
   const chosen = new Set([
     ...lines.filter(({ isOwn }) => isOwn).slice(0, MAX_KEPT),
     ...lines.filter(({ isFault, isOwn }) => isFault && !isOwn).slice(0, MAX_KEPT),
     ...lines.slice(0, 1),
+    // Removing this line would take the focus away from a keyboard user.
+    ...lines.filter(({ operation }) => operation && operation.transaction === focusedTransaction),
   ]);
   let free = [...chosen].reduce((rest, line) => rest - sizeOf(line), capacity);
   const newestOperation = (wanted?: FeedLine["tone"]) =>
