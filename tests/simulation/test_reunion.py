@@ -4,6 +4,7 @@ from collections import Counter
 
 import pytest
 
+import ringscope as rs
 from models import reunion
 from models.reunion import RandomRun, allowed_ticks, check_runs, outcome_of
 from ringscope.events import MessagesSent, OperationStarted, TickEnded
@@ -177,3 +178,23 @@ def test_only_a_peer_at_its_first_start_founds_a_group_after_25_unanswered_turns
     while not cluster.finished:
         cluster.step()
     assert cluster.state_of(2) == state
+
+
+# --- too few founders ---
+
+
+def progress_of(text):
+    verdicts = rs.judge_run(parse_scenario(text, "founders"))
+    return next(verdict.standing for verdict in verdicts if verdict.name == "progress")
+
+
+@pytest.mark.parametrize(("healed", "progress"), [(4, "holds"), (11, "violated")])
+def test_a_timeout_while_the_store_waits_for_its_founders_violates_progress(healed, progress):
+    cut = f"0 CUT FROM 3 TO 1,2 UNTIL {healed}"
+    assert progress_of(conf(3, 40, cut, "3 READ tea VIA 2")) == progress
+
+
+@pytest.mark.parametrize(("crash", "progress"), [(31, "violated"), (45, "holds")])
+def test_the_store_waits_if_its_only_founder_crashes_before_it_admits_a_peer(crash, progress):
+    start = "0 CUT FROM 3,4 TO 1,2 UNTIL 21", "8 READ tea VIA 1", "10 FAIL 1"
+    assert progress_of(conf(4, 150, *start, f"{crash} FAIL 2", "120 READ tea VIA 3")) == progress
