@@ -70,7 +70,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(354, 790_000), "saved page"),
     slow(JUMPS, Bound(199, 46_000), "jumps"),
     slow(LARGE, Bound(224, 3_100), "1000 peers"),
-    slow(SERVE, Bound(628, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(642, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
@@ -89,3 +89,25 @@ def test_imports_and_calls_are_bounded(program, bound, tmp_path):
     assert libraries <= {*bound.libraries.split()}
     assert modules <= bound.modules
     assert calls <= bound.calls
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("tasks", "unneeded"),
+    [
+        ("jobs.worker", "simulation history grader hunting teaching why"),
+        ("runs.engine", "grader hunting teaching why.queries"),
+        ("runs.tasks", "grader hunting teaching why.queries"),
+        ("runs.exports", "grader hunting teaching why"),
+        ("jobs.gradings", "grader hunting teaching why"),
+        ("jobs.experiments", "grader hunting teaching why"),
+        ("jobs.node_checks", "grader hunting why"),
+        ("jobs.hunts", "grader teaching"),
+        ("jobs.log_grader", "hunting why"),
+    ],
+)
+def test_a_worker_imports_only_the_features_of_its_task(tasks, unneeded):
+    modules = f"sys, ringscope.server.jobs.worker, ringscope.server.{tasks}"
+    program = f"import {modules}; print(*sys.modules)"
+    imported = subprocess.check_output([sys.executable, "-c", program], text=True).split()
+    assert not {"flask", *(f"ringscope.{name}" for name in unneeded.split())} & {*imported}

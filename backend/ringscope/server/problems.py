@@ -4,7 +4,7 @@ from typing import Literal
 
 from msgspec import UNSET
 
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 
 #: The last part of `Problem.type`, which lets programs distinguish errors. The messages may change
 #: between releases, but these names do not.

@@ -13,9 +13,9 @@ from tests.server.conftest import SMALL, application
 from werkzeug.test import TestResponse
 
 from ringscope.events import AnyEvent, RunStarted
+from ringscope.runs.info import RunInfo
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
-from ringscope.server.wire import RunInfo
 
 
 def start(client: FlaskClient, **body: Any) -> RunInfo:

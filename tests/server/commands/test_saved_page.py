@@ -7,7 +7,7 @@ import pytest
 from flask.testing import FlaskClient
 
 from ringscope.runs.saved import SavedRun, saved_page
-from ringscope.server.runs import tasks
+from ringscope.server.runs import explanations
 
 
 def start(client: FlaskClient, text: str) -> str:
@@ -24,7 +24,7 @@ def test_saved_page_is_sent_as_an_html_attachment(
     (tmp_path / "offline").mkdir()
     (tmp_path / "offline" / "page.js").write_text("start();")
     (tmp_path / "offline" / "page.css").write_text("")
-    monkeypatch.setattr(tasks, "saved_page", partial(saved_page, static=tmp_path))
+    monkeypatch.setattr(explanations, "saved_page", partial(saved_page, static=tmp_path))
     answer = client.get(start(client, "MAX_NNB: 3\nTICKS: 30\n"))
     assert answer.headers["Content-Disposition"] == "attachment"
     assert answer.headers["Content-Type"] == "text/html; charset=utf-8"
@@ -43,7 +43,7 @@ def test_saved_page_is_refused_for_a_run_with_too_many_peers(client: FlaskClient
 def test_saving_a_page_without_a_built_frontend_gives_a_hint(
     client: FlaskClient, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(tasks, "saved_page", partial(saved_page, static=tmp_path))
+    monkeypatch.setattr(explanations, "saved_page", partial(saved_page, static=tmp_path))
     answer = client.get(start(client, "MAX_NNB: 3\nTICKS: 30\n"))
     assert answer.status_code == 409
     assert "build it with `make setup`" in answer.json["detail"]  # type: ignore[index]
@@ -64,5 +64,5 @@ def test_saved_page_contains_the_whole_run_unless_the_run_is_too_long(
     def summary(run: SavedRun) -> str:
         return f"{len(run.pictures) - 1} {run.info.state} {len(run.history.operations)}"
 
-    monkeypatch.setattr(tasks, "saved_page", summary)
+    monkeypatch.setattr(explanations, "saved_page", summary)
     assert client.get(start(client, f"{text}AT 40 CREATE tea hot\n") + query).text == saved

@@ -18,7 +18,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.storage import Storage
 from ringscope.server.web.factory import Config
-from ringscope.server.wire import Grading
+from ringscope.server.wire.gradings import Grading
 
 CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
 

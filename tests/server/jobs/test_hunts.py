@@ -16,7 +16,7 @@ from ringscope.server.jobs.hunts import HuntJobs, hunt_failures
 from ringscope.server.jobs.task import TaskContext
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
-from ringscope.server.wire import Hunt
+from ringscope.server.wire.hunts import Hunt
 
 QUIET = "MAX_NNB: 3\nTICKS: 40\n"
 

@@ -6,7 +6,7 @@ from msgspec.structs import replace
 from ringscope.server.jobs.job import Jobs
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError, invalid, not_found
 from ringscope.server.runtime import ClientDisconnectedError
-from ringscope.server.wire import Hunt
+from ringscope.server.wire.hunts import Hunt
 
 
 class Counts(Jobs):

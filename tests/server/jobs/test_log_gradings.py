@@ -19,10 +19,12 @@ from werkzeug.datastructures import FileStorage
 from werkzeug.test import TestResponse, encode_multipart
 
 from ringscope.exports.debug_log import DebugLog
+from ringscope.runs.engine import RunGrade
+from ringscope.runs.info import RunInfo
 from ringscope.scenario import load_scenario
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
-from ringscope.server.wire import LogGrading, LogLines, LogSetGrade, RunGrade, RunInfo
+from ringscope.server.wire.submissions import LogGrading, LogLines, LogSetGrade
 from ringscope.simulation.run import run
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.system.signals import time_limit

@@ -14,7 +14,8 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
-from ringscope.server.runs.tasks import answer_query, write_log
+from ringscope.server.runs.explanations import answer_query
+from ringscope.server.runs.exports import write_log
 from ringscope.simulation.inputs import RunInputs
 
 INPUTS = RunInputs("small", SMALL, 1)

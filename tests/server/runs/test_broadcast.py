@@ -8,10 +8,12 @@ from msgspec.structs import replace
 from tests.server.conftest import RecordingListener, VirtualTime, session_of, stored
 
 from ringscope.course.report import Section
+from ringscope.runs.engine import RunGrade
 from ringscope.server.problems import conflict
 from ringscope.server.runs.broadcast import Broadcaster
 from ringscope.server.runs.frames import EncodedFrames
-from ringscope.server.wire import Frame, Problem, RunGrade
+from ringscope.server.wire.common import Problem
+from ringscope.server.wire.runs import Frame
 
 
 class RecordingSender:

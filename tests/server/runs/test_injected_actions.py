@@ -23,8 +23,8 @@ from ringscope.scenario import Scenario, parse_scenario
 from ringscope.scenario.run_id import run_id
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
+from ringscope.server.runs.exports import write_log
 from ringscope.server.runs.session import Session
-from ringscope.server.runs.tasks import write_log
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.run import run
 

@@ -17,7 +17,7 @@ from ringscope.server.runs.session import Session
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import new_run
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 from ringscope.simulation.inputs import RunInputs
 
 Open = Callable[..., RunManager]

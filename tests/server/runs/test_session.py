@@ -10,7 +10,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.runs.pacer import MAX_PACE, USUAL_QUIET_TICKS
 from ringscope.server.runs.session import Session
-from ringscope.server.wire import Frame
+from ringscope.server.wire.runs import Frame
 
 LIMITS = ServerLimits()
 

@@ -12,15 +12,10 @@ from ringscope.history.message_tracker import MessageQuery
 from ringscope.server.jobs.task import Task
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
+from ringscope.server.runs.explanations import answer_query
+from ringscope.server.runs.exports import export, list_events, write_log
 from ringscope.server.runs.session import Session
-from ringscope.server.runs.tasks import (
-    answer_query,
-    export,
-    hashes_at,
-    list_events,
-    snapshot_at,
-    write_log,
-)
+from ringscope.server.runs.tasks import hashes_at, snapshot_at
 from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.why.queries import WhyDetection, WhyMessage, WhyOperation
 

@@ -9,10 +9,11 @@ from msgspec.structs import replace
 from tests.server.conftest import full_disk, stored
 
 from ringscope.course.report import Section
+from ringscope.runs.engine import RunGrade
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.open_database import CannotOpenError
 from ringscope.server.storage.storage import Storage
-from ringscope.server.wire import Grading, RunGrade
+from ringscope.server.wire.gradings import Grading
 
 
 @pytest.fixture

@@ -29,7 +29,8 @@ from ringscope.server.web.socket_api import (
     tune_websockets,
     unread_packets,
 )
-from ringscope.server.wire import SERVER_EVENTS, Done, Frame
+from ringscope.server.wire.common import Done
+from ringscope.server.wire.runs import SERVER_EVENTS, Frame
 from ringscope.simulation.inputs import RunInputs
 
 

@@ -7,7 +7,7 @@ from msgspec import Meta
 from ringscope.server.commands.table import rest
 from ringscope.server.problems import unauthorized
 from ringscope.server.services import Services
-from ringscope.server.wire import ClassList
+from ringscope.server.wire.submissions import ClassList
 
 OfGuests = Annotated[bool, Meta(description="list the classes of all guests; needs the token")]
 

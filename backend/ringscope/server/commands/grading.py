@@ -36,7 +36,8 @@ from ringscope.server.jobs.reports import (
 from ringscope.server.problems import conflict, invalid
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import GzippedGrading
-from ringscope.server.wire import Grading, LogGrading, LogLines
+from ringscope.server.wire.gradings import Grading
+from ringscope.server.wire.submissions import LogGrading, LogLines
 
 LineNumber = Annotated[int, Meta(ge=1, le=2**53)]
 #: The longest time that a request may wait for a grading, in seconds.

@@ -22,7 +22,7 @@ from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.problems import invalid
 from ringscope.server.services import Services
-from ringscope.server.wire import Hunt
+from ringscope.server.wire.hunts import Hunt
 
 HuntId = Annotated[str, Meta(description="id of the search")]
 

@@ -15,19 +15,21 @@ from ringscope.exports.traces import ExportTooLargeError
 from ringscope.history.message_tracker import MessageQuery, MessageWindow
 from ringscope.history.plots import PLOTS
 from ringscope.history.properties.key_histories import KeyHistories
+from ringscope.history.run_history import History
 from ringscope.intake.values import UnreadableError, folded, read_choice
 from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.runs.engine import RunGrade
 from ringscope.runs.info import RunState
 from ringscope.runs.saved import check_size
 from ringscope.server.commands.runs import RunId, TickNumber
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.task import Task
 from ringscope.server.problems import conflict, invalid, not_found
-from ringscope.server.runs import tasks
+from ringscope.server.runs import explanations, exports
 from ringscope.server.runs.session import Session
 from ringscope.server.services import Services
 from ringscope.server.storage.log_storage import is_replay
-from ringscope.server.wire import History, RunGrade, StateHash
+from ringscope.server.wire.runs import StateHash
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.why.explanation import Explanation
 from ringscope.why.queries import (
@@ -180,14 +182,14 @@ def list_events(
     from_: TickNumber = 0,
     to: LastTick = None,
     trace: Annotated[bool, Meta(description="include the events of individual messages")] = True,
-) -> Annotated[bytes, tasks.EventsPage]:
+) -> Annotated[bytes, exports.EventsPage]:
     """List the events of ticks `from` to `to - 1`.
 
     A long list ends early. `next` in the response is then the tick at which to continue.
     """
     session = server.runs.find(run)
     until = session.tick if to is None else min(to, session.tick)
-    task = tasks.list_events(session.inputs, from_, until, trace, server.limits)
+    task = exports.list_events(session.inputs, from_, until, trace, server.limits)
     return _run(server, session, task)
 
 
@@ -223,7 +225,7 @@ def list_messages(
     query = MessageQuery(
         *_tick_range(session, from_, to), layer, kind, peer, source, target, key, transaction, limit
     )
-    return _run(server, session, tasks.answer_query(session.inputs, query, session.tick))
+    return _run(server, session, explanations.answer_query(session.inputs, query, session.tick))
 
 
 @rest("GET /api/runs/<run>/why")
@@ -293,7 +295,7 @@ def why(
     if check is not None:
         session = _simulated_session(server, run)
         until = session.tick if tick is None else min(tick, session.tick)
-        task = tasks.answer_about_check(session.inputs, check, until, tick is not None)
+        task = explanations.answer_about_check(session.inputs, check, until, tick is not None)
         return _run(server, session, task)
     query: Query
     if violated is not None:
@@ -316,7 +318,7 @@ def why(
     else:
         query = WhyDetection("remove", by, int(removed or 0), tick)
     session = _simulated_session(server, run)
-    return _run(server, session, tasks.answer_query(session.inputs, query, session.tick))
+    return _run(server, session, explanations.answer_query(session.inputs, query, session.tick))
 
 
 @rest("GET /api/runs/<run>/story", media="application/jsonl")
@@ -361,7 +363,7 @@ def read_log(server: Services, run: RunId, to: FileEnd = None) -> Iterator[bytes
     if is_replay(run):
         return server.log_gradings.text(run)
     session = server.runs.find(run)
-    return session.run_query(tasks.write_log(session.inputs, _file_end(session, to)))
+    return session.run_query(exports.write_log(session.inputs, _file_end(session, to)))
 
 
 def export(
@@ -375,9 +377,9 @@ def export(
     session = server.runs.find(run)
     if from_ is None and to is None:
         end = _file_end(session, None)
-        return session.run_query(tasks.export(session.inputs, form, 0, end, end))
+        return session.run_query(exports.export(session.inputs, form, 0, end, end))
     ticks = _tick_range(session, from_ or 0, to)
-    return session.run_query(tasks.export(session.inputs, form, *ticks, session.tick))
+    return session.run_query(exports.export(session.inputs, form, *ticks, session.tick))
 
 
 for _name, _format in FORMATS.items():
@@ -401,7 +403,7 @@ def read_conf(server: Services, run: RunId) -> str:
 def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
     """Download the run's story (scenes with captions) as an editable lesson file."""
     session = _simulated_session(server, run)
-    return session.run_query(tasks.write_lesson(session.inputs))
+    return session.run_query(explanations.write_lesson(session.inputs))
 
 
 @rest("GET /api/runs/<run>/run.html", media="text/html")
@@ -418,6 +420,6 @@ def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
         # The ticks computed so far may still fit. The saved page shows where it ends.
         end = min(end, session.tick)
     state: RunState = "finished" if end == session.inputs.ticks else "paused"
-    task = tasks.save_page(replace(session.stored, tick=end, state=state))
+    task = explanations.save_page(replace(session.stored, tick=end, state=state))
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)
     return page

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from ringscope.grader import Standing
 from ringscope.nodes.loading.files import find_node
+from ringscope.runs.info import RunInfo
 from ringscope.scenario import ScenarioError
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
@@ -19,7 +20,7 @@ from ringscope.server.jobs.node_checks import check_exercise_step, check_node_de
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import new_run
-from ringscope.server.wire import RunInfo, ServedFileList
+from ringscope.server.wire.scenarios import ServedFileList
 from ringscope.teaching.lessons.exercise import Exercise, exercises
 from ringscope.teaching.lessons.step_check import StepResult
 

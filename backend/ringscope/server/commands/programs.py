@@ -23,7 +23,7 @@ from ringscope.server.commands.uploads import PROGRAMS
 from ringscope.server.jobs.program_grader import ProgramRules
 from ringscope.server.jobs.reports import BOOK_REPORTS, SMALL_REPORT_BYTES, BookFormat, book_report
 from ringscope.server.services import Services
-from ringscope.server.wire import ProgramGrading
+from ringscope.server.wire.submissions import ProgramGrading
 
 RunsPerScenario = Annotated[
     int,

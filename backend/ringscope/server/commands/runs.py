@@ -6,6 +6,7 @@ import msgspec
 from msgspec import Meta
 
 from ringscope.history.comparison import Comparison
+from ringscope.runs.info import RunInfo
 from ringscope.server.access import check_code
 from ringscope.server.commands.scenario_choice import (
     ConfName,
@@ -23,7 +24,8 @@ from ringscope.server.problems import conflict, invalid, too_many
 from ringscope.server.runs.tasks import frame_at
 from ringscope.server.services import Services
 from ringscope.server.storage.stored_run import MAX_LABEL, new_run
-from ringscope.server.wire import Done, Frame, RunInfo
+from ringscope.server.wire.common import Done
+from ringscope.server.wire.runs import Frame
 
 RunId = Annotated[str, Meta(description="id of the run")]
 Seed = Annotated[int, Meta(ge=0, le=MAX_WEB_SEED)]

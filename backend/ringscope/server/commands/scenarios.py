@@ -7,7 +7,7 @@ import msgspec
 from msgspec import Meta
 
 from ringscope import __version__
-from ringscope.faults.palette import FaultForm, palette
+from ringscope.faults.palette import ConfWord, FaultForm, palette
 from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file, unwrap
 from ringscope.phrasing import capitalize
 from ringscope.scenario.scenario import conf_words
@@ -31,7 +31,7 @@ from ringscope.server.commands.uploads import (
 from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
-from ringscope.server.wire import CheckedConf, ConfProblem, ConfWord, RecognizedFile, ScenarioInfo
+from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, RecognizedFile, ScenarioInfo
 from ringscope.teaching.lessons.conditions import LessonError
 from ringscope.teaching.lessons.lesson_file import (
     MAX_LESSON_BYTES,

@@ -4,6 +4,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 from functools import lru_cache
 from threading import Lock
+from typing import TYPE_CHECKING
 
 import msgspec
 
@@ -12,11 +13,13 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid
-from ringscope.server.storage.served_files import ServedFiles
 from ringscope.teaching.lessons._stored import resolve_stored_lesson
 from ringscope.teaching.lessons.conditions import LessonError
 from ringscope.teaching.lessons.lesson_file import parse_lesson
 from ringscope.teaching.lessons.resolve import resolve_lesson
+
+if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
+    from ringscope.server.storage.served_files import ServedFiles
 
 _MAX_CACHED = 32
 
@@ -74,7 +77,7 @@ def _new_entry(*key: Hashable) -> _Entry:
 class CustomLessons:
     """Computes user-written lessons in worker processes, and caches the most recently used."""
 
-    def __init__(self, workers: WorkerPool, files: ServedFiles, limits: ServerLimits) -> None:
+    def __init__(self, workers: WorkerPool, files: "ServedFiles", limits: ServerLimits) -> None:
         self._workers, self._files, self._limits = workers, files, limits
         self._entry = lru_cache(_MAX_CACHED)(_new_entry)
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import msgspec
 from msgspec.structs import replace
@@ -20,11 +21,13 @@ from ringscope.server.limits import MAX_WEB_SEED, ServerLimits
 from ringscope.server.problems import invalid, not_found, too_many
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
-from ringscope.server.storage.library import ScenarioLibrary
-from ringscope.server.storage.served_files import SavedFolder
-from ringscope.server.storage.storage import Storage
-from ringscope.server.wire import Grading
+from ringscope.server.wire.gradings import Grading
 from ringscope.simulation.determinism import first_complaint
+
+if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
+    from ringscope.server.storage.library import ScenarioLibrary
+    from ringscope.server.storage.served_files import SavedFolder
+    from ringscope.server.storage.storage import Storage
 
 #: Seconds that a request waits for a small grading by default.
 _DEFAULT_WAIT_SECONDS = 20.0
@@ -91,12 +94,12 @@ class GradingJobs(Jobs[Grading]):
 
     def __init__(
         self,
-        storage: Storage,
-        library: ScenarioLibrary,
+        storage: "Storage",
+        library: "ScenarioLibrary",
         workers: WorkerPool,
         limits: ServerLimits,
         runtime: Runtime,
-        find_folder: Callable[[NodeCode], SavedFolder | None] = lambda code: None,
+        find_folder: Callable[[NodeCode], "SavedFolder | None"] = lambda code: None,
     ) -> None:
         super().__init__(runtime)
         self._storage = storage

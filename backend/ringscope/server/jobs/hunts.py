@@ -16,7 +16,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import invalid, not_found
 from ringscope.server.runtime import Runtime
-from ringscope.server.wire import Assumption, Hunt
+from ringscope.server.wire.hunts import Assumption, Hunt
 from ringscope.simulation.run_name import RunName
 
 #: A search stops when it has this many findings.

@@ -9,17 +9,22 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from math import inf
-from typing import Generic, TypeVar
+from typing import TYPE_CHECKING, Generic, TypeVar
 
 from msgspec.structs import replace
 
 from ringscope.server.problems import INTERNAL_ERROR, ProblemError
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
-from ringscope.server.wire import Grading, GradingState, Hunt, ProgramGrading
+from ringscope.server.wire.common import GradingState
+
+if TYPE_CHECKING:  # Worker processes import this module, and do not need these.
+    from ringscope.server.wire.gradings import Grading
+    from ringscope.server.wire.hunts import Hunt
+    from ringscope.server.wire.submissions import ProgramGrading
 
 #: The state of a job as clients see it. Every such type has the fields `job` (its id), `state` and
 #: `error`.
-Job = TypeVar("Job", Grading, Hunt, ProgramGrading)
+Job = TypeVar("Job", "Grading", "Hunt", "ProgramGrading")
 
 _POLL_SECONDS = 0.02
 #: How many ended jobs of one kind are kept in memory if they are not stored.

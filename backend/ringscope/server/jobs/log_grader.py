@@ -51,7 +51,7 @@ from ringscope.server.storage.log_storage import (
     StoredReplay,
     log_id,
 )
-from ringscope.server.wire import LogGrading, LogOf, LogSetGrade
+from ringscope.server.wire.submissions import LogGrading, LogOf, LogSetGrade
 
 #: The approximate size of the pieces in which a log is compressed and stored.
 _CHUNK_BYTES = 1 << 18

@@ -34,7 +34,7 @@ from ringscope.server.storage.log_storage import (
     GzippedGrading,
     LogStorage,
 )
-from ringscope.server.wire import LogLines
+from ringscope.server.wire.submissions import LogLines
 
 #: An upload's settings are compared with this many classes, even if they have no corrections.
 _RECENT_CLASSES = 20

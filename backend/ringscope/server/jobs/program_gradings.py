@@ -32,7 +32,7 @@ from ringscope.server.problems import (
 )
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, LogStorage
-from ringscope.server.wire import ProgramGrading
+from ringscope.server.wire.submissions import ProgramGrading
 
 _Results = Iterator[GradedSoFar | ArchivedLog | GradedUpload]
 

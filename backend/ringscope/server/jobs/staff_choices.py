@@ -28,7 +28,7 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
-from ringscope.server.wire import LogGrading, LogSetGrade
+from ringscope.server.wire.submissions import LogGrading, LogSetGrade
 
 _GRADES_DIFFER_MESSAGE = (
     "the members of this group have different grades; ask the course staff for the link to your "

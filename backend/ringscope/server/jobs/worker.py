@@ -7,13 +7,16 @@ During startup, standard error is a pipe to the server, so that the server can r
 failed to start. `main` then redirects it to the server's log, which arrives as standard output.
 """
 
+import gc
 import logging
 import os
 import signal
+import sys
 import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
+from importlib import import_module
 from typing import Any
 
 from ringscope.scenario import ScenarioError
@@ -45,7 +48,10 @@ def work(channel: Channel) -> None:
     """Receive tasks, run them and send back their results. Raises `EOFError` at disconnection."""
     context = TaskContext(time.process_time)
     while True:
-        task = decode_task(channel.receive()[1])
+        task = decode_task(channel.receive()[1])  # This imports the task's module.
+        if not gc.isenabled():
+            gc.freeze()
+            gc.enable()
         try:
             with as_problems(task):
                 for result in task.results(context):
@@ -83,7 +89,8 @@ def _exit_with_server() -> None:
 
 
 def main() -> None:
-    """Run tasks until the server closes the socket."""
+    """Import the modules in `sys.argv`, then run tasks until the server closes the socket."""
+    gc.disable()  # Imports create only long-lived objects, so `work` enables it after them.
     os.dup2(1, 2)
     os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
     for number in KEY_SIGNALS:  # Signals such as Ctrl+C are meant for the server.
@@ -94,6 +101,8 @@ def main() -> None:
     threading.Thread(target=_exit_with_server, daemon=True).start()
     connection.setblocking(True)
     channel = Channel(connection)
+    for module in sys.argv[1:]:
+        import_module(module)
     with suppress(EOFError, *_SERVER_GONE):
         limit_this_process(*decode_limits(channel.receive()[1]))
         work(channel)

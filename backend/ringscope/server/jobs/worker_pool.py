@@ -18,6 +18,8 @@ T = TypeVar("T")
 _POLL_SECONDS = 0.05
 #: How many values the tasks in the server process may cache, such as the checkpoints of a run.
 _MAX_CACHED = 8
+#: A spare process imports this module in advance, because its task is usually a run.
+_SPARE_MODULE = "ringscope.server.runs.engine"
 
 
 class WorkerPool:
@@ -113,7 +115,7 @@ class WorkerPool:
         self._prepared = self._runtime.now()
         if self._spare is None:
             with suppress(OSError):
-                self._spare = start_process()
+                self._spare = start_process(_SPARE_MODULE)
 
     def _new_worker(self, kind: TaskKind, topic: str) -> Worker:
         return Worker(kind, topic, self._take_spare if kind.takes_spare else start_process)

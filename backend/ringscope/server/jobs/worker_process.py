@@ -22,7 +22,7 @@ from ringscope.server.jobs.task import Task
 from ringscope.server.jobs.task_kinds import TaskKind
 from ringscope.server.problems import ProblemError, conflict, problem_error
 from ringscope.server.runtime import ClientDisconnectedError, always_wanted
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 from ringscope.system.limits import limit_exceeded
 from ringscope.system.processes import describe_exit, start_connected
 
@@ -51,9 +51,12 @@ class ChildProcess(NamedTuple):
     channel: Channel
 
 
-def start_process() -> ChildProcess:
-    """Start a worker process. Raises `OSError` if the system cannot create one."""
-    command = python_command("ringscope.server.jobs.worker")
+def start_process(*modules: str) -> ChildProcess:
+    """Start a worker process, which imports `modules` while it waits for its first task.
+
+    Raises `OSError` if the system cannot create a process.
+    """
+    command = python_command("ringscope.server.jobs.worker", *modules)
     process, connection = start_connected(
         command, own_group=False, stdout=_STANDARD_ERROR, stderr=subprocess.PIPE
     )

@@ -24,7 +24,7 @@ from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.replays import ReplayedLog
 from ringscope.server.runs.session import Session
 from ringscope.server.runtime import Runtime
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 
 _log = logging.getLogger(__name__)
 

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from ringscope.history.run_history import HistoryBuilder
 from ringscope.runs.info import RunState
-from ringscope.server.wire import Frame
+from ringscope.server.wire.runs import Frame
 from ringscope.simulation.cluster import Cluster
 
 #: The matrix of heartbeat ages grows with the square of the number of peers. If it is larger than

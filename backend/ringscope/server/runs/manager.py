@@ -30,7 +30,7 @@ from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.log_storage import is_replay
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import StoredRun, check_label, family
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 
 
 class RunPublisher(Protocol):

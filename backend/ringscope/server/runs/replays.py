@@ -16,7 +16,7 @@ from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.log_storage import LogStorage, StoredReplay
-from ringscope.server.wire import Frame
+from ringscope.server.wire.runs import Frame
 from ringscope.simulation.snapshot import Snapshot
 from ringscope.teaching.story.build import build_log_story
 

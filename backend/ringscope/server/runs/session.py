@@ -31,7 +31,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import MAX_STEP, ServerLimits, is_large
 from ringscope.server.problems import conflict, invalid
-from ringscope.server.runs import engine, tasks
+from ringscope.server.runs import engine, explanations, tasks
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.pacer import Pacer
 from ringscope.server.runtime import SLICE_SECONDS, Runtime, always_wanted
@@ -214,7 +214,7 @@ class Session:
 
         Each item is one line of JSON with a more complete version of the story.
         """
-        return self.run_query(tasks.stream_story(self.inputs))
+        return self.run_query(explanations.stream_story(self.inputs))
 
     def run_query(self, task: Task[T], wanted: Callable[[], bool] = always_wanted) -> Iterator[T]:
         """Run a task that recomputes this run from its inputs, and yield the task's results.

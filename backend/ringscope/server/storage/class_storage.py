@@ -16,7 +16,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict
 from ringscope.server.storage.class_summary import ClassSummary
 from ringscope.server.storage.database import Database
-from ringscope.server.wire import StoredClass
+from ringscope.server.wire.submissions import StoredClass
 
 #: Without this index, SQLite would read through the grades to reach the columns after them.
 _CLASSES = "classes JOIN log_gradings INDEXED BY sizes_of_gradings USING (id)"

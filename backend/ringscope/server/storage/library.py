@@ -34,7 +34,7 @@ from ringscope.server.problems import (
 )
 from ringscope.server.storage.served_files import ServedFiles
 from ringscope.server.storage.storage import Storage
-from ringscope.server.wire import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
+from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
 

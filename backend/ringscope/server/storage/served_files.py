@@ -28,7 +28,7 @@ from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.scenario import cached_scenario, read_conf
 from ringscope.scenario.with_node import course_scenarios
-from ringscope.server.wire import ServedFile, ServedFileList
+from ringscope.server.wire.scenarios import ServedFile, ServedFileList
 from ringscope.simulation.run_name import RunName
 from ringscope.teaching.lessons.resolve import clear_lesson_caches
 from ringscope.testcases import is_node_file, is_solution, shipped, shipped_nodes

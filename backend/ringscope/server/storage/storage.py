@@ -26,7 +26,7 @@ from ringscope.server.storage.open_database import open_database
 from ringscope.server.storage.schema import MIGRATIONS
 from ringscope.server.storage.shared_lessons import SharedLessons
 from ringscope.server.storage.stored_run import StoredRun
-from ringscope.server.wire import Grading
+from ringscope.server.wire.gradings import Grading
 from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)

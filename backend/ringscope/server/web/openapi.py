@@ -9,7 +9,7 @@ import msgspec
 from ringscope import __version__
 from ringscope.actions.action import Action
 from ringscope.server.commands import ROUTES, Route
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 
 _SCHEMAS = "#/components/schemas/"
 #: Maps current names of schemas and tags to their names in release 0.6. The document keeps the

@@ -34,7 +34,7 @@ from ringscope.server.web.auth import (
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.payload import parse_payload, parse_texts
 from ringscope.server.web.proxies import SCRIPT_SOURCE
-from ringscope.server.wire import Problem
+from ringscope.server.wire.common import Problem
 
 _log = logging.getLogger(__name__)
 

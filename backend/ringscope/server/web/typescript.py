@@ -29,9 +29,12 @@ from ringscope.history.properties import (
 )
 from ringscope.history.properties.property import VerdictKind
 from ringscope.nodes.look_view import MAX_CELLS, MAX_DETAILED
-from ringscope.server import wire
+from ringscope.runs.info import RunOrigin, RunState
 from ringscope.server.commands import EVENTS, ROUTES, Route
 from ringscope.server.runs.pacer import MAX_PACE, USUAL_QUIET_TICKS
+from ringscope.server.wire.common import GradingState, Problem
+from ringscope.server.wire.runs import SERVER_EVENTS
+from ringscope.server.wire.scenarios import ScenarioGroup
 from ringscope.simulation.snapshot import NOT_LISTED, PeerState, Unknown
 
 _ALIASES = {
@@ -39,10 +42,10 @@ _ALIASES = {
     "Outcome": Outcome,
     "PeerState": PeerState,
     "Unknown": Unknown,
-    "RunState": wire.RunState,
-    "RunOrigin": wire.RunOrigin,
-    "GradingState": wire.GradingState,
-    "ScenarioGroup": wire.ScenarioGroup,
+    "RunState": RunState,
+    "RunOrigin": RunOrigin,
+    "GradingState": GradingState,
+    "ScenarioGroup": ScenarioGroup,
     "Lane": Lane,
     "MarkKind": MarkKind,
     "VerdictKind": VerdictKind,
@@ -66,7 +69,7 @@ def typescript() -> str:
     requests = [command.arguments for command in EVENTS.values()]
     commands = [*EVENTS.values(), *(route.command for route in ROUTES)]
     answers = [schema.type_info(command.return_type) for command in commands]
-    roots: list[type[msgspec.Struct]] = [*requests, *wire.SERVER_EVENTS.values(), wire.Problem]
+    roots: list[type[msgspec.Struct]] = [*requests, *SERVER_EVENTS.values(), Problem]
     roots += [struct for answer in answers for struct in _structs_in(answer)]
     events = get_args(AnyEvent)
     structs = list(_reachable([*roots, *events]))
@@ -249,7 +252,7 @@ def _socket_events() -> str:
     ]
     server_events = [
         f"  {_key(name)}: (payload: {payload.__name__}) => void;"
-        for name, payload in wire.SERVER_EVENTS.items()
+        for name, payload in SERVER_EVENTS.items()
     ]
     return "\n".join(
         [

@@ -12,7 +12,8 @@ from msgspec import Meta
 from ringscope.nodes.loading.files import MAX_SOURCE
 from ringscope.server.problems import ProblemError
 from ringscope.server.services import Services
-from ringscope.server.wire import Done, ServedFile
+from ringscope.server.wire.common import Done
+from ringscope.server.wire.scenarios import ServedFile
 from ringscope.site.demos import start_demo
 
 #: Stores the source of every node that loaded successfully. Each version has the key `name@digest`,

@@ -1,0 +1,81 @@
+"""Tasks that explain a run by computing it again: messages, causes, stories and saved pages."""
+
+from collections.abc import Iterator
+
+import msgspec
+from msgspec.structs import replace
+
+from ringscope.exports.traces import ExportTooLargeError
+from ringscope.grader import causes_of_check
+from ringscope.runs.saved import SaveError, save_run, saved_page
+from ringscope.server.jobs.task import TaskContext, task
+from ringscope.server.problems import conflict, invalid
+from ringscope.server.runs.tasks import cached_rerun
+from ringscope.server.storage.stored_run import StoredRun
+from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.rerun import QueryError
+from ringscope.teaching.story.build import build_story, story_to_toml
+from ringscope.why.check import explain_check
+from ringscope.why.explanation import Explanation
+from ringscope.why.other_run import with_other_run
+from ringscope.why.programs import with_output
+from ringscope.why.queries import Query
+
+_json = msgspec.json.Encoder().encode
+
+
+@task("inquiries")
+def answer_query(
+    context: TaskContext, inputs: RunInputs, query: Query, until: int
+) -> Iterator[bytes]:
+    """Yield the answer to `query` as JSON, considering only the ticks before `until`."""
+    try:
+        answer = query.answer(rerun := cached_rerun(inputs, until, context))
+        if isinstance(answer, Explanation):
+            answer = with_other_run(with_output(answer, rerun), inputs)
+        yield _json(answer)
+    except QueryError as error:
+        raise invalid(str(error)) from None
+
+
+@task("inquiries")
+def answer_about_check(
+    context: TaskContext, inputs: RunInputs, check: str, until: int, is_final: bool
+) -> Iterator[bytes]:
+    """Yield an explanation, as JSON, of why a grading check passes or fails after `until` ticks.
+
+    If `is_final` is true, the run is graded as if it ended at that tick.
+    """
+    try:
+        answer = explain_check(inputs, check, until, is_final, context.yield_now, causes_of_check)
+        yield _json(with_other_run(answer, inputs))
+    except QueryError as error:
+        raise invalid(str(error)) from None
+
+
+@task("inquiries")
+def stream_story(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
+    """Yield the run's story (scenes with captions) in increasingly complete versions.
+
+    Each version is a `Lesson`, encoded as one line of JSON.
+    """
+    for lesson in build_story(cached_rerun(inputs, inputs.ticks, context)):
+        yield _json(lesson) + b"\n"
+
+
+@task("inquiries")
+def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
+    """Yield the run's story (scenes with captions) as a lesson file in TOML."""
+    *_, lesson = build_story(cached_rerun(inputs, inputs.ticks, context))
+    yield story_to_toml(replace(lesson, conf=inputs.conf)).encode()
+
+
+@task()
+def save_page(context: TaskContext, run: StoredRun) -> Iterator[bytes]:
+    """Yield a single HTML file that shows the run without a server."""
+    try:
+        yield saved_page(save_run(run.inputs, run.info(), context.yield_now)).encode()
+    except ExportTooLargeError as error:
+        raise invalid(str(error), "too-large") from None
+    except SaveError as error:
+        raise conflict(str(error), "not-computable") from None

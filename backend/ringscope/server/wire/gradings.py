@@ -1,0 +1,34 @@
+"""The response about a job that grades scenarios."""
+
+from collections.abc import Sequence
+
+import msgspec
+
+from ringscope.course.report import Report
+from ringscope.course.verdict import GradingVerdict
+from ringscope.server.wire.common import GradingState
+
+
+class Grading(msgspec.Struct, frozen=True):
+    """The progress and results of a job that grades scenarios.
+
+    Attributes:
+        done: How many of the `total` runs are complete.
+        reports: One report for each seed that has been graded so far.
+        error: The reason, if the state is `failed`.
+        nodes: The names of the graded nodes. It is empty if the built-in store is graded.
+        verdict: The verdict on all reports together, or null until they are complete.
+        summary: The verdict and the points, in words.
+    """
+
+    job: str
+    state: GradingState
+    seeds: str
+    scenarios: Sequence[str]
+    done: int
+    total: int
+    reports: Sequence[Report]
+    error: str | None = None
+    nodes: Sequence[str] = ()
+    verdict: GradingVerdict | None = None
+    summary: str = ""
