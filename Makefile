@@ -63,7 +63,8 @@ site-page:
 LOCK := $(BIN)/uv pip compile --quiet --upgrade --generate-hashes --universal --python-version 3.11 \
 	--no-header --no-annotate --no-strip-extras
 lock: .venv/test-installed
-	@$(LOCK) pyproject.toml --output-file requirements.txt
+	@grep '^#' requirements.txt > .venv/pins && $(LOCK) pyproject.toml >> .venv/pins
+	@mv .venv/pins requirements.txt
 	@$(LOCK) pyproject.toml --extra test --output-file tests/requirements.txt
 	@$(LOCK) pyproject.toml --extra docs --output-file docs/requirements.txt
 	@echo jupyter-server-proxy | $(LOCK) pyproject.toml - --extra notebook \

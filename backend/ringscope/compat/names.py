@@ -504,6 +504,7 @@ ALIASES = {
     "ringscope.server.storage.database": {"NO_ROOM": "DISK_FULL_ERRNOS"},
     "ringscope.server.web.auth": {"key_of": "guest_key_digest"},
     "ringscope.server.web.proxies": {"trusting": "trust_proxies"},
+    "ringscope.server.web.swagger": {"DocumentedApp.spec_json": "api_doc"},
     "ringscope.server.wire": {
         "Assumption": "server.wire.hunts:Assumption",
         "CheckedConf": "server.wire.scenarios:CheckedConf",

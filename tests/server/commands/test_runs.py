@@ -3,6 +3,7 @@
 import gzip
 import io
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -398,7 +399,8 @@ def _refs(value: object) -> list[str]:
 @pytest.mark.slow
 def test_swagger_page_needs_no_network(client: FlaskClient) -> None:
     page = client.get("/openapi/swagger").text
-    assert "//" not in page.replace("// Begin", "").replace("// End", "")
-    for file in ("js/swagger-ui-bundle.js", "css/swagger-ui.css"):
-        with client.get(f"/openapi/swagger/{file}") as answer:
+    linked = re.findall(r'(?:src=|href=|"url": )"(.*?)"', page)
+    assert {"swagger/js/swagger-ui-bundle.js", "openapi.json"} <= {*linked}
+    for file in *linked, "swagger/css/swagger-ui.css", "":
+        with client.get(f"/openapi/{file}") as answer:
             assert answer.status_code == 200

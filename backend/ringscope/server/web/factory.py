@@ -4,10 +4,6 @@ import time
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from flask_openapi3.models.info import Info
-from flask_openapi3.openapi import OpenAPI
-
-from ringscope import __version__
 from ringscope.runs.saved import STATIC_DIR
 from ringscope.server.limits import ServerLimits
 from ringscope.server.runtime import Runtime
@@ -16,11 +12,11 @@ from ringscope.server.storage.served_files import FileOffer
 from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
-from ringscope.server.web.openapi import openapi
 from ringscope.server.web.pages import pages, vendor
 from ringscope.server.web.proxies import trust_proxies
 from ringscope.server.web.rest import serve_rest
 from ringscope.server.web.socket_api import SocketApi, SocketSender, make_socketio, tune_websockets
+from ringscope.server.web.swagger import DocumentedApp
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,15 +50,15 @@ class Config:
     membership: str | None = None
 
 
-def create_app(config: Config) -> OpenAPI:
+def create_app(config: Config) -> DocumentedApp:
     """Create the Flask application and start its background tasks.
 
     The server's `Services` are stored in `app.extensions["ringscope"]`. Raises `CannotOpenError` if
     the folder `config.instance` cannot be used.
     """
-    app = OpenAPI(
+    app = DocumentedApp(
         __name__,
-        info=Info(title="Ringscope", version=__version__),
+        config.public.path if config.public else "",
         static_folder=None,
         instance_path=str(config.instance.absolute()),
     )
@@ -79,9 +75,6 @@ def create_app(config: Config) -> OpenAPI:
         runtime.sleep,
         config.guests,
     )
-    path = auth.public.path if auth.public else ""
-    # We generate the OpenAPI document ourselves. flask-openapi3 only displays it.
-    app.spec_json = openapi() | {"servers": [{"url": path or "/"}]}
     is_public = config.public is not None or not is_loopback(config.host)
     offer = FileOffer(config.files, config.node_folders, is_public, config.membership)
     services = create_services(
