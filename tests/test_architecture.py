@@ -23,7 +23,7 @@ LAYERS = (
     "emulnet", "protocol", "workloads", "nodes", "faults", "scenario", "simulation",
     "history", "tolerance", "exports", "course", "why", "teaching", "runs", "hunting", "precompile",
     "grader", "server", "notebook",
-    "site", "benchmarks", "cli", "wrappers",
+    "site", "benchmarks", "cli", "__main__", "wrappers",
 )  # fmt: skip
 #: The packages of the server, in the same way; its other single modules are below them.
 SERVER_LAYERS = ("storage", "jobs", "runs", "lectures", "services", "commands", "web")

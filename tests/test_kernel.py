@@ -170,6 +170,38 @@ def test_without_a_c_compiler_numbas_cache_is_filled_instead(
     assert result(TOLD, step=1, times=2) == "21"
 
 
+@pytest.mark.slow
+def test_without_pycc_the_jit_compiles_the_kernels_and_later_processes_reuse_them(result) -> None:
+    no_pycc = "import sys; sys.modules['numba.pycc'] = None\n" + CALLS
+    program = "print(is_compiled(calls)); compile_missing(calls, print); print(is_compiled(calls))"
+    before, warning, after, value = result(no_pycc + program, step=1, times=2).splitlines()
+    assert (before, after, value) == ("False", "True", "21")
+    assert "numba.pycc" in warning or "C headers" in warning
+    hits = "result(1); print(len(result.jitted.stats.cache_hits))"
+    assert result(TOLD + no_pycc + hits, step=1, times=2).split() == ["1", "21"]
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(extension.installed() is None, reason="no extension can be built here")
+@pytest.mark.posix("replacing a library that is in use")
+def test_a_process_with_an_outdated_extension_switches_to_the_new_one(result, copy) -> None:
+    build = CALLS + "build_extension(calls)"
+    result(build + "; raise SystemExit", step=1, times=2)
+    (abandoned := copy / "kernel/.building-killed").mkdir()
+    program = f"""
+import subprocess
+Kernel.is_deferred = True
+print(result(10), is_compiled(calls))
+subprocess.run([sys.executable, "-c", {build!r}], check=True)
+extension.reload()
+Kernel.is_deferred = False
+print(result(10), is_compiled(calls), "numba" in sys.modules)
+"""
+    lines = result(CALLS + program, step=1, times=3).splitlines()
+    assert lines == ["31 False", "31 True False", "31"]
+    assert not abandoned.exists()
+
+
 EVERY_FAULT = """
 import ringscope as rs
 from ringscope.kernel import extension

@@ -52,7 +52,7 @@ USUAL_PORT = """
 import sys
 from ringscope.server.web import app
 app.USUAL_PORTS = range(int(sys.argv[1]), int(sys.argv[1]) + 20)
-app._wait_for_signal = app._warm_up = lambda: None
+app._wait_for_signal = lambda: None
 app.serve(token=sys.argv[2] or None)
 """
 

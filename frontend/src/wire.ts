@@ -281,10 +281,14 @@ export interface ClassList {
  * The health and version of the server.
  *
  * `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+ * `compiling` and `is_building_saved_page` are only present while a new installation still builds
+ * these parts in the background.
  */
 export interface Health {
   status: string;
   version: string;
+  compiling?: CompileProgress | null;
+  is_building_saved_page?: boolean;
 }
 
 /**
@@ -1655,6 +1659,20 @@ export interface StoredClass {
   students: number;
   corrections: number;
   bytes: number;
+}
+
+/**
+ * How far the server has compiled the simulation.
+ *
+ * Attributes:
+ *     kernel: The number of the function that is being compiled, or 0 before the first.
+ *     kernels: The number of all functions, or 0 if it is not known yet.
+ *     max_peers: Runs with more peers wait until the simulation is compiled.
+ */
+export interface CompileProgress {
+  kernel: number;
+  kernels: number;
+  max_peers: number;
 }
 
 /** An error in a `.conf`. `line` counts from 1, and is null if the whole file is affected. */

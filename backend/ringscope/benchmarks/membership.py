@@ -32,7 +32,7 @@ from numpy.typing import NDArray
 
 from ringscope.benchmarks.measure import Bench
 from ringscope.events import MembersRemoved, MembersSuspected
-from ringscope.kernel import COMPILED, kernel
+from ringscope.kernel import kernel, uncompiled_notice
 from ringscope.parallel.pool import ProcessPool
 from ringscope.scenario import parse_scenario
 from ringscope.simulation.cluster import Cluster
@@ -121,7 +121,7 @@ def _report_growth(bench: Bench, points: list[Settled]) -> None:
 
 def _report_bound(bench: Bench, point: Settled) -> None:
     """Report the time per tick as a multiple of the minimum that memory bandwidth allows."""
-    if not COMPILED:
+    if uncompiled_notice():
         bench.miss(
             "memory.bandwidth",
             "the kernels are not compiled, so this would only measure Python's speed",

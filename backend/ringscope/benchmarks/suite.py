@@ -25,7 +25,7 @@ from ringscope.benchmarks import (
 )
 from ringscope.benchmarks.measure import DOCUMENTED, FULL, Bench, BenchmarkResults, Machine, Scale
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError
-from ringscope.kernel import COMPILED
+from ringscope.kernel import uncompiled_notice
 
 #: The function and description of each benchmark, by name, in the order in which they run.
 BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
@@ -123,7 +123,7 @@ def machine() -> Machine:
         system=platform.system(),
         python=interpreter(),
         numpy=np.__version__,
-        compiled=COMPILED,
+        compiled=uncompiled_notice() is None,
     )
 
 

@@ -17,9 +17,5 @@ def compile_() -> None:
 
     if notice := uncompiled_notice():
         click.echo(notice, err=True)
-    elif missing := ahead.not_built(calls := usual_calls()):
-        try:
-            ahead.build_extension(calls)
-        except ahead.CannotBuildError as reason:
-            click.echo(f"Commands will take about a second longer to start: {reason}.", err=True)
-            ahead.fill_cache(missing)
+    else:
+        ahead.compile_missing(usual_calls(), lambda warning: click.echo(warning, err=True))

@@ -13,8 +13,9 @@ from collections.abc import Callable
 from contextlib import suppress
 from functools import cached_property, update_wrapper
 from importlib import import_module
+from importlib.util import find_spec
 from types import FunctionType
-from typing import Any, ParamSpec, TypeVar, cast
+from typing import Any, ClassVar, ParamSpec, TypeVar, cast
 
 from numpy import ndarray
 
@@ -32,16 +33,16 @@ def _has_numba() -> bool:
     return False
 
 
-#: Whether kernels run as machine code. We check for the extension first, because importing numba
-#: takes longer than most commands.
+#: Whether kernels are meant to run as machine code. We only look for numba, because importing it
+#: takes longer than most commands. `uncompiled_notice` also detects a numba that does not work.
 COMPILED = os.environ.get("NUMBA_DISABLE_JIT", "0") == "0" and (
-    extension.installed() is not None or _has_numba()
+    extension.installed() is not None or find_spec("numba") is not None
 )
 
 
 def uncompiled_notice() -> str | None:
     """Return a warning for the user if the inner loops run as slow plain Python, or else None."""
-    if COMPILED:
+    if COMPILED and (extension.installed() is not None or _has_numba()):
         return None
     return (
         "numba is missing or switched off, so nothing is compiled: the results are the same, but "
@@ -73,6 +74,10 @@ def kernel_with(loop: Callable[P, R], **functions: Callable[..., object]) -> Cal
 class Kernel:
     """Wraps a function, and dispatches each call to the machine code for its argument types."""
 
+    #: While this is true, a kernel that has no machine code yet runs as plain Python, instead of
+    #: waiting for the compiler. A server sets it while another process compiles.
+    is_deferred: ClassVar[bool] = False
+
     def __init__(self, function: Callable[..., Any]) -> None:
         update_wrapper(self, function)
         self.py_func = function
@@ -81,6 +86,8 @@ class Kernel:
 
     def __call__(self, *arguments: Any, **named: Any) -> Any:
         """Call the prebuilt machine code if it fits the arguments, or else compile with numba."""
+        if self._usual is None and Kernel.is_deferred:
+            return self.py_func(*arguments, **named)
         if named:
             return self.jitted(*arguments, **named)
         if self._usual is not None:

@@ -4,15 +4,15 @@ import os
 import shutil
 import sys
 import sysconfig
-from collections.abc import Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import NamedTuple
 
 from ringscope.kernel import Kernel, extension
 from ringscope.kernel.digest import hashed
-from ringscope.system.files import cache_folders, is_writable
+from ringscope.system.files import cache_folders, holding_lock, is_writable
 
 #: The number of builds that are cached for other checkouts and branches. Each takes about 1 MB.
 _MAX_CACHED_BUILDS = 8
@@ -48,6 +48,37 @@ def fill_cache(calls: Sequence[KernelCall]) -> None:
             for kernel, signature in calls:
                 if kernel.jitted is not kernel.py_func:
                     kernel.jitted.compile(f"({signature},)")
+        for marker in _cache_markers(calls):
+            with suppress(OSError):
+                marker.touch()
+                break
+
+
+def is_compiled(calls: Sequence[KernelCall]) -> bool:
+    """Return whether the extension module, or an earlier `fill_cache`, has covered all `calls`.
+
+    This avoids the slow import of numba, so it does not notice if numba's cache has since changed.
+    """
+    missing = not_built(calls)
+    return not missing or any(map(os.path.exists, _cache_markers(missing)))
+
+
+def _cache_markers(calls: Sequence[KernelCall]) -> list[Path]:
+    name = f"cached-{hashed(sys.version, sorted(call.symbol for call in calls))}"
+    return [home / name for home in cache_folders()]
+
+
+def compile_missing(calls: Sequence[KernelCall], warn: Callable[[str], object]) -> None:
+    """Build the extension module, unless it already has all `calls`.
+
+    If it cannot be built, `warn` is called with the reason, and numba's cache is filled instead.
+    """
+    if missing := not_built(calls):
+        try:
+            build_extension(calls)
+        except CannotBuildError as reason:
+            warn(f"Commands will take about a second longer to start: {reason}.")
+            fill_cache(missing)
 
 
 def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.parent) -> None:
@@ -63,7 +94,7 @@ def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.p
     copies = [home / name for home in cache_folders(shared=True)]
     try:
         # A running process may have the old file mapped, so replace it instead of overwriting it.
-        with TemporaryDirectory(prefix=".building-", dir=folder) as scratch:
+        with _scratch_folder(folder) as scratch:
             new = Path(scratch, extension.FILE.name)
             if not any(_take(copy, new) for copy in copies):
                 _compile(calls, new)
@@ -72,6 +103,16 @@ def build_extension(calls: Sequence[KernelCall], folder: Path = extension.FILE.p
             new.replace(folder / new.name)
     except OSError as error:
         raise CannotBuildError(str(error)) from None
+
+
+@contextmanager
+def _scratch_folder(folder: Path) -> Iterator[str]:
+    """Wait until no other process builds in `folder`, and yield a temporary folder inside it."""
+    with holding_lock(folder, "Waiting for another command, which is compiling the simulation ..."):
+        for abandoned in folder.glob(".building-*"):
+            shutil.rmtree(abandoned, ignore_errors=True)
+        with TemporaryDirectory(prefix=".building-", dir=folder) as scratch:
+            yield scratch
 
 
 def _kernels_in(calls: Sequence[KernelCall]) -> set[str]:

@@ -38,12 +38,31 @@ def load(file: Path) -> ModuleType:
     return module_from_spec(spec)
 
 
+#: The builds that `reload` has loaded, oldest first.
+_reloaded: list[ModuleType] = []
+
+
 @cache
 def installed() -> ModuleType | None:
     """Return this installation's extension module, or None if it has no usable one."""
     with suppress(ImportError):
-        return load(FILE)
+        return _reloaded[-1] if _reloaded else load(FILE)
     return None
+
+
+def reload() -> None:
+    """Make `installed` return the extension module that another process has just built."""
+    if installed() is not None:
+        from shutil import copy
+        from tempfile import TemporaryDirectory
+
+        # For a path that it has loaded before, the operating system would return the old code.
+        with (
+            suppress(OSError, ImportError),
+            TemporaryDirectory(prefix="_built_", dir=FILE.parent) as scratch,
+        ):
+            _reloaded.append(load(Path(copy(FILE, scratch))))
+    installed.cache_clear()
 
 
 def symbol(digest: KernelDigest, signature: str) -> str:

@@ -1,12 +1,15 @@
 """Report on stderr that numba is compiling, with a progress counter if stderr is a terminal."""
 
 import sys
-from collections.abc import Iterator, Set
+from collections.abc import Callable, Iterator, Set
 from contextlib import contextmanager, suppress
 from typing import Any
 
 from numba.core.compiler_lock import global_compiler_lock
 from numba.core.event import Listener, install_listener
+
+#: Called with the number of the kernel that is being compiled, and the number of all kernels.
+listeners: list[Callable[[int, int], object]] = []
 
 
 class _Progress(Listener):
@@ -23,6 +26,8 @@ class _Progress(Listener):
         if name not in self._waiting:
             return
         self._waiting.remove(name)
+        for listener in listeners:
+            listener(self._total - len(self._waiting), self._total)
         if not _Progress.has_spoken:
             _Progress.has_spoken = True
             _say("Compiling the simulation, for the first run only. This may take a minute.\n")

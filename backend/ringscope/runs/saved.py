@@ -34,6 +34,7 @@ from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.simulation.snapshot import KeyViewCache, Snapshot
+from ringscope.system.files import is_locked, wait_until_unlocked
 from ringscope.teaching.lessons.lesson_file import Lesson
 from ringscope.teaching.story.build import build_story
 from ringscope.why.explanation import Explanation
@@ -309,6 +310,11 @@ def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
     )
 
 
+def is_saved_page_building() -> bool:
+    """Return whether `make run` is still building the script that saved pages contain."""
+    return is_locked(STATIC_DIR / "offline")
+
+
 def _read_built(static: Path, name: str) -> str:
     try:
         return (static / "offline" / name).read_text(encoding="utf-8")
@@ -325,6 +331,7 @@ def whole_page(inputs: RunInputs, static: Path = STATIC_DIR) -> str:
     Raises `ExportTooLargeError` if the run is too large, and `SaveError` if a tick fails or the
     frontend has not been built.
     """
+    wait_until_unlocked(static / "offline", "Waiting until the page for saved runs is built ...")
     info = run_info(inputs, inputs.run_id, inputs.ticks, "finished")
     with deferred_gc():
         return saved_page(save_run(inputs, info), static)

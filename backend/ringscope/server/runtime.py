@@ -13,6 +13,7 @@ from ringscope.server.problems import ProblemError
 
 #: The length of a time slice, in seconds. All other requests are blocked during a slice.
 SLICE_SECONDS = 0.002
+_POLL_SECONDS = 0.05
 
 
 class ClientDisconnectedError(ProblemError):
@@ -72,6 +73,18 @@ class Runtime:
         self.sleep(seconds)
         with self._background_turn:
             self.sleep(0)
+
+    def wait_while(
+        self, condition: Callable[[], bool], wanted: Callable[[], bool] = always_wanted
+    ) -> None:
+        """Sleep while `condition()` is true.
+
+        Raises `ClientDisconnectedError` if `wanted()` returns False in the meantime.
+        """
+        while condition():
+            if not wanted():
+                raise ClientDisconnectedError
+            self.sleep(_POLL_SECONDS)
 
     def time_slice(self, wanted: Callable[[], bool] = always_wanted) -> TimeSlice:
         """Return a function that long work calls between steps to yield to other requests."""

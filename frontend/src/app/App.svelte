@@ -1,7 +1,7 @@
 <script lang="ts">
   /** The root component. It shows the page for the current route, and the dialogs and toasts that all pages share. */
   import type { Snippet } from "svelte";
-  import { runRoute, START } from "../routing/routes";
+  import { IS_SITE, runRoute, START } from "../routing/routes";
   import { link, router } from "../routing/router.svelte";
   import FaultyFile from "../editor/FaultyFile.svelte";
   import RejectedScenario from "../editor/RejectedScenario.svelte";
@@ -12,6 +12,7 @@
   import { takeFocus } from "../ui/focus";
   import Header from "../ui/Header.svelte";
   import ToastList from "../ui/ToastList.svelte";
+  import BuildProgress from "./BuildProgress.svelte";
   import FileDrop from "./FileDrop.svelte";
   import Lazy from "./Lazy.svelte";
   import StartPage from "./StartPage.svelte";
@@ -31,6 +32,7 @@
   });
 </script>
 
+{#if !IS_SITE}<BuildProgress />{/if}
 <!-- A frame has no back button. -->
 {#if notebookCell?.current && route?.name !== "run"}
   <p class="banner small"><a {...link(runRoute(notebookCell.current))}>Back to the run of this cell</a></p>

@@ -12,6 +12,7 @@ import type {
   ExperimentProgress,
   FaultForm,
   Frame,
+  Health,
   Hunt,
   Lecture,
   Lesson,
@@ -269,6 +270,7 @@ export const fileOf = (id: string, name: string): string => `${ROOT}/api${runPat
 export const readFiles = (): Promise<ServedFileList> => call("/files");
 /** Run the same scenario again with the current contents of the served files. */
 export const renewRun = (id: string): Promise<RunInfo> => post(runPath(id, "renew"), {});
+export const readHealth = (): Promise<Health> => call("/health");
 export const readDeterminism = (id: string): Promise<Determinism> => call(runPath(id, "determinism"));
 export const readReview = (id: string): Promise<Remarks> => call(runPath(id, "review"));
 export const readVariables = (id: string, query: string, signal: AbortSignal): Promise<Variables> =>

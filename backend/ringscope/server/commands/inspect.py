@@ -20,7 +20,7 @@ from ringscope.intake.values import UnreadableError, folded, read_choice
 from ringscope.protocol.membership.registry import PROTOCOLS
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.info import RunState
-from ringscope.runs.saved import check_size
+from ringscope.runs.saved import check_size, is_saved_page_building
 from ringscope.server.commands.runs import RunId, TickNumber
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.task import Task
@@ -420,6 +420,7 @@ def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
         # The ticks computed so far may still fit. The saved page shows where it ends.
         end = min(end, session.tick)
     state: RunState = "finished" if end == session.inputs.ticks else "paused"
+    server.runtime.wait_while(is_saved_page_building, server.caller.is_connected)
     task = explanations.save_page(replace(session.stored, tick=end, state=state))
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)
     return page

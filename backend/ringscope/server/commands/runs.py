@@ -302,6 +302,7 @@ def preview(
         raise invalid(
             f"tick {tick} is after the end of the scenario, which has {inputs.ticks} ticks"
         )
+    server.workers.compilation.wait(server.caller.is_connected, inputs.peers)
     [frame] = server.workers.results(
         frame_at(inputs, tick), inputs.run_id, small=not is_large(inputs),
         wanted=server.caller.is_connected, for_guest=not server.caller.trusted,

@@ -10,6 +10,7 @@ from ringscope import __version__
 from ringscope.faults.palette import ConfWord, FaultForm, palette
 from ringscope.intake import IntakeError, clean_name, decode, kind_of, read_file, unwrap
 from ringscope.phrasing import capitalize
+from ringscope.runs.saved import is_saved_page_building
 from ringscope.scenario.scenario import conf_words
 from ringscope.scenario.stored_text import as_saved
 from ringscope.server.commands.scenario_choice import (
@@ -28,6 +29,7 @@ from ringscope.server.commands.uploads import (
     notes_on_chosen_name,
     renaming_notes,
 )
+from ringscope.server.jobs.compilation import CompileProgress
 from ringscope.server.jobs.custom_lessons import invalid_lesson
 from ringscope.server.problems import ProblemError, bad_request, invalid, not_found
 from ringscope.server.services import Services
@@ -51,20 +53,25 @@ LessonText = Annotated[
 LessonName = Annotated[str, Meta(max_length=64, description="name of the lesson")]
 
 
-class Health(msgspec.Struct, frozen=True):
+class Health(msgspec.Struct, frozen=True, omit_defaults=True):
     """The health and version of the server.
 
     `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+    `compiling` and `is_building_saved_page` are only present while a new installation still builds
+    these parts in the background.
     """
 
     status: str
     version: str
+    compiling: CompileProgress | None = None
+    is_building_saved_page: bool = False
 
 
 @rest("GET /api/health")
 def read_health(server: Services) -> Health:
     """Check the health of the server."""
-    return Health(server.storage.write_error or "ok", __version__)
+    status, compiling = server.storage.write_error or "ok", server.workers.compilation.progress
+    return Health(status, __version__, compiling, is_saved_page_building())
 
 
 @rest("GET /healthz")

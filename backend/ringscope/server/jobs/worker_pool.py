@@ -5,6 +5,7 @@ from collections.abc import Callable, Generator
 from contextlib import suppress
 from typing import TypeVar
 
+from ringscope.server.jobs.compilation import Compilation
 from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.jobs.task_kinds import TaskKind, task_kinds
 from ringscope.server.jobs.worker_process import ChildProcess, Worker, end_process, start_process
@@ -33,6 +34,7 @@ class WorkerPool:
         self._spare: ChildProcess | None = None
         self._prepared = 0.0
         self._local = TaskContext(runtime.now, _MAX_CACHED)
+        self.compilation = Compilation(runtime)
 
     def results(
         self,
@@ -83,6 +85,7 @@ class WorkerPool:
         `for_guest` is true for a client without the token. If such clients occupy all workers, a
         client with the token gets one extra.
         """
+        self.compilation.wait(wanted)  # Otherwise each process would compile for itself.
         kind = self._kinds[kind_name]
         deadline = self._runtime.now() + kind.wait
         while True:
@@ -110,10 +113,16 @@ class WorkerPool:
                 raise ClientDisconnectedError
             self._runtime.sleep(_POLL_SECONDS)
 
+    def compile(self) -> None:
+        """Load the simulation's machine code, or begin to compile it in the background."""
+        self.compilation.start()
+        if self.compilation.progress:
+            self._end_spare()  # It has already looked for the machine code, and found none.
+
     def prepare(self) -> None:
         """Start a spare worker process in advance, so that the next task starts faster."""
         self._prepared = self._runtime.now()
-        if self._spare is None:
+        if self._spare is None and self.compilation.progress is None:
             with suppress(OSError):
                 self._spare = start_process(_SPARE_MODULE)
 
@@ -148,6 +157,7 @@ class WorkerPool:
 
     def close(self) -> None:
         """End all processes."""
+        self.compilation.close()
         self._end_spare()
         for worker in self._open():
             worker.close("the server is shutting down")

@@ -333,6 +333,7 @@ class RunManager:
         meantime, or if the session cannot be created.
         """
         try:
+            self._workers.compilation.wait(peers=stored.inputs.peers)
             with self._sessions.reserve(is_large(stored.inputs)):
                 session = Session(stored, self._workers, self._runtime, self)
                 session.restore(

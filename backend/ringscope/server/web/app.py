@@ -11,6 +11,7 @@ from ipaddress import ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
+from ringscope.parallel.start import import_and_freeze
 from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
 from ringscope.system import missing_posix
@@ -114,6 +115,7 @@ def serve(
     # Other users and proxies expect a shared server at a fixed port, so we try no other port.
     default_ports = USUAL_PORTS[:1] if is_shared else USUAL_PORTS
     port = _listen(server, host, default_ports if port is None else [port])
+    import_and_freeze("ringscope.server.web.factory")
     from ringscope.kernel import uncompiled_notice
     from ringscope.scenario import ScenarioError
     from ringscope.server.limits import ServerLimits
@@ -158,10 +160,10 @@ def serve(
             f"ringscope: if your browser is on another machine, add --public-url {hosted}",
             file=sys.stderr,
         )
-    if notice := uncompiled_notice():
-        print(f"ringscope: {notice}", file=sys.stderr)
     with node_output, closing(services):
-        _warm_up()
+        services.workers.compile()
+        if not services.workers.compilation.progress and (notice := uncompiled_notice()):
+            print(f"ringscope: {notice}", file=sys.stderr)
         path = _start_shipped_scenario(services, play) if play else ""
         path = _start_first_file(services, files) if files else path
         print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
@@ -171,6 +173,8 @@ def serve(
             if services.files.find_code(exercise.node):
                 lesson_url = f"{_local_url(host, port)}/learn/{exercise.name}"
                 print_to_stdout(f'The lesson "{exercise.title}" is at {lesson_url}')
+        if services.workers.compilation.progress:
+            print_to_stdout("You can open it now. Small runs work while the simulation compiles.")
         if files and log_format == "text" and not exit_with_parent:
             print_to_stderr = partial(print, file=sys.stderr, flush=True)
             services.runtime.spawn(partial(services.tell_standings, print_to_stderr))
@@ -226,17 +230,6 @@ def _local_url(host: str, port: int) -> str:
     if ":" in shown and not shown.startswith("["):
         shown = f"[{shown}]"
     return f"http://{shown}:{port}"
-
-
-def _warm_up() -> None:
-    """Compile the simulation's Numba functions at startup, if they are not compiled yet.
-
-    Otherwise the first fault that a user injects would have to wait for the compiler.
-    """
-    from ringscope.kernel.ahead import fill_cache, not_built
-    from ringscope.precompile import usual_calls
-
-    fill_cache(not_built(usual_calls()))
 
 
 def _start_shipped_scenario(server: "Services", name: str) -> str:

@@ -2,6 +2,7 @@
 
 import errno
 import logging
+import os
 import signal
 import socket
 import warnings
@@ -52,6 +53,8 @@ class EventletServer:
 
     def __init__(self) -> None:
         warnings.filterwarnings("ignore", message=r"\s*Eventlet is deprecated")
+        # The server only looks up its own name, and eventlet's resolver has 200 modules to import.
+        os.environ.setdefault("EVENTLET_NO_GREENDNS", "yes")
         import eventlet
 
         # Importing eventlet has searched ringscope.exe, which is a zip file, for packages. The
