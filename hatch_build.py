@@ -2,6 +2,7 @@
 
 A wheel gets machine code, and the tag of this Python and platform, if there is a C++ compiler and
 RINGSCOPE_PURE is not set.  Else it is for every platform, and compiles at its first run.
+RINGSCOPE_SKIP_PAGE leaves the page as it is. make.py sets it, and builds the page itself.
 """
 
 import os
@@ -21,12 +22,12 @@ _FOR_KERNELS = ("cloudpickle", "mmh3", "msgspec", "numba", "numpy", "setuptools"
 
 
 class PackageHook(BuildHookInterface[Any]):
-    """Completes sdists and wheels; an editable install uses the page that `make setup` builds."""
+    """Completes sdists, wheels and editable installs."""
 
     def dependencies(self) -> list[str]:
         """Return the packages that bring Node if it is missing, and those that compile kernels."""
         needed = []
-        if self._frontend.is_dir() and not self._npm("check-node", stderr=subprocess.DEVNULL):
+        if self._builds_page and not self._npm("check-node", stderr=subprocess.DEVNULL):
             pins = (self._frontend / "node-requirements.txt").read_text(encoding="utf-8")
             needed += re.findall(r"^\S+==\S+", pins, re.MULTILINE)
         if self._compiles:
@@ -37,10 +38,13 @@ class PackageHook(BuildHookInterface[Any]):
 
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         """Build the page; add the scenarios and the machine code to a wheel."""
+        failure = self._build_page() if self._builds_page else None
         if version == "editable":
+            if failure:  # Everything else works, and the server explains how to build the page.
+                self.app.display_warning(failure)
             return
-        if self._frontend.is_dir():
-            self._build_page()
+        if failure:
+            self.app.abort(failure)
         if self.target_name == "wheel":
             build_data["force_include"]["testcases"] = "ringscope/testcases"
         if self._compiles and (file := self._build_kernels()):
@@ -75,13 +79,19 @@ class PackageHook(BuildHookInterface[Any]):
         """The sources of the page, which an sdist does not have: it contains the built page."""
         return Path(self.root, "frontend")
 
-    def _build_page(self) -> None:
+    @property
+    def _builds_page(self) -> bool:
+        return self._frontend.is_dir() and not os.getenv("RINGSCOPE_SKIP_PAGE")
+
+    def _build_page(self) -> str | None:
+        """Build the page. Return why that failed, or None."""
         if not self._npm("check-node"):
-            self.app.abort("Building the page needs npm and Node 20.19 or newer on the PATH.")
+            return "Building the page needs npm and Node 20.19 or newer on the PATH."
         if not self._npm("build"):
-            self.app.abort(
+            return (
                 "npm failed to build the page (see above); it needs a connection to its registry."
             )
+        return None
 
     def _npm(self, script: str, **options: Any) -> bool:
         """Run a script of the page's `package.json`; return whether it succeeded."""

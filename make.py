@@ -4,7 +4,8 @@
     py make.py notebook [PORT=8888]
     py make.py test [PYTEST=ARGUMENTS]
 
-These commands first install and build anything that is missing or out of date.
+These commands first install and build anything that is missing or out of date. `run` starts the
+server as soon as the packages and the dashboard are there, and the rest follows in the background.
 """
 
 # This file uses only Python 3.6 syntax, so that an old Python can reach `check_python`.
@@ -20,12 +21,15 @@ import sys
 import sysconfig
 import venv
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from importlib.util import find_spec
 from pathlib import Path
 from threading import Event
 from typing import TYPE_CHECKING, Any
 
 if TYPE_CHECKING:
-    from collections.abc import Callable
+    from collections.abc import Callable, Iterator
+    from contextlib import AbstractContextManager
     from typing import NoReturn
 
 # We avoid `resolve`, which turns a mapped drive into a network path, where npm cannot run scripts.
@@ -34,8 +38,12 @@ VENV = ROOT / ".venv"
 #: In `.venv`, Jupyter would slow down every start of the server: Socket.IO imports tornado and
 #: aiohttp if they are installed.
 NOTEBOOK_VENV = ROOT / "build/notebook-env"
+LOCKS = ROOT / "build/locks"
 FRONTEND = ROOT / "frontend"
 PAGE = ROOT / "backend/ringscope/server/static/index.html"
+SAVED_PAGE = PAGE.parent / "offline/page.js"
+#: Each environment gets pip as an ordinary package, which is much faster than `ensurepip`.
+PIP = "pip==26.3.1"
 
 #: The default settings. As in make, an argument NAME=value or an environment variable overrides
 #: one.
@@ -45,6 +53,8 @@ LANES = {"quick": "not slow and not release", "slow": "slow and not release", "r
 #: The maximum number of pytest workers. Each one collects all tests and may start a browser, so
 #: more would not be faster.
 MAX_WORKERS = 8
+#: A build in the background leaves the processors to the starting server for this long.
+SERVER_START_SECONDS = 2
 #: For each platform, the minor versions of Python 3 for which the pinned packages have wheels. With
 #: another version, pip would fail with a compiler error.
 WHEELS = {
@@ -108,6 +118,20 @@ def together(*steps: "Callable[[], None]") -> None:
     with ThreadPoolExecutor(2) as pool:
         for future in [pool.submit(step) for step in steps]:
             future.result()
+
+
+@contextmanager
+def locked(folder: Path, work: str) -> "Iterator[None]":
+    """Lock `folder` during the `with` block, so that two commands never do `work` at once."""
+    from ringscope.system.files import holding_lock  # This needs the Python of `check_python`.
+
+    def sleep(seconds: float) -> None:
+        if stopping.wait(seconds):
+            sys.exit(130)
+
+    folder.mkdir(parents=True, exist_ok=True)
+    with holding_lock(folder, f"Waiting for another command, which is {work} ...", sleep):
+        yield
 
 
 def is_stale(made: Path, *sources: Path) -> bool:
@@ -180,11 +204,45 @@ def folder_of(environment: Path, kind: str) -> Path:
     return Path(sysconfig.get_path(kind, "venv", {"base": str(environment)}))
 
 
+def find_uv() -> "str | None":
+    """Return the path of the user's uv. The tests' copy is skipped, as it cannot replace itself."""
+    others = (folder for folder in os.get_exec_path() if Path(folder).parent != VENV)
+    return shutil.which("uv", path=os.pathsep.join(others))
+
+
 def pip_install(environment: Path, *words: object, **options: Any) -> None:
-    """Run `pip install` in a virtual environment, with `words` as further arguments."""
-    pip = [folder_of(environment, "scripts") / "python", "-m", "pip", "--disable-pip-version-check"]
+    """Run `pip install` for a virtual environment, with `words` as further arguments.
+
+    uv does this instead if it is installed.
+    """
+    python, packages = (
+        folder_of(environment, "scripts") / "python",
+        folder_of(environment, "purelib"),
+    )
+    # RECORD and INSTALLER are written last. A package that was interrupted before that would
+    # otherwise count as installed.
+    for notes in packages.glob("*.dist-info"):
+        if not ((notes / "RECORD").exists() and (notes / "INSTALLER").exists()):
+            shutil.rmtree(notes)
+    uv = find_uv()
+    if uv:
+        if not attempt(uv, "pip", "install", "--quiet", "--python", environment, *words, **options)[
+            0
+        ]:
+            return
+        if not stopping.is_set():  # For example, uv ignores a mirror in pip's configuration.
+            print("uv has failed, so pip is used instead ...", flush=True)
+    pip = [python, "-m", "pip"]
+    if not any(packages.glob("pip-*.dist-info")):
+        if sys.prefix == sys.base_prefix and find_spec("pip"):
+            pip = [sys.executable, "-m", "pip", "--python", environment]
+        elif attempt(python, "-m", "ensurepip", "--default-pip", stdout=subprocess.DEVNULL)[0]:
+            advice = "This Python has no pip; install pip (python3-pip on Debian or Ubuntu) or uv."
+            refuse("Stopped." if stopping.is_set() else advice)
     # Few of the modules are ever imported, and compiling all takes longer than the installation.
-    call(*pip, "--quiet", "install", "--no-compile", *words, **options)
+    call(
+        *pip, "--disable-pip-version-check", "--quiet", "install", "--no-compile", *words, **options
+    )
 
 
 def install_pins(environment: Path, pins: str) -> None:
@@ -192,21 +250,33 @@ def install_pins(environment: Path, pins: str) -> None:
     pip_install(environment, "--require-hashes", "-r", pins)
 
 
-def create(environment: Path, pins: str) -> None:
-    """Create or update a virtual environment, with the packages in `pins` and this checkout."""
+def installing(environment: Path) -> "AbstractContextManager[None]":
+    """Return a context manager in which no other command changes a virtual environment."""
+    return locked(LOCKS / environment.name, "installing packages")
+
+
+def create(environment: Path) -> None:
+    """Create an empty virtual environment, unless an earlier installation has completed it."""
+    check_venv_location(environment)
     if not (environment / "installed").exists():
         check_wheels()
         try:
-            venv.main([str(environment)])
-        except (OSError, subprocess.CalledProcessError) as error:
-            refuse("Stopped." if stopping.is_set() else f"Cannot create {environment}: {error}")
+            venv.main(["--without-pip", str(environment)])
+        except OSError as error:
+            refuse(f"Cannot create {environment}: {error}")
+
+
+def install_checkout(environment: Path, pins: str) -> None:
+    """Install the packages in `pins`, and link to this checkout."""
     install_pins(environment, pins)
-    pure = {**os.environ, "RINGSCOPE_PURE": "1"}
-    pip_install(environment, "--no-deps", "--editable", ".", env=pure)
+    only_link = {**os.environ, "RINGSCOPE_PURE": "1", "RINGSCOPE_SKIP_PAGE": "1"}
+    pip_install(environment, "--no-deps", PIP, "--editable", ".", env=only_link)
     # The .pth file is UTF-8, but older Pythons on Windows read it in the local code page. A
     # relative path avoids the problem, because it contains only ASCII.
-    for link in folder_of(environment, "purelib").glob("*ringscope.pth"):
+    for link in [*folder_of(environment, "purelib").glob("*ringscope.pth")]:
+        link.unlink()  # uv shares the file with its cache.
         link.write_text(os.path.relpath(ROOT / "backend", link.parent), encoding="ascii")
+    (environment / "installed").touch()
 
 
 def has_node() -> bool:
@@ -218,35 +288,39 @@ def has_node() -> bool:
         return False
 
 
-def installed() -> None:
-    """Create or update `.venv`, and install Node.js into it if the system has no recent version."""
+def installed(*meanwhile: "Callable[[], None]") -> None:
+    """Create or update `.venv`, and install Node.js into it if the system has no recent version.
+
+    If there is anything to install, the steps in `meanwhile` run at the same time.
+    """
     pins, node = "requirements.txt", "frontend/node-requirements.txt"
-    check_venv_location(VENV)
-    if is_stale(VENV / "installed", ROOT / pins, ROOT / node, ROOT / "pyproject.toml"):
-        print("Creating the environment in .venv ...", flush=True)
-        create(VENV, pins)
-        if not has_node():
-            print("Installing Node ...", flush=True)
-            install_pins(VENV, node)
-        (VENV / "installed").touch()
+    with installing(VENV):
+        create(VENV)
+        if is_stale(VENV / "installed", ROOT / pins, ROOT / node, ROOT / "pyproject.toml"):
+            if not has_node():
+                print("Installing Node ...", flush=True)
+                install_pins(VENV, node)
+            print("Installing packages in .venv ...", flush=True)
+            together(lambda: install_checkout(VENV, pins), *meanwhile)
 
 
 def test_installed() -> None:
     """Install the test dependencies into `.venv`, unless they are up to date."""
     pins = "tests/requirements.txt"
-    if is_stale(VENV / "test-installed", VENV / "installed", ROOT / pins):
-        print("Installing what the tests need ...", flush=True)
-        install_pins(VENV, pins)
-        (VENV / "test-installed").touch()
+    with installing(VENV):
+        if is_stale(VENV / "test-installed", VENV / "installed", ROOT / pins):
+            print("Installing what the tests need ...", flush=True)
+            install_pins(VENV, pins)
+            (VENV / "test-installed").touch()
 
 
 def keep_installed(environment: Path, pins: str, purpose: str) -> None:
     """Create or update an additional virtual environment, unless it is up to date."""
-    check_venv_location(environment)
-    if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
-        print(f"Installing {purpose} ...", flush=True)
-        create(environment, pins)
-        (environment / "installed").touch()
+    with installing(environment):
+        create(environment)
+        if is_stale(environment / "installed", ROOT / pins, ROOT / "pyproject.toml"):
+            print(f"Installing {purpose} ...", flush=True)
+            install_checkout(environment, pins)
 
 
 def notebook_installed() -> None:
@@ -272,25 +346,99 @@ def compiled() -> None:
         (VENV / "compiled").touch()
 
 
+def bytecode() -> None:
+    """Compile modules to bytecode, which the server's first start would otherwise have to do."""
+    if (VENV / "installed").exists():  # An import also covers the packages that the server uses.
+        program = "import ringscope.cli.serve, ringscope.server.web.factory, eventlet.wsgi"
+        attempt("python", "-c", program, stderr=subprocess.DEVNULL)
+    else:
+        attempt("python", "-m", "compileall", "-qq", "backend/ringscope")
+
+
+def install_npm_packages(*, with_tools: bool) -> None:
+    """Install the dashboard's packages, unless they are up to date.
+
+    The tools for tests and for the static site almost double the time, so they are optional.
+    """
+    names = ["installed", "tools-installed"] if with_tools else ["installed"]
+    stamps = [FRONTEND / "node_modules" / f".{name}" for name in names]
+    # A new environment may be on another OS, where npm needs other binaries.
+    if is_stale(stamps[-1], FRONTEND / "package-lock.json", VENV / "pyvenv.cfg"):
+        print("Installing the dashboard's packages ...", flush=True)
+        for stamp in FRONTEND.glob("node_modules/.*installed"):
+            stamp.unlink()
+        tools = "--include=dev" if with_tools else "--omit=dev"
+        call("npm", "ci", tools, "--loglevel=error", cwd=FRONTEND, stdout=subprocess.DEVNULL)
+        for stamp in stamps:
+            stamp.touch()
+
+
+def build_with_npm(script: str, made: Path) -> bool:
+    """Run the script in package.json that builds the file `made`, and return whether it succeeded.
+
+    After a failure or Ctrl-C, `made` does not exist, so the next command builds it again.
+    """
+    if attempt("npm", "run", "--silent", script, cwd=FRONTEND)[0]:
+        made.unlink(missing_ok=True)
+        return False
+    os.utime(made)
+    return True
+
+
+def locked_saved_page() -> "AbstractContextManager[None]":
+    """Return a context manager in which exports as HTML wait, see `ringscope.runs.saved`."""
+    return locked(SAVED_PAGE.parent, "building the page for saved runs")
+
+
+def dashboard(*, with_tools: bool = False) -> None:
+    """Build the dashboard if it is out of date, which deletes the page for saved runs."""
+    with locked(LOCKS / "dashboard", "building the dashboard"):
+        is_outdated = is_stale(PAGE, *filter(Path.is_file, in_frontend()))
+        with locked_saved_page():  # Another command may still need the packages for that page.
+            if with_tools or is_outdated or is_stale(SAVED_PAGE, PAGE):
+                install_npm_packages(with_tools=with_tools)
+        if is_outdated:
+            print("Building the dashboard ...", flush=True)
+            if not build_with_npm("build-dashboard", PAGE):
+                refuse("Stopped." if stopping.is_set() else "npm could not build the dashboard.")
+
+
 def page() -> None:
-    """Build the dashboard if it is out of date, with `npm run build`, as hatch_build.py does."""
-    # Also rebuild for a new environment. It may be on another OS, where npm needs other binaries.
-    if is_stale(PAGE, VENV / "pyvenv.cfg", *filter(Path.is_file, in_frontend())):
-        print("Building the dashboard ...", flush=True)
-        call("npm", "run", "--silent", "build", cwd=FRONTEND)
-        os.utime(PAGE)
+    """Build the dashboard and the page for saved runs, if they are out of date."""
+    dashboard(with_tools=True)
+    with locked_saved_page():
+        if is_stale(SAVED_PAGE, PAGE):
+            print("Building the page for saved runs ...", flush=True)
+            if not build_with_npm("build-saved-page", SAVED_PAGE):
+                refuse("Stopped." if stopping.is_set() else "npm could not build that page.")
 
 
 def setup() -> None:
-    """Compile the kernels and build the dashboard, so that `ringscope serve` is ready to start."""
+    """Install, compile and build everything, so that no later command has to wait."""
+    installed(page)
     together(compiled, page)
 
 
+def build_saved_page_beside_server() -> None:
+    """Build the page for saved runs if it is out of date. A failure does not stop the server."""
+    with locked_saved_page():
+        if not is_stale(SAVED_PAGE, PAGE) or stopping.wait(SERVER_START_SECONDS):
+            return
+        if not build_with_npm("build-saved-page", SAVED_PAGE) and not stopping.is_set():
+            print("Runs cannot be saved as HTML until `make setup` succeeds.", file=sys.stderr)
+
+
 def run() -> None:
-    """Start the server with the scenario in the PLAY setting, and serve until Ctrl-C."""
-    setup()
+    """Start the server with the scenario in the PLAY setting, and serve until Ctrl-C.
+
+    The server compiles the kernels by itself. The page for saved runs is built while it runs.
+    """
+    installed(dashboard, bytecode)
+    dashboard()
     port = ["--port", SETTINGS["PORT"]] if SETTINGS["PORT"] else []
-    call("ringscope", "serve", "--host", SETTINGS["HOST"], *port, "--demo", SETTINGS["PLAY"])
+    with ThreadPoolExecutor(1) as background:
+        background.submit(build_saved_page_beside_server)
+        call("ringscope", "serve", "--host", SETTINGS["HOST"], *port, "--demo", SETTINGS["PLAY"])
 
 
 def notebook() -> None:
@@ -432,13 +580,16 @@ def main(words: "list[str]") -> None:
             known = [*TARGETS, *(f"{setting}=..." for setting in SETTINGS)]
             refuse(f"make.py does not know {word}. Choose from {', '.join(known)}.")
     os.chdir(ROOT)
+    sys.path.insert(0, str(ROOT / "backend"))
     os.environ["PATH"] = os.pathsep.join([str(folder_of(VENV, "scripts")), *os.get_exec_path()])
     # Many containers set this, which would make every test process compile all modules again.
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     signal.signal(signal.SIGINT, on_signal)
     signal.signal(signal.SIGTERM, on_signal)
     try:
-        for target in [installed, *(targets or [run])]:
+        for target in targets or [run]:
+            if target not in (run, setup):  # These two install while they build the dashboard.
+                installed()
             target()
     except OSError as error:
         refuse(f"make.py: {error}; if .venv is damaged, delete it and try again.")

@@ -1,12 +1,14 @@
 import { svelte } from "@sveltejs/vite-plugin-svelte";
 import { defineConfig } from "vite";
 
-/** The page of a saved run: one script and one style sheet, which the server embeds in a single file. Built by `vite.config.ts`. */
+/** The page of a saved run: one script and one style sheet, which the server embeds in a single file. */
 export default defineConfig({
   plugins: [svelte()],
   publicDir: false,
   build: {
-    emptyOutDir: true,
+    outDir: "../backend/ringscope/server/static/offline",
+    emptyOutDir: false, // On Windows, the folder contains the lock of make.py.
+    reportCompressedSize: false,
     target: "es2022",
     modulePreload: false,
     cssCodeSplit: false,

@@ -8,6 +8,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import sysconfig
 from pathlib import Path
 
 import pytest
@@ -15,6 +16,7 @@ from uv import find_uv_bin
 
 ROOT = Path(__file__).parents[1]
 PAGE = "backend/ringscope/server/static/index.html"
+SAVED_PAGE = "backend/ringscope/server/static/offline/page.js"
 PINS = "requirements.txt", "tests/requirements.txt", "frontend/node-requirements.txt"
 #: Stands for each tool: notes its call, and fails if that begins with $FAILING.
 TOOL = """#!/bin/sh
@@ -22,6 +24,8 @@ call="${0##*/} $*"
 echo "$call" >> "$CALLS"
 case "$call" in
 "${FAILING:-nothing}"*) exit 3 ;;
+*build-dashboard) touch ../backend/ringscope/server/static/index.html ;;
+*build-saved-page) touch ../backend/ringscope/server/static/offline/page.js ;;
 *chromium.py) echo /chromium ;;
 pytest*) printf '%s\\n' "$RINGSCOPE_CHROMIUM" "$@" ;;
 esac
@@ -47,8 +51,11 @@ class Checkout:
             shutil.copy(ROOT / name, folder)
         sources = *PINS, "pyproject.toml", "backend/ringscope/a.py", "frontend/src/a.ts"
         stamps = (f".venv/{name}" for name in ("installed", "compiled", "test-installed"))
-        for name in *sources, PAGE, *stamps, ".venv/page-tested":
+        for name in *sources, PAGE, SAVED_PAGE, *stamps, ".venv/page-tested":
             self.write(name, "")
+        for name in "installed", "tools-installed":
+            self.write(f"frontend/node_modules/.{name}", "")
+        self.add_package(".venv", "pip")
         self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
         for tool in "python", "ringscope", "npm", "ruff", "mypy", "pytest":
             self.write(f".venv/bin/{tool}", TOOL).chmod(0o755)
@@ -60,10 +67,30 @@ class Checkout:
         file.write_text(text, "utf-8")
         return file
 
+    def add_package(self, environment, name, files=("RECORD", "INSTALLER")):
+        packages = sysconfig.get_path("purelib", "venv", {"base": environment})
+        return [self.write(f"{packages}/{name}-1.dist-info/{file}", "") for file in files][
+            -1
+        ].parent
+
+    def settings(self):
+        """Return an environment in which the only uv is the one that a test puts into `tools`."""
+        folders = [folder for folder in os.get_exec_path() if not shutil.which("uv", path=folder)]
+        path = os.pathsep.join([str(self.folder / "tools"), *folders])
+        return {"PATH": path, "CALLS": str(self.folder / "calls")}
+
+    def start(self, target, **settings):
+        pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
+        command, settings = (
+            (sys.executable, self.folder / "make.py", target),
+            settings | self.settings(),
+        )
+        return subprocess.Popen(command, text=True, start_new_session=True, env=settings, **pipes)
+
     def make(self, *words, program=(sys.executable, "make.py"), **settings):
         """Return the ended process, whose `calls` are those of the tools."""
         calls = self.write("calls", "")
-        settings |= {"PATH": os.environ["PATH"], "CALLS": str(calls)}
+        settings |= self.settings()
         done = subprocess.run(
             [*program, *words], cwd=self.folder, env=settings, capture_output=True, text=True
         )
@@ -83,7 +110,8 @@ def checkout(tmp_path):
     ("changed", "repeated"),
     [
         ("backend/ringscope/a.py", {"ringscope compile"}),
-        ("frontend/src/a.ts", {"npm run --silent build"}),
+        ("frontend/src/a.ts", {"build-dashboard", "build-saved-page"}),
+        ("frontend/package-lock.json", {"--loglevel=error", "build-dashboard", "build-saved-page"}),
         ("frontend/node_modules/a.js", set()),
         ("tests/requirements.txt", set()),
         ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node", "compile"}),
@@ -117,6 +145,7 @@ def test_make_notebook_installs_jupyterlab_once_and_keeps_the_users_copy_of_the_
     checkout.write("docs/notebooks/tour.ipynb", "shipped")
     for tool in "python", "jupyter-lab":
         checkout.write(f"build/notebook-env/bin/{tool}", TOOL).chmod(0o755)
+    checkout.add_package("build/notebook-env", "pip")
     os.utime(checkout.write("build/notebook-env/installed", ""), (0, 0))
     checkout.write("docs/notebooks/requirements.txt", "")
     install, _, start = checkout.make("notebook").calls
@@ -141,7 +170,7 @@ def test_jupyterlab_is_pinned_to_the_same_packages_as_the_environment_that_compi
 def test_nodejs_is_installed_if_missing(checkout):
     checkout.write("pyproject.toml", "")
     calls = checkout.make("installed", FAILING="npm").calls
-    assert calls[-1].endswith("--require-hashes -r frontend/node-requirements.txt")
+    assert calls[1].endswith("--require-hashes -r frontend/node-requirements.txt")
 
 
 @pytest.mark.slow
@@ -149,7 +178,7 @@ def test_nodejs_is_installed_if_missing(checkout):
 def test_failing_step_stops_make_and_is_retried_next_time(checkout):
     checkout.write("backend/ringscope/a.py", "")
     for _ in range(2):
-        done = checkout.make("run", FAILING="ringscope compile")
+        done = checkout.make("setup", FAILING="ringscope compile")
         assert (done.returncode, done.calls, done.stderr) == (3, ["ringscope compile"], "")
 
 
@@ -179,9 +208,7 @@ def test_make_test_without_a_browser_runs_the_other_tests_and_then_fails(checkou
 @pytest.mark.parametrize("ending", ["Ctrl-C", "kill"])
 def test_make_run_ends_after_its_server_and_without_a_traceback(checkout, ending):
     checkout.write(".venv/bin/ringscope", SERVER.format(sys.executable))
-    pipes = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.PIPE)
-    command = sys.executable, checkout.folder / "make.py", "run"
-    with subprocess.Popen(command, text=True, start_new_session=True, **pipes) as make:
+    with checkout.start("run") as make:
         assert make.stdout.readline() == "Serving.\n"
         if ending == "Ctrl-C":
             os.killpg(make.pid, signal.SIGINT)
@@ -207,6 +234,62 @@ def test_virtual_environment_created_elsewhere_is_refused(checkout, notes, reaso
     assert done.stderr.endswith("delete .venv and try again.\n")
 
 
+@pytest.mark.slow
+@with_sh
+def test_make_run_serves_before_it_builds_the_rest_and_survives_a_failure_there(checkout):
+    checkout.write("backend/ringscope/a.py", "")
+    checkout.write("frontend/src/a.ts", "")
+    checkout.write(".venv/bin/ringscope", SERVER.format(sys.executable))
+    with checkout.start("run", FAILING="npm run --silent build-saved-page") as make:
+        assert "Serving.\n" in make.stdout
+        assert "`make setup`" in make.stderr.readline()
+        make.terminate()
+        assert (make.communicate()[0], make.returncode) == ("Stopped.\n", 0)
+    checkout.write(".venv/bin/ringscope", TOOL)
+    calls = checkout.make("setup").calls
+    assert sorted(calls) == ["npm run --silent build-saved-page", "ringscope compile"]
+
+
+@pytest.mark.slow
+@with_sh
+def test_make_run_builds_the_dashboard_while_it_installs_packages(checkout):
+    checkout.write("requirements.txt", "")
+    checkout.write("frontend/src/a.ts", "")
+    # Each end of this pipe blocks until the other one is open.
+    os.mkfifo(checkout.folder / "pipe")
+    checkout.write(".venv/bin/python", TOOL + 'case "$call" in *.txt) cat pipe ;; esac')
+    checkout.write(".venv/bin/npm", TOOL + 'case "$call" in *dashboard) echo met > ../pipe ;; esac')
+    assert "met" in checkout.make("run").stdout.splitlines()
+
+
+@pytest.mark.slow
+@with_sh
+def test_a_second_command_waits_for_the_installation_and_repeats_it_after_ctrl_c(checkout):
+    checkout.write("requirements.txt", "")
+    checkout.write(".venv/bin/python", TOOL + '[ -z "$SLOW" ] || { echo begun; read line; }')
+    with checkout.start("installed", SLOW="yes") as first:
+        assert "begun\n" in first.stdout
+        half = checkout.add_package(".venv", "numpy", ["METADATA"])
+        with checkout.start("installed") as second:
+            assert second.stderr.readline().startswith("Waiting for another command")
+            assert half.exists()
+            os.killpg(first.pid, signal.SIGINT)
+            assert (second.wait(), first.stderr.read()) == (0, "")
+    assert not half.exists()
+    assert (checkout.folder / "calls").read_text().count("-r requirements.txt") == 2
+
+
+@pytest.mark.slow
+@with_sh
+@pytest.mark.parametrize(("failing", "tools"), [("", ["uv"]), ("uv", ["uv", "python"])])
+def test_uv_installs_the_packages_and_pip_takes_over_if_it_fails(checkout, failing, tools):
+    checkout.write("tools/uv", TOOL).chmod(0o755)
+    checkout.write("requirements.txt", "")
+    done = checkout.make("installed", FAILING=failing)
+    installs = [call for call in done.calls if "--require-hashes -r requirements.txt" in call]
+    assert (done.returncode, [call.split()[0] for call in installs]) == (0, tools)
+
+
 def test_unknown_argument_is_refused(checkout):
     done = checkout.make("run", "PROT=80", **os.environ)
     assert (done.returncode, "does not know PROT=80. Choose from " in done.stderr) == (2, True)
@@ -226,6 +309,7 @@ def test_setup_refuses_a_python_without_wheels_and_gives_advice(checkout, platfo
     pretend = (
         "import make, platform, sys, sysconfig; sysconfig.get_config_vars()\n"
         f"sys.platform, machine, name = {platform.split()}; sys.version_info = 3, {minor}\n"
+        "import contextlib; make.installing = contextlib.nullcontext\n"
         "platform.machine, sysconfig.get_platform = lambda: machine, lambda: name\n"
         "make.main(['setup'])"
     )

@@ -129,7 +129,6 @@ def test_installed_package_works_in_a_bare_environment(
     package: str,
     request: pytest.FixtureRequest,
     tmp_path: Path,
-    monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     uv, bare = find_uv_bin(), tmp_path / "bare"
     in_shell(tmp_path, uv, "venv", "--python", python(version), bare)
@@ -143,7 +142,7 @@ def test_installed_package_works_in_a_bare_environment(
     has_machine_code = any(bare.glob("lib/*/site-packages/ringscope/kernel/_built_*"))
     assert has_machine_code == (package != "wheel" and extension.installed() is not None)
     assert ("Tag: py3-none-any" in notes.read_text()) != has_machine_code
-    in_shell(tmp_path, bare / "bin/ringscope", "new", "raft", "--example")
+    in_shell(tmp_path, bare / "bin/python", "-m", "ringscope", "new", "raft", "--example")
     assert rs.run("raft").id in in_shell(tmp_path, bare / "bin/ringscope", "run", "raft.py")
     program = "import ringscope as rs; rs.run('read').save('there')"
     in_shell(tmp_path, bare / "bin/python", "-c", program)
@@ -151,8 +150,6 @@ def test_installed_package_works_in_a_bare_environment(
     log = (tmp_path / "there/dbg.log").read_bytes()
     assert log == (tmp_path / "here/dbg.log").read_bytes(), "a run is the same in every Python"
 
-    if not has_machine_code:  # the server would begin by compiling all the other kernels
-        monkeypatch.setenv("NUMBA_DISABLE_JIT", "1")
     demo = serving(tmp_path / "instance", "--demo", "read", python=str(bare / "bin/python"))
     with demo as server, requests.Session() as client:
         assert "<script" in client.get(server.url, timeout=PATIENCE).text
@@ -216,5 +213,9 @@ def test_failed_page_build_stops_packaging_with_a_clear_message(
     assert capsys.readouterr().err.startswith(reason)
 
 
-def test_an_editable_install_does_not_build_the_page(fake_npm: FakeNpm) -> None:
-    assert not list(WheelBuilder(".").build(versions=["editable"], hooks_only=True))
+@pytest.mark.parametrize(("skip", "works"), [("", True), ("1", True), ("", False)])
+def test_an_editable_install_builds_the_page_if_it_can(fake_npm, monkeypatch, skip, works) -> None:
+    fake_npm(f"mkdir -p ../{Path(PAGE).parent} && echo page > ../{PAGE}" if works else "exit 1")
+    monkeypatch.setenv("RINGSCOPE_SKIP_PAGE", skip)
+    list(WheelBuilder(".").build(versions=["editable"], hooks_only=True))
+    assert Path(PAGE).exists() == (works and not skip)
