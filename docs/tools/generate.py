@@ -201,6 +201,9 @@ These limits apply both on a server and on the command line.
 | runs of more than {local} peers in memory | {large} | Runs that nobody is watching are unloaded. |
 | stored runs | {stored_runs:,} | \
 The client with the most runs loses its oldest unwatched run. |
+| the scenarios and actions of guests' runs | \
+{guest_run_bytes:,} bytes for each guest, and {all_guest_run_bytes:,} in total | \
+The guest with the most bytes loses its oldest unwatched run. Without one, the status is 429. |
 | stored scenarios | {stored_scenarios} | The server refuses to store more. |
 | stored lectures | {lectures:,} | The oldest are deleted. |
 | lessons with a short address | {lessons:,} | The server refuses to store more. |

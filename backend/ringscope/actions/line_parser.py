@@ -15,6 +15,7 @@ from ringscope.intake.values import (
     shown,
 )
 from ringscope.lazy import lazy_pattern
+from ringscope.yielding import yield_hook
 
 T = TypeVar("T")
 
@@ -212,6 +213,8 @@ def tokenize(line: str) -> list[Token]:
     words: list[Token] = []
     text, position = line.strip(), 0
     while position < len(text):
+        if position > MAX_TEXT:  # Ordinary lines are too short to need this.
+            yield_hook.get()()
         found = _WORD.match(text, position)
         if found is None:
             raise ScenarioError(

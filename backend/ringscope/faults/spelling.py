@@ -15,6 +15,7 @@ from ringscope.actions.param_types import TextType
 from ringscope.actions.request import Request
 from ringscope.intake.values import QUOTES, ZERO_WIDTH, normalize, read_word, shown
 from ringscope.lazy import lazy_pattern
+from ringscope.yielding import in_slices
 
 _VERB = lazy_pattern(rf"\s*([A-Za-z][A-Za-z{ZERO_WIDTH}]*)([:,;.]?)")
 #: The verb of a workload's operation. It is a method name, so digits and underscores are allowed.
@@ -61,7 +62,7 @@ class FileStyle(NamedTuple):
         created, asked, last_words = set(), set(), set()
         kinds = {kind.verb(): kind for kind in OPERATIONS.values()}
         operation = re.compile(rf"(?ai)\d\W{{1,40}}({'|'.join(kinds)})\s+(\S+)")
-        for line in lines:
+        for line in in_slices(lines):
             found = operation.search(line)
             kind = kinds[found[1].upper()] if found else None
             if found and kind and not line.lstrip().startswith("#"):
@@ -155,7 +156,7 @@ def _respell_texts(
     `texts` has an entry for each key or value parameter: its word index, and whether it is
     optional.
     """
-    words = list(_WORD.finditer(text))
+    words = list(in_slices(_WORD.finditer(text)))
     key, plain, end = min(texts), "", 0
     following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
     has_sign = (
@@ -181,7 +182,7 @@ def _respell_arguments(text: str, style: FileStyle) -> str:
     Each word before the keyword `VIA` is cleaned up in the same way as a store key.
     """
     plain, end = "", 0
-    for word in _WORD.finditer(text):
+    for word in in_slices(_WORD.finditer(text)):
         if word["comment"] or re.fullmatch(r"(?i)via([:=]\d*)?|//", word[0]):
             break
         plain += text[end : word.start()] + _respell_word(word, is_key=True, style=style)

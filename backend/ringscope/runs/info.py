@@ -1,6 +1,7 @@
 """Summary data about a run for the dashboard and the REST API, such as its settings and state."""
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from typing import Literal
 
 import msgspec
@@ -218,13 +219,13 @@ def run_info(
         settings: ScenarioSettings = inputs.scenario
         run_id, conf = inputs.run_id, inputs.conf if with_text else ""
         node, injected = _node_info(inputs.scenario), inputs.actions
-        timeline = inputs.scenario.timeline if with_text else ()
+        faults = _fault_infos(inputs.scenario) if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
         premises = list_premises(inputs.scenario) if with_text else []
     except ScenarioError:  # The error is reported when the run is opened.
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
-        injected, timeline, tested_key, notes, premises = (), (), None, (), []
+        injected, faults, tested_key, notes, premises = (), (), None, (), []
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -254,11 +255,17 @@ def run_info(
         node=node,
         store=settings.store,
         injected=[action_info(action) for action in injected],
-        faults=[action_info(action) for action in timeline if isinstance(action, Fault)],
+        faults=list(faults),
         tested_key=tested_key,
         notes=notes,
         premises=premises,
     )
+
+
+@lru_cache(maxsize=16)
+def _fault_infos(scenario: Scenario) -> tuple[ActionInfo, ...]:
+    """This is cached, because a server describes a run in its answer to every command."""
+    return tuple(action_info(action) for action in scenario.timeline if isinstance(action, Fault))
 
 
 def _node_info(scenario: Scenario) -> NodeInfo | None:

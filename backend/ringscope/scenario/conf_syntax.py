@@ -13,8 +13,7 @@ Stored runs depend on this syntax, so do not extend it. Add new ways to write a 
 """
 
 import re
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from contextvars import ContextVar
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 import msgspec
 
@@ -22,6 +21,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake.values import folded, shown, suggest
 from ringscope.lazy import lazy_pattern
 from ringscope.scenario.settings import RESERVED_SETTINGS, SETTINGS, Setting
+from ringscope.yielding import in_slices, yield_hook
 
 #: The course's settings, in the order in which its program reads them.
 COURSE_KEYS = ("MAX_NNB", "SINGLE_FAILURE", "DROP_MSG", "MSG_DROP_PROB", "CRUD_TEST")
@@ -46,14 +46,11 @@ MAX_ERRORS = 100
 _NAMES = "|".join(sorted(SETTINGS, key=len, reverse=True))
 _KEY = lazy_pattern(rf"({_NAMES}|[A-Z][A-Z0-9_]*)\s*:")
 _VALUE = lazy_pattern(rf"\S+?(?=(?:{_NAMES})\s*:)|\S+")
-_GAP = lazy_pattern(r"(?:\s+|#[^\n]*)*")
+#: The bound lets `_skip_gap` yield within a long run of comments.
+_GAP = lazy_pattern(r"(?:\s+|#[^\n]*){1,1000}")
 _KEYLIKE = lazy_pattern(r"([^\s:]{1,60}(?:[ \t]+[^\s:]{1,60}){0,3})[ \t]*:")
 _TIMELINE = lazy_pattern(r"(?:AT(?=\s|$)|[Aa][Tt](?=[ \t]+\d))[^\n]*")
 _WORD = lazy_pattern(r"\S+")
-
-#: Called before each line is parsed or written, so that a server can handle other requests while it
-#: processes a long text.
-yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", default=lambda: None)
 
 
 class ErrorCollector:
@@ -210,8 +207,11 @@ def unknown_key(name: str, settings: Mapping[str, Setting] = SETTINGS) -> Scenar
 
 
 def _skip_gap(text: str, position: int) -> int:
-    gap = _GAP.match(text, position)
-    return gap.end() if gap else position
+    while gap := _GAP.match(text, position):
+        position = gap.end()
+        if text.startswith(("#", "\n"), position):
+            yield_hook.get()()
+    return position
 
 
 def _end_of_word(text: str, position: int) -> int:
@@ -304,9 +304,8 @@ def with_value(text: str, key: str, value: str | None) -> str:
     A `value` of None removes the setting. `text` must be valid. The result has Unix line ends and
     no byte order mark.
     """
-    found = next(
-        (entry for entry in parse_entries(text, ErrorCollector("")) if entry.key == key), None
-    )
+    entries = in_slices(parse_entries(text, ErrorCollector("")))
+    found = next((entry for entry in entries if entry.key == key), None)
     text = normalize_text(text)
     if found is not None:
         start = found.start if value is not None else found.key_start

@@ -93,6 +93,9 @@ def _find_node_and_rules(text: str, rules: int) -> tuple[str | None, int]:
 
     A missing `NODE` gives None. A missing `RULES` (the simulator's version) gives `rules`.
     """
+    # This is much faster than the pattern, which would block a server on a long text.
+    if "node" not in (lowered := text.casefold()) and "rules" not in lowered:
+        return None, rules
     found: dict[str | None, str] = {}
     with suppress(ScenarioError):  # The full parse reports any error later.
         lines = "\n".join(_NODE_OR_RULES.findall(text.replace("\r\n", "\n").replace("\r", "\n")))

@@ -57,6 +57,7 @@ from ringscope.scenario.settings import (
 from ringscope.scenario.spelling import respell
 from ringscope.scenario.stored_text import as_saved
 from ringscope.testcases import shipped
+from ringscope.yielding import in_slices
 
 if TYPE_CHECKING:
     from ringscope.faults.palette import ConfWord
@@ -358,7 +359,7 @@ class Scenario(ScenarioSettings):
             )
         settings = settings_in(text, self.rules)
         text = vars(self)["text"] = respell(text, complaints, settings)
-        found = list(parse_entries(text, complaints, settings))
+        found = list(in_slices(parse_entries(text, complaints, settings)))
         values: dict[str, Any] = {}
         lines: dict[str, int] = {}
         for entry in found:
@@ -689,8 +690,8 @@ def _note_similar_keys(placed: Sequence[tuple[Action, int]], complaints: ErrorCo
     created = [
         operation.key for operation in operations if operation.stores and not operation.needs_key
     ]
-    exact, similar = set(created), {letters(key): key for key in created}
-    for action, line in placed:
+    exact, similar = set(created), {letters(key): key for key in in_slices(created)}
+    for action, line in in_slices(placed):
         key = vars(action).get("key")
         if key and key not in exact and (other := similar.get(letters(key))):
             complaints.note(

@@ -12,6 +12,7 @@ from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.scenario.run_id import parse_all_injected
 from ringscope.server.problems import invalid, too_many
 from ringscope.simulation.inputs import RunInputs
+from ringscope.yielding import in_slices
 
 #: The largest integer that JavaScript represents exactly.
 MAX_WEB_SEED = 2**53 - 1
@@ -35,7 +36,7 @@ _VERB = re.compile(r"(?<![A-Z])(?!(?:AT|TICK|TIME|T)(?![A-Z]))([A-Z][A-Z_]*)\s*(
 
 def timeline_of(text: str) -> list[str]:
     """Return the timeline lines of a scenario, without parsing them."""
-    return [line for line in text.splitlines() if _TIMED.match(line)]
+    return [line for line in in_slices(text.splitlines()) if _TIMED.match(line)]
 
 
 def _estimate_peer_count(line: str) -> int:
@@ -147,13 +148,16 @@ class ServerLimits:
     class_room: int = 10_000_000_000  # total size of the staff's classes
     guest_class_room: int = 1_000_000_000  # total size of all guests' classes
     guest_classes: int = 2_000  # their number, because corrections may enlarge each of them
+    # Stored runs of guests, with their actions. Beyond these limits, old idle runs are deleted.
+    guest_run_bytes: int = 10_000_000  # total size of one guest's runs
+    all_guest_run_bytes: int = 200_000_000  # total size of all guests' runs
 
     def check_text(self, text: str, name: str) -> None:
         """Raise `ProblemError` if a scenario would take too long to parse."""
         if len(text) > self.upload:
             raise invalid(f"{name}.conf has more than {self.upload} characters", "too-large")
         timeline = timeline_of(text)
-        named = sum(map(_estimate_peer_count, timeline))
+        named = sum(map(_estimate_peer_count, in_slices(timeline)))
         for found, template, limit in (
             (len(timeline), "has {} lines", self.timeline),
             (named, "mentions {} peers", self.named),

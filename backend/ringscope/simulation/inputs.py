@@ -67,6 +67,15 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         # Include the parsed scenario, because it carries the node's code to the other process.
         return RunInputs, astuple(self), vars(self)
 
+    def _parse_ahead(self) -> None:
+        """Fill the slow cached properties, in a way that lets the parser's `yield_hook` wait.
+
+        In Python 3.11, a `cached_property` holds one lock for all instances while it computes.
+        """
+        for name in "scenario", "actions", "run_id", "conf":
+            if name not in vars(self):
+                vars(self)[name] = getattr(RunInputs, name).func(self)
+
     @cached_property
     def scenario(self) -> Scenario:
         """The scenario that is parsed from `text`."""
@@ -106,7 +115,7 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         """The length of the run in ticks."""
         return self.scenario.ticks
 
-    @property
+    @cached_property
     def conf(self) -> str:
         """The text of a `.conf` that reproduces this run, with seed, rules and injected actions."""
         return run_to_conf(self.text, self.seed, self.scenario.rules, self.lines)

@@ -1,6 +1,8 @@
 """Commands for scenarios, lessons, the reference of `.conf` keywords, and health checks."""
 
-from contextlib import suppress
+from collections import defaultdict
+from contextlib import AbstractContextManager, suppress
+from threading import Lock
 from typing import Annotated, Any
 
 import msgspec
@@ -45,12 +47,16 @@ from ringscope.teaching.lessons.lesson_file import (
     parse_source,
 )
 from ringscope.teaching.lessons.resolve import get_lesson, lesson_files, lesson_infos
+from ringscope.yielding import yielding
 
 ScenarioName = Annotated[str, Meta(description="name of the scenario, without .conf")]
 LessonText = Annotated[
     str, Meta(max_length=MAX_LESSON_BYTES, description="content of a lesson file")
 ]
 LessonName = Annotated[str, Meta(max_length=64, description="name of the lesson")]
+
+#: A whole class may open a lesson at once. One request computes it, and the others get the result.
+_LESSON_LOCKS = defaultdict[str, AbstractContextManager[object]](Lock)
 
 
 class Health(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -149,8 +155,9 @@ def recognize_file(server: Services, file: Any) -> RecognizedFile:
         decoded = decode(data)
     except IntakeError as error:
         return RecognizedFile(kind, name, error=f"{capitalize(str(error))}.")
-    text, notes = unwrap(decoded.text)
-    saved = as_saved(text)
+    with yielding(server.runtime.time_slice()):
+        text, notes = unwrap(decoded.text)
+        saved = as_saved(text)
     if kind == "scenario":
         with suppress(ProblemError):  # Errors are reported later, when the scenario is started.
             notes += server.library.check(saved.text, name).notes
@@ -173,7 +180,8 @@ def list_faults(server: Services) -> list[FaultForm]:
 @rest("GET /api/lessons")
 def list_lessons(server: Services) -> list[LessonInfo]:
     """List the lessons in the recommended order."""
-    return list(lesson_infos())
+    with yielding(server.runtime.time_slice()):
+        return list(lesson_infos())
 
 
 @rest("GET /api/lessons/<name>")
@@ -194,7 +202,8 @@ def read_lesson(
             f"there is no lesson {name[:64]!r}; the lessons are {known}", "unknown-lesson"
         )
     try:
-        return get_lesson(name)
+        with _LESSON_LOCKS[name], yielding(server.runtime.time_slice()):
+            return get_lesson(name)
     except LessonError as error:
         raise invalid_lesson(error) from None
 

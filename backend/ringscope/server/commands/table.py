@@ -155,7 +155,7 @@ def execute(command: Command, arguments: msgspec.Struct, server: Services, calle
 
 def _check_owner(arguments: Any, server: Services, caller: Caller) -> None:
     if hasattr(arguments, "run"):
-        run = server.storage.run(arguments.run)
+        run = server.storage.index.find(arguments.run)
         owner = run.owner if run else None
     else:
         owner = server.storage.logs.owner(arguments.grading)

@@ -3,11 +3,13 @@
 The database holds the inputs, the progress and the final grade of a run, but not its state. When a
 run is needed that is not in memory, it is *restored*: computed again up to the tick that it had
 reached. At the limit of stored runs, the client with the most runs loses its oldest idle run.
+The runs of guests are also limited by their size.
 """
 
-from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import reduce
+from operator import attrgetter
 from threading import Lock
 from typing import Protocol
 
@@ -21,16 +23,20 @@ from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.runs.eviction import choose_evicted
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
 from ringscope.server.runs.session_pool import SessionPool
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.log_storage import is_replay
+from ringscope.server.storage.run_index import size_of
 from ringscope.server.storage.storage import Storage
-from ringscope.server.storage.stored_run import StoredRun, check_label, family
+from ringscope.server.storage.stored_run import RunEntry, StoredRun, check_label, family
 from ringscope.server.wire.common import Problem
+from ringscope.simulation.inputs import RunInputs
+from ringscope.yielding import yielding
 
 
 class RunPublisher(Protocol):
@@ -78,7 +84,7 @@ class RunManager:
 
         These are the runs started with the token, and the runs of the guest whose key is `guest`.
         """
-        return self._infos(run for run in self._storage.runs() if run.owner in ("", guest))
+        return self._infos(reversed(self._storage.index.list_visible(guest)))
 
     def family(self, run: str, guest: str = "") -> list[RunInfo]:
         """Return the tree of branches that `run` belongs to, oldest first, without scenario texts.
@@ -88,26 +94,37 @@ class RunManager:
         """
         if is_replay(run):
             return [self._replays.find(run).info()]
-        self._stored(run)
-        return self._infos(family(run, reversed(self._storage.runs()), guest))
+        self._check_exists(run)
+        return self._infos(family(run, self._storage.index.list_relatives(run), guest))
 
-    def _infos(self, runs: Iterable[StoredRun]) -> list[RunInfo]:
+    def _infos(self, runs: Iterable[RunEntry]) -> list[RunInfo]:
         infos, yield_now = [], self._runtime.time_slice()
         for run in runs:
-            infos.append(self._info(run, with_text=False))
-            yield_now()  # This loop is slow after a restart, when each scenario is parsed again.
+            if info := self._find_summary(run.id):
+                infos.append(info)
+            yield_now()
         return infos
+
+    def _find_summary(self, run: str) -> RunInfo | None:
+        if session := self._sessions.get(run):
+            return session.info(with_text=False)
+        if summary := self._storage.find_summary(run):
+            return summary
+        if (stored := self._storage.run(run)) is None:
+            return None
+        # Another request may change or delete the run while it is parsed.
+        if self._parse(stored) == self._storage.run(run):
+            self._storage.save_summary(stored)
+        return stored.info(with_text=False)
 
     def info(self, run: str) -> RunInfo:
         """Return the settings and progress of a run or a log replay, without restoring the run.
 
         Raises `ProblemError` if it does not exist.
         """
-        return self._replays.find(run).info() if is_replay(run) else self._info(self._stored(run))
-
-    def _info(self, run: StoredRun, with_text: bool = True) -> RunInfo:
-        session = self._sessions.get(run.id)
-        return run.info(with_text) if session is None else session.info(with_text)
+        if is_replay(run):
+            return self._replays.find(run).info()
+        return (self._sessions.get(run) or self._parse(self._stored(run))).info()
 
     def get_viewable(self, run: str) -> Session | ReplayedLog:
         """Return the session of a run, or the replay of an uploaded log, depending on the id.
@@ -124,7 +141,7 @@ class RunManager:
         """
         if session := self._sessions.use(run):
             return session
-        self._stored(run)
+        self._check_exists(run)
         with self._restoring.setdefault(run, Lock()):
             session = self._sessions.get(run)
             if session is None:
@@ -145,6 +162,18 @@ class RunManager:
                     return _completed(stored, self.get_viewable(run).grade())
                 return stored
         return self.get_viewable(run).grade(tick)
+
+    def _check_exists(self, run: str) -> None:
+        if is_replay(run):
+            raise self._replays.read_only_error(run)
+        if self._storage.index.find(run) is None:
+            raise _unknown(run)
+
+    def _parse(self, run: StoredRun) -> StoredRun:
+        """Parse the scenario of `run` while other requests continue, and return `run`."""
+        with yielding(self._runtime.time_slice()), suppress(ScenarioError):
+            run.inputs._parse_ahead()
+        return run
 
     def _stored(self, run: str) -> StoredRun:
         if is_replay(run):
@@ -170,7 +199,7 @@ class RunManager:
 
         `client` is the address of the caller. It is used to count the stored runs of each client.
         """
-        check_code(run.inputs.scenario, trusted=not run.owner)
+        check_code(self._parse(run).inputs.scenario, trusted=not run.owner)
         if run.parent is not None:
             self._check_reached(self._stored(run.parent), run.forked_at)
         session = self._create(run, client)
@@ -202,7 +231,7 @@ class RunManager:
             owner: The caller's guest key, or an empty string for a client with the token.
             ticks: The minimum length of the branch, which lets it continue past the parent's end.
         """
-        parent = self._stored(run)
+        parent = self._parse(self._stored(run))
         check_code(parent.inputs.scenario, trusted=not owner)
         self._check_reached(parent, tick)
         if ticks > max(self._limits.ticks, parent.inputs.ticks):
@@ -227,7 +256,7 @@ class RunManager:
 
     def relabel(self, run: str, label: str) -> RunInfo:
         """Change the label of a run."""
-        self._stored(run)
+        self._check_exists(run)
         self._storage.label_run(run, check_label(label))
         self._update_metadata(run)
         return self.info(run)
@@ -250,13 +279,17 @@ class RunManager:
 
     def act(self, session: Session, line: str | list[str]) -> None:
         """Inject one or more actions, such as `FAIL 3`, into the next tick of a run."""
+        if (stored := session.stored).owner:
+            actions = self._limits.parse_actions(stored.inputs, line, session.tick)
+            inputs = reduce(RunInputs.with_action, actions, stored.inputs)
+            self._make_room_for_guest(replace(stored, inputs=inputs))
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:
         """Stop and delete a run. Its branches become branches of its parent."""
-        self._stored(run)
+        self._check_exists(run)
         self._sessions.remove(run)
-        branches = [other.id for other in self._storage.runs() if other.parent == run]
+        branches = [other.id for other in self._storage.index.list_branches(run)]
         self._storage.delete_run(run)
         self._restoring.pop(run, None)
         self._clients.pop(run, None)
@@ -288,6 +321,7 @@ class RunManager:
         if self._sessions.get(session.id) is not session:
             return
         self.on_progress(session)
+        self._storage.save_summary(session.stored)
         if session.state == "finished":
             with suppress(StorageFullError):  # The grade can be computed again later.
                 self._storage.save_grade(session.grade())
@@ -317,7 +351,7 @@ class RunManager:
         try:
             self._make_room_in_storage(stored)
             self._storage.add_run(stored)
-        except StorageFullError:
+        except ProblemError:
             session.close()
             raise
         self._clients[stored.id] = client
@@ -333,11 +367,12 @@ class RunManager:
         meantime, or if the session cannot be created.
         """
         try:
-            self._workers.compilation.wait(peers=stored.inputs.peers)
+            self._workers.compilation.wait(peers=self._parse(stored).inputs.peers)
             with self._sessions.reserve(is_large(stored.inputs)):
                 session = Session(stored, self._workers, self._runtime, self)
                 session.restore(
-                    stored.tick, lambda: required is None or self._storage.run(required) is not None
+                    stored.tick,
+                    lambda: required is None or self._storage.index.find(required) is not None,
                 )
         except ScenarioError as error:
             raise conflict(
@@ -349,7 +384,7 @@ class RunManager:
             ) from None
         try:
             if required is not None:
-                self._stored(required)
+                self._check_exists(required)
         except ProblemError:
             session.close()
             raise
@@ -361,19 +396,49 @@ class RunManager:
         The client with the most runs loses its oldest run first. The parent of `new` is kept. Runs
         of guests are counted separately, so they never displace a run started with the token.
         """
-        clients = {
-            run.id: run.owner or self._clients.get(run.id, "")
-            for run in reversed(self._storage.runs())
-            if bool(run.owner) == bool(new.owner)
-        }
-        while len(clients) >= self._limits.stored_runs:
-            run_counts = Counter(clients.values())
-            idle = [run for run in clients if run != new.parent and self._sessions.is_idle(run)]
-            if not idle:
-                return
-            oldest = max(idle, key=lambda run: run_counts[clients[run]])
-            del clients[oldest]
-            self.delete(oldest)
+        if new.owner:
+            self._make_room_for_guest(new)
+        runs = self._storage.index.list_owned(by_guests=bool(new.owner))
+        for old in self._choose_evicted(runs, self._limits.stored_runs - 1, lambda _: 1, new):
+            self.delete(old.id)
+
+    def _make_room_for_guest(self, run: StoredRun) -> None:
+        """Delete idle runs of guests until `run` fits within the limits on their bytes.
+
+        Raises `ProblemError`, and deletes nothing, if too few runs are idle.
+        """
+        size, weight_of = size_of(run), attrgetter("size")
+        of_guests = self._storage.index.list_owned(by_guests=True)
+        of_owner = [old for old in of_guests if old.owner == run.owner]
+        evicted: set[RunEntry] = set()
+        for runs, limit, whose in (
+            (of_owner, self._limits.guest_run_bytes, "one guest"),
+            (of_guests, self._limits.all_guest_run_bytes, "all guests"),
+        ):
+            kept = [old for old in runs if old.id != run.id and old not in evicted]
+            # An earlier release may have stored far more. We only keep that from growing, because
+            # deleting it all at once would lose much work.
+            capacity = max(limit, sum(map(weight_of, runs))) - size
+            evicted.update(self._choose_evicted(kept, capacity, weight_of, run))
+            if sum(old.size for old in kept if old not in evicted) > capacity:
+                raise too_many(
+                    f"the runs of {whose} can take at most {limit} bytes on this server; delete "
+                    "one of your runs, or use a shorter scenario",
+                    "too-large",
+                )
+        for old in evicted:
+            self.delete(old.id)
+
+    def _choose_evicted(
+        self, runs: list[RunEntry], limit: int, weight_of: Callable[[RunEntry], int], new: StoredRun
+    ) -> list[RunEntry]:
+        return choose_evicted(
+            runs,
+            limit,
+            weight_of,
+            client_of=lambda run: run.owner or self._clients.get(run.id, ""),
+            can_delete=lambda run: run.id != new.parent and self._sessions.is_idle(run.id),
+        )
 
     def _check_reached(self, run: StoredRun, tick: int | None) -> None:
         session = self._sessions.get(run.id)

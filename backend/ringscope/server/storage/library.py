@@ -3,7 +3,7 @@
 import ast
 import re
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
 from pathlib import Path
@@ -15,7 +15,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import clean_name
 from ringscope.nodes.loading.files import load_node
 from ringscope.phrasing import pluralize
-from ringscope.scenario.conf_syntax import with_value, yield_hook
+from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.node_settings import node_settings
 from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
@@ -37,6 +37,7 @@ from ringscope.server.storage.storage import Storage
 from ringscope.server.wire.scenarios import CheckedConf, ConfProblem, ScenarioGroup, ScenarioInfo
 from ringscope.simulation.inputs import RunInputs
 from ringscope.testcases import COURSE_SCENARIOS, is_node_file, is_node_name, shipped
+from ringscope.yielding import yielding
 
 NAME_RULE = (
     "a name must have 1 to 64 characters: letters of any language, digits, spaces or the signs "
@@ -83,17 +84,25 @@ class ScenarioLibrary:
             *(self._info(name, text, shipped=False) for name, text in uploaded.items()),
         ]
 
-    def _of_files(self) -> Iterator[ScenarioInfo]:
-        """Yield the scenarios of the files given to `ringscope serve`, and of the example nodes."""
+    def _of_files(self, only: str | None = None) -> Iterator[ScenarioInfo]:
+        """Yield the scenarios of the files given to `ringscope serve`, and of the example nodes.
+
+        If `only` is a name, other examples are left out, so that they need not be loaded.
+        """
         if self._served:
             self._served.refresh(may_build=False)
             for path, scenario in list(self._served.scenarios.items()):
                 yield _file_info(scenario, is_node_file(path), "served")
-            yield from map(_example_info, self._served.examples.values())
+            yield_now = self._time_slice()
+            for name, path in self._served.examples.items():
+                if only is None or name == only:
+                    yield _example_info(path)
+                    yield_now()  # The first list has to load each example.
 
     def _info(self, name: str, text: str, shipped: bool) -> ScenarioInfo:
         group = self._groups[name] if shipped else "uploaded"
-        return ScenarioInfo(name, text, shipped, _summary(name, text), group)
+        with self._yielding():
+            return ScenarioInfo(name, text, shipped, _summary(name, text), group)
 
     def find(self, name: str) -> ScenarioInfo:
         """Return the scenario called `name`. Raises `ProblemError` if it does not exist.
@@ -103,9 +112,9 @@ class ScenarioLibrary:
         """
         if found := self.find_exactly(name):
             return found
-        uploads = self._storage.scenarios()
+        uploads = self._storage.scenario_names()
         if len(matches := [upload for upload in uploads if _name_in_0_11(upload) == name]) == 1:
-            return self._info(matches[0], uploads[matches[0]], shipped=False)
+            return self.find(matches[0])
         raise not_found(
             f"there is no scenario called {name[:64]!r}; GET /api/scenarios lists all scenarios",
             "unknown-scenario",
@@ -120,7 +129,7 @@ class ScenarioLibrary:
         if name in self._shipped:
             return self._info(name, self._shipped[name], shipped=True)
         return next(
-            (file for file in self._of_files() if normalize("NFC", file.name) == name), None
+            (file for file in self._of_files(name) if normalize("NFC", file.name) == name), None
         )
 
     def shipped_text(self, name: str) -> str:
@@ -136,7 +145,7 @@ class ScenarioLibrary:
         """
         name = normalize("NFC", name.removesuffix(".conf"))
         self.check_name(name)
-        stored = self._storage.scenarios()
+        stored = self._storage.scenario_names()
         if text == self._shipped.get(name):
             self._storage.delete_scenario(name)
             return self._info(name, text, shipped=True)
@@ -157,10 +166,10 @@ class ScenarioLibrary:
         if is_successor:
             note = f"replaces the scenario {replaced!r}, as an earlier release called such a file"
             # Release 0.12 kept both names apart, so the old text may be another file's.
-            if stored[replaced] != text:
+            if (old_text := self._storage.scenario(replaced)) and old_text != text:
                 names = (f"{replaced[:50]} (old {number})" for number in count(1))
                 backup = next(free for free in names if free not in stored)
-                self._storage.save_scenario(backup, stored[replaced])
+                self._storage.save_scenario(backup, old_text)
                 note += f"; its text is kept as {backup!r}"
             notes = (note, *notes)
         elif former != name and former in stored:
@@ -191,12 +200,17 @@ class ScenarioLibrary:
         if clean_name(name) != normalize("NFC", name):
             raise invalid(f"{name[:64]!r} cannot be the name of a scenario; {NAME_RULE}")
 
+    def check_size(self, text: str, name: str) -> None:
+        """Raise `ProblemError` if the text of a scenario would take too long to parse."""
+        with self._yielding():
+            self._limits.check_text(text, name)
+
     def check(self, text: str, name: str) -> Scenario:
         """Parse the text of a scenario. Raises `ProblemError` if it is invalid or too large.
 
         If the scenario uses a node, that version of the node's code is saved for later reruns.
         """
-        self._limits.check_text(text, name)
+        self.check_size(text, name)
         if self._served:
             self._served.refresh(may_build=False)
         try:
@@ -236,7 +250,12 @@ class ScenarioLibrary:
         # `RULES` is sorted oldest first, so the fallback below uses the oldest rules.
         candidates = [replace(reading, rules=rules) for reading in readings for rules in RULES]
         tried = chain(candidates, self._with_other_versions(stored, candidates))
-        return next((inputs for inputs in tried if inputs.run_id == shared_id), candidates[0])
+        for inputs in tried:
+            with self._yielding():
+                inputs._parse_ahead()
+            if inputs.run_id == shared_id:
+                return inputs
+        return candidates[0]
 
     def _with_other_versions(self, text: str, runs: list[RunInputs]) -> Iterator[RunInputs]:
         """Yield `runs` with each version of the example that `text` names without a digest."""
@@ -248,12 +267,15 @@ class ScenarioLibrary:
 
     def _inputs(self, text: str, name: str, seed: int | None) -> RunInputs:
         scenario = self.check(text, name)
-        return RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
+        inputs = RunInputs(name, scenario.text, scenario.seed if seed is None else seed)
+        with self._yielding():
+            inputs._parse_ahead()
+        return inputs
 
     def validate(self, text: str, name: str) -> CheckedConf:
         """Return the errors in a scenario text or, if it is valid, a summary of its run."""
         try:
-            self._limits.check_text(text, name)
+            self.check_size(text, name)
         except ProblemError as error:
             return CheckedConf([ConfProblem(None, error.problem.detail)])
         try:
@@ -277,14 +299,8 @@ class ScenarioLibrary:
         figures = scenario.peers, scenario.ticks, scenario.seed
         return CheckedConf((), run, *figures, scenario.notes, constants)
 
-    @contextmanager
-    def _yielding(self) -> Iterator[None]:
-        """Make the scenario parser yield to other requests inside the `with` block."""
-        before = yield_hook.set(self._time_slice())
-        try:
-            yield
-        finally:
-            yield_hook.reset(before)
+    def _yielding(self) -> AbstractContextManager[None]:
+        return yielding(self._time_slice())
 
 
 def _name_in_0_11(name: str) -> str:

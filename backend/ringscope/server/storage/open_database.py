@@ -15,7 +15,7 @@ _log = logging.getLogger(__name__)
 
 _SETTINGS = ("locking_mode = EXCLUSIVE", "journal_mode = WAL", "foreign_keys = ON")
 #: These tables are read when the server starts, so they are checked for damage first.
-_READ_AT_START = ("scenarios", "runs", "actions", "gradings")
+_READ_AT_START = ("scenarios", "runs", "run_summaries", "actions", "gradings")
 _DAMAGED = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
 
 

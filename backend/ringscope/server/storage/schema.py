@@ -81,6 +81,21 @@ CREATE TABLE IF NOT EXISTS origins (
     name TEXT PRIMARY KEY, file TEXT NOT NULL
 );
 """
+_RUN_TEXTS_AND_SUMMARIES = """
+CREATE TABLE IF NOT EXISTS run_texts (
+    run TEXT PRIMARY KEY REFERENCES runs (id) ON DELETE CASCADE, text TEXT NOT NULL
+);
+CREATE TABLE IF NOT EXISTS run_summaries (
+    run TEXT PRIMARY KEY REFERENCES runs (id) ON DELETE CASCADE, version TEXT NOT NULL,
+    info BLOB NOT NULL
+);
+CREATE INDEX IF NOT EXISTS runs_of_owner ON runs (owner);
+CREATE INDEX IF NOT EXISTS runs_of_parent ON runs (parent);
+REPLACE INTO run_texts SELECT id, scenario FROM runs WHERE scenario != '';
+UPDATE runs SET scenario = '', size = length(CAST(scenario AS BLOB))
+    + (SELECT total(length(CAST(line AS BLOB))) FROM actions WHERE run = runs.id)
+    WHERE scenario != '';
+"""
 #: Columns of `runs` that the first releases did not have.
 _COLUMNS_OF_0_6 = {
     "parent": "TEXT",
@@ -159,6 +174,20 @@ def _keep_classes(database: Database) -> None:
             database.write("UPDATE lessons SET text = ?, node = ? WHERE code = ?", text, node, code)
 
 
+def _separate_run_texts(database: Database) -> None:
+    """Move the scenarios out of `runs`, and add each run's size and a table for its summary.
+
+    SQLite reads through a long text to reach any later column, and rewrites it with each update.
+    """
+    _add_columns(database, "runs", {"size": "INTEGER NOT NULL DEFAULT 0"})
+    _execute(database, _RUN_TEXTS_AND_SUMMARIES)
+    for change, row in ("INSERT", "new"), ("DELETE", "old"):
+        database.write(
+            f"CREATE TRIGGER IF NOT EXISTS summary_after_{change.lower()} AFTER {change} "
+            f"ON actions BEGIN DELETE FROM run_summaries WHERE run = {row}.run; END"
+        )
+
+
 def _execute(database: Database, statements: str) -> None:
     for statement in filter(str.strip, statements.split(";")):
         database.write(statement)
@@ -183,6 +212,7 @@ MIGRATIONS: dict[int, Callable[[Database], None]] = {
     5: _add_grade_books,
     6: _mark_lesson_runs,
     7: _keep_classes,
+    8: _separate_run_texts,
 }
 
 

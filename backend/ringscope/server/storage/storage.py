@@ -9,6 +9,7 @@ instead, and is stored when there is space again.
 """
 
 import logging
+import sqlite3
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import lru_cache
@@ -19,10 +20,12 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.runs.engine import RunGrade
+from ringscope.runs.info import RunInfo
 from ringscope.server.storage.database import Database, StorageFullError
 from ringscope.server.storage.lecture_storage import LectureStorage
 from ringscope.server.storage.log_storage import LogStorage
 from ringscope.server.storage.open_database import open_database
+from ringscope.server.storage.run_index import RunIndex
 from ringscope.server.storage.schema import MIGRATIONS
 from ringscope.server.storage.shared_lessons import SharedLessons
 from ringscope.server.storage.stored_run import StoredRun
@@ -31,6 +34,7 @@ from ringscope.simulation.inputs import RunInputs
 
 _log = logging.getLogger(__name__)
 T = TypeVar("T")
+_Run = TypeVar("_Run", StoredRun, RunInfo)
 #: A database row. Its first column identifies it in warnings.
 DatabaseRow: TypeAlias = tuple[Any, ...]
 
@@ -47,12 +51,14 @@ class Storage:
     """Reads and writes the server's data in the database in `folder`.
 
     Scenarios, runs and grades have methods here. Other data is in the attributes `logs`, `lessons`
-    and `lectures`. The constructor raises `CannotOpenError` if the folder cannot be used.
+    and `lectures`, and `index` finds runs. The constructor raises `CannotOpenError` if the folder
+    cannot be used.
     """
 
     def __init__(self, folder: Path) -> None:
         self._database = open_database(folder)
         self._progress: dict[str, StoredRun] = {}  # Unsaved progress, by run id.
+        self.index = RunIndex(self._database)
         self.logs = LogStorage(self._database)
         self.lessons = SharedLessons(self._database)
         self.lectures = LectureStorage(self._database)
@@ -90,6 +96,10 @@ class Storage:
         """Return the texts of all uploaded scenarios, by name."""
         return dict(self._database.rows("SELECT name, text FROM scenarios ORDER BY name"))
 
+    def scenario_names(self) -> list[str]:
+        """Return the names of all uploaded scenarios."""
+        return [name for (name,) in self._database.rows("SELECT name FROM scenarios ORDER BY name")]
+
     def scenario(self, name: str) -> str | None:
         """Return the text of an uploaded scenario, or None if it does not exist."""
         text: str | None = self._database.value("SELECT text FROM scenarios WHERE name = ?", name)
@@ -121,7 +131,7 @@ class Storage:
     # --- runs ------------------------------------------------------------------------------------
 
     def runs(self) -> list[StoredRun]:
-        """Return all runs, newest first."""
+        """Return all runs, newest first. This reads every scenario, so requests use `index`."""
         rows = self._database.rows(_SELECT_RUNS + "ORDER BY number DESC")
         return [*_readable(self._run, rows, "run")]
 
@@ -138,13 +148,26 @@ class Storage:
                 "INSERT INTO runs (id, name, scenario, seed, rules, tick, state, speed, created, "
                 "error, parent, forked_at, label, owner, of_lesson) "
                 "VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-                run.id, inputs.name, inputs.text, str(inputs.seed), inputs.rules, run.tick,
+                run.id, inputs.name, "", str(inputs.seed), inputs.rules, run.tick,
                 run.state,
                 run.speed, run.created, run.error, run.parent, run.forked_at, run.label, run.owner,
                 run.of_lesson,
             )  # fmt: skip
+            self._database.write("INSERT INTO run_texts VALUES (?, ?)", run.id, inputs.text)
             for number, line in enumerate(inputs.lines):
                 self.add_action(run.id, number, line)
+            self.index.summarize(run)
+
+    def find_summary(self, run: str) -> RunInfo | None:
+        """Return a run as it appears in lists, or None until `save_summary` has been called."""
+        summary = self.index.find_summary(run)
+        return summary and self._with_progress(summary)
+
+    def save_summary(self, run: StoredRun) -> None:
+        """Update the summary and the size of a run. They can be computed again if this fails."""
+        if self.write_error is None and not self.index.has_summary(run.id):
+            with suppress(StorageFullError), self._database.transaction(durable=False):
+                self.index.summarize(run)
 
     def update_run(self, run: StoredRun) -> None:
         """Store the tick, state, speed and error of a run.
@@ -184,13 +207,13 @@ class Storage:
         independent runs if it had none. Their `forked_at` is lowered to the deleted run's if that
         is earlier.
         """
-        deleted = self.run(run)
-        if deleted is None:
+        rows = self._database.rows("SELECT parent, forked_at FROM runs WHERE id = ?", run)
+        if not rows:
             return
         with self._database.transaction():
             self._database.write(  # in SQL, the minimum of NULL and anything is NULL
                 "UPDATE runs SET parent = ?, forked_at = min(forked_at, ?) WHERE parent = ?",
-                deleted.parent, deleted.forked_at, run,
+                *rows[0], run,
             )  # fmt: skip
             self._database.write("DELETE FROM runs WHERE id = ?", run)
         self._progress.pop(run, None)
@@ -199,9 +222,14 @@ class Storage:
         run, name, scenario, seed, rules, *others, of_lesson = row
         actions = "SELECT line FROM actions WHERE run = ? ORDER BY number"
         lines = tuple(line for (line,) in self._database.rows(actions, run))
-        inputs = _run_inputs(name, scenario, int(seed), lines, rules)
+        # On the static site, a tab with an older release may still write the text into `runs`.
+        text = scenario or self._database.value("SELECT text FROM run_texts WHERE run = ?", run)
+        inputs = _run_inputs(name, text or "", int(seed), lines, rules)
         stored = replace(StoredRun(run, inputs, *others), of_lesson=bool(of_lesson))
-        if unsaved := self._progress.get(run):
+        return self._with_progress(stored)
+
+    def _with_progress(self, stored: _Run) -> _Run:
+        if unsaved := self._progress.get(stored.id):
             return replace(
                 stored,
                 tick=unsaved.tick,
@@ -251,7 +279,7 @@ class Storage:
         ]
 
 
-@lru_cache(maxsize=1024)
+@lru_cache(maxsize=8)
 def _run_inputs(name: str, text: str, seed: int, lines: tuple[str, ...], rules: int) -> RunInputs:
     """Return a cached `RunInputs`, so that its scenario is not parsed on every read of a row."""
     return RunInputs(name, text, seed, lines, rules)
@@ -272,5 +300,6 @@ def _readable(
     for row in rows:
         try:
             yield read(row)
-        except (ValueError, TypeError) as error:  # msgspec's errors are `ValueError`, too
+        # msgspec's errors are `ValueError`, too.
+        except (ValueError, TypeError, sqlite3.DatabaseError) as error:
             _log.warning("the %s %s cannot be read and is left out: %s", what, row[0], error)

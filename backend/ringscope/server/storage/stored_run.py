@@ -1,6 +1,7 @@
 """The database record of a run: its inputs, its progress, and the run that it branched from."""
 
 from collections.abc import Iterable
+from typing import NamedTuple, TypeVar
 
 import msgspec
 
@@ -52,6 +53,18 @@ class StoredRun(msgspec.Struct, frozen=True):
         )  # fmt: skip
 
 
+class RunEntry(NamedTuple):
+    """A few fields of a `StoredRun`, and the `size` of its scenario and summary in bytes."""
+
+    id: str
+    owner: str
+    parent: str | None
+    size: int
+
+
+_Run = TypeVar("_Run", StoredRun, RunEntry)
+
+
 def new_run(
     inputs: RunInputs,
     tick: int = 0,
@@ -74,11 +87,11 @@ def new_run(
     )  # fmt: skip
 
 
-def family(run: str, runs: Iterable[StoredRun], guest: str = "") -> list[StoredRun]:
+def family(run: str, runs: Iterable[_Run], guest: str = "") -> list[_Run]:
     """Return the tree of branches that `run` belongs to, oldest first, starting with its root.
 
     Args:
-        runs: All stored runs, oldest first.
+        runs: Stored runs that include the whole tree, oldest first.
         guest: Identifies a caller without the token. Other guests' branches are left out, unless
             those guests own `run` or a run that it descends from.
     """

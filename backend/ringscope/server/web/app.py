@@ -237,10 +237,10 @@ def _start_shipped_scenario(server: "Services", name: str) -> str:
     from ringscope.server.storage.stored_run import new_run
 
     inputs = server.library.run_inputs(server.library.shipped_text(name), name)
-    for run in server.storage.runs():
+    for entry in reversed(server.storage.index.list_paused(name)):
         # The inputs must be equal. With injected actions or another seed, the run would not match
         # the tutorial.
-        if run.inputs == inputs and not (run.parent or run.owner) and run.state == "paused":
+        if (run := server.storage.run(entry.id)) and run.inputs == inputs:
             server.runs.resume(server.runs.find(run.id))
             return f"/runs/{run.id}?play"
     return f"/runs/{server.runs.start(new_run(inputs, speed=20.0)).id}?play"

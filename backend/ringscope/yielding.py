@@ -1,0 +1,38 @@
+"""Let a server handle other requests in the middle of long work, such as parsing a scenario.
+
+The server wraps the work in `yielding`, and long loops iterate through `in_slices`. Outside such a
+block, the loops run as usual.
+"""
+
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TypeVar
+
+_Item = TypeVar("_Item")
+
+#: Called between two steps of long work.
+yield_hook: ContextVar[Callable[[], object]] = ContextVar("between_lines", default=lambda: None)
+
+
+@contextmanager
+def yielding(yield_now: Callable[[], object]) -> Iterator[None]:
+    """Set `yield_hook` to `yield_now` inside the `with` block."""
+    before = yield_hook.set(yield_now)
+    try:
+        yield
+    finally:
+        yield_hook.reset(before)
+
+
+def in_slices(items: Iterable[_Item]) -> Iterable[_Item]:
+    """Iterate over `items`, and call `yield_hook` before each one if it is set."""
+    if (yield_now := yield_hook.get(None)) is None:
+        return items
+    return _call_before_each(yield_now, items)
+
+
+def _call_before_each(call: Callable[[], object], items: Iterable[_Item]) -> Iterator[_Item]:
+    for item in items:
+        call()
+        yield item
