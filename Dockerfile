@@ -28,6 +28,7 @@ RUN ringscope compile
 
 VOLUME /data
 EXPOSE 5000
+# Unlike urllib, http.client ignores the proxy that Docker may have set in the environment.
 HEALTHCHECK --start-period=30s CMD ["python", "-c", \
-    "import urllib.request as r; r.urlopen('http://127.0.0.1:5000/healthz', timeout=5)"]
+    "import http.client as h; c = h.HTTPConnection('127.0.0.1', 5000, timeout=5); c.request('GET', '/healthz'); raise SystemExit(c.getresponse().status != 200)"]
 ENTRYPOINT ["ringscope", "serve", "--host", "0.0.0.0", "--instance", "/data"]

@@ -51,7 +51,7 @@ jobs:
       - name: Let root use the repository, which the runner's user owns
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - if: matrix.script == 'release'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
       - run: bash .ci/${{ matrix.script }}
       - if: failure()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
@@ -82,3 +82,49 @@ jobs:
         with:
           name: failures-${{ matrix.os }}
           path: build/test-failures
+
+  wheels:
+    name: Wheel, ${{ matrix.os }}, Python ${{ matrix.python }}
+    if: github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        # These wheels have machine code. The last one has none, and fits every platform and Python.
+        os: [ubuntu-24.04, macos-15]
+        python: ["3.11", "3.12", "3.13", "3.14"]
+        include:
+          - { os: windows-2025, python: "3.13", pure: "1" }
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - uses: actions/setup-python@a309ff8b426b58ec0e2a45f0f869d46889d02405 # v6.2.0
+        with:
+          python-version: ${{ matrix.python }}
+      - run: python -m pip wheel --no-deps --wheel-dir dist .
+        env:
+          RINGSCOPE_PURE: ${{ matrix.pure }}
+      - name: Install the wheel, and grade the course's scenarios with it
+        run: python -m pip install ./*.whl && python -m ringscope grade
+        working-directory: dist
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: wheel-${{ matrix.os }}-${{ matrix.python }}
+          path: dist/*.whl
+          if-no-files-found: error
+
+  docker:
+    name: Docker image
+    if: github.ref_type == 'tag' || github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@de0fac2e4500dabe0009e67214ff5f5447ce83dd # v6.0.2
+        with:
+          persist-credentials: false
+      - run: bash .ci/docker

@@ -119,7 +119,7 @@ with socket.create_server(("127.0.0.1", 0)) as taken, suppress(ValueError):
     rs.serve(port=taken.getsockname()[1])
 assert requests.get(f"http://127.0.0.1:{port}/healthz").ok, "a mistake must not end the server"
 assert rs.serve(port=port, public_url="https://own.example/").url == "https://own.example/"
-assert requests.get(f"http://127.0.0.1:{port}/healthz", headers={"Host": "own.example"}).ok
+assert requests.get(f"http://127.0.0.1:{port}/api/health", headers={"Host": "own.example"}).ok
 """
 
 

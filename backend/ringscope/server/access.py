@@ -8,7 +8,7 @@ from collections.abc import Callable
 from typing import Literal, NamedTuple
 
 from ringscope.scenario import Scenario
-from ringscope.server.problems import unauthorized
+from ringscope.server.problems import ProblemError, unauthorized
 
 #: Who may call a command without the token. `owner` means the guest who owns the run or the log
 #: grading that the command refers to.
@@ -63,6 +63,11 @@ def check_code(scenario: Scenario, trusted: bool) -> None:
     User code runs with the permissions of the server, so it requires the token.
     """
     if scenario.code and not trusted:
-        raise unauthorized(
-            "you need the server's token to run a node, because the server executes the node's code"
-        )
+        raise refuse_code()
+
+
+def refuse_code() -> ProblemError:
+    """Return the error for a client without the token whose request would start user code."""
+    return unauthorized(
+        "you need the server's token to run a node, because the server executes the node's code"
+    )

@@ -53,7 +53,13 @@ export function isProblem(value: unknown): value is Problem {
   return typeof value === "object" && value !== null && "status" in value && "title" in value;
 }
 
-async function call<T>(path: string, init: RequestInit = {}): Promise<T> {
+interface RequestOptions extends RequestInit {
+  /** Whether the page sends the request by itself. The user is then not asked for the token. */
+  isAutomatic?: boolean;
+}
+const AUTOMATIC: RequestOptions = { isAutomatic: true };
+
+async function call<T>(path: string, init: RequestOptions = {}): Promise<T> {
   const answer = await fetchResponse(path, init);
   return (await answer.json().catch(() => null)) as T; // the body may be empty
 }
@@ -67,7 +73,7 @@ const deletions = new Map<string, Promise<boolean>>();
 const openQueries = new Map<AbortController, string>();
 
 /** Send a request to `/api` + `path`, prompting for the token if needed. Throws `ApiError` if the request fails. */
-export async function fetchResponse(path: string, init: RequestInit = {}): Promise<Response> {
+export async function fetchResponse(path: string, init: RequestOptions = {}): Promise<Response> {
   const run = /^\/runs\/(\w+)/.exec(path)?.[1] ?? "";
   const deletion = deletions.get(run);
   if (deletion && init.method !== "DELETE" && (await deletion))
@@ -89,7 +95,7 @@ export async function fetchResponse(path: string, init: RequestInit = {}): Promi
     openQueries.delete(query);
   }
   if (answer.ok) return answer;
-  await prepareRetry(answer, await answer.json().catch(() => null), headers);
+  await prepareRetry(answer, await answer.json().catch(() => null), headers, !init.isAutomatic);
   return fetchResponse(path, init);
 }
 
@@ -98,10 +104,11 @@ async function prepareRetry(
   { status, statusText }: Pick<Response, "status" | "statusText">,
   body: unknown,
   sentHeaders: object,
+  mayPrompt = true,
 ): Promise<void> {
   // Our server sends a `Problem` with every error, so any other body must come from a proxy.
   if (isProblem(body)) {
-    if (status === UNAUTHORIZED && (await askToken())) return;
+    if (status === UNAUTHORIZED && mayPrompt && (await askToken())) return;
     throw new ApiError(userMessage(body));
   }
   let detail = PROXY_REFUSALS[status] ?? "The server could not process the request.";
@@ -271,15 +278,16 @@ export const readFiles = (): Promise<ServedFileList> => call("/files");
 /** Run the same scenario again with the current contents of the served files. */
 export const renewRun = (id: string): Promise<RunInfo> => post(runPath(id, "renew"), {});
 export const readHealth = (): Promise<Health> => call("/health");
-export const readDeterminism = (id: string): Promise<Determinism> => call(runPath(id, "determinism"));
-export const readReview = (id: string): Promise<Remarks> => call(runPath(id, "review"));
+export const readDeterminism = (id: string): Promise<Determinism> => call(runPath(id, "determinism"), AUTOMATIC);
+export const readReview = (id: string): Promise<Remarks> => call(runPath(id, "review"), AUTOMATIC);
 export const readVariables = (id: string, query: string, signal: AbortSignal): Promise<Variables> =>
   call(runPath(id, `variables?${query}`), { signal });
 export const prepareDebugger = (id: string): Promise<DebugCommand> => post(runPath(id, "debug"), {});
 export const readCourseOf = (node: string): Promise<NodeScenario[]> =>
   call(`/nodes/${encodeURIComponent(node)}/course`);
 /** Fetch a node's points in the course's scenarios, and advice on what to fix next. */
-export const readStanding = (node: string): Promise<Standing> => call(`/nodes/${encodeURIComponent(node)}/standing`);
+export const readStanding = (node: string): Promise<Standing> =>
+  call(`/nodes/${encodeURIComponent(node)}/standing`, AUTOMATIC);
 export const readExercises = (): Promise<Exercise[]> => call("/exercises");
 /** Check the served node against one step of an exercise. Steps are numbered from 1. */
 export const checkStep = (exercise: string, step: number): Promise<StepResult> =>

@@ -3,10 +3,11 @@
  * official runs confirm them.
  */
 import type { Standing } from "../wire";
-import { type ApiError, readStanding } from "./api";
+import { type ApiError, readStanding, UNAUTHORIZED } from "./api";
 
 /** The HTTP status that means that none of the course's scenarios applies to the node. */
 const NO_ASSIGNMENT = 404;
+const NEEDS_TOKEN = "The grade appears after a user with the server's token has opened this code.";
 const POLL_MILLISECONDS = 400;
 
 const nameIn = (reference: string) => reference.split("@")[0];
@@ -48,7 +49,8 @@ class Standings {
         (error: ApiError) => {
           if (!isFollowed || error.problem.type.endsWith(":outdated")) return;
           this.known = null;
-          if (error.problem.status !== NO_ASSIGNMENT) this.failure = error.message;
+          if (error.problem.status === UNAUTHORIZED) this.failure = NEEDS_TOKEN;
+          else if (error.problem.status !== NO_ASSIGNMENT) this.failure = error.message;
         },
       );
     this.failure = null;

@@ -2,7 +2,7 @@
   /** Warning banners for a file that fails to load, for C++ build problems, and for a nondeterministic node. */
   import { canInspectCpp } from "../cpp/looks";
   import Review from "../cpp/Review.svelte";
-  import { ApiError, readDeterminism } from "../run/api";
+  import { ApiError, readDeterminism, UNAUTHORIZED } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
@@ -24,7 +24,7 @@
       (error: ApiError) => {
         const isOutdated = error.problem.type.endsWith(":outdated");
         difference =
-          error.problem.status && !isOutdated
+          error.problem.status && error.problem.status !== UNAUTHORIZED && !isOutdated
             ? `Ringscope could not run the node a second time to compare the results. ${error.message}`
             : null;
       },

@@ -229,12 +229,16 @@ class ValidRequest(NamedTuple):
     body: dict
 
 
-def valid_requests(made, method, path):
-    """Yield a request for each type of body that the route takes."""
+def valid_requests(made, method, path, is_refused=False):
+    """Yield a request for each type of body that the route takes.
+
+    A DELETE gets an object of its own, unless it `is_refused` anyway.
+    """
     operation = DOCUMENT["paths"][path][method.lower()]
     bodies = operation.get("requestBody", {}).get("content", {})
     for media in bodies or [None]:
-        about, special = Made(made.client, True) if method == "DELETE" else made, {}
+        deletes = method == "DELETE" and not is_refused
+        about, special = Made(made.client, True) if deletes else made, {}
         for pattern, values in SPECIAL.items():
             special |= values(about) if re.match(pattern, f"{method} {path}") else {}
         parameters = operation["parameters"]

@@ -51,7 +51,7 @@ def read_review(server: Services, run: RunId) -> Remarks:
     """
     if (code := server.runs.find(run).inputs.scenario.code) is None:
         return Remarks("", (), ())
-    return server.checks.result(review_node(code.reference), code)
+    return server.checks.result(review_node(code.reference), code, trusted=server.caller.trusted)
 
 
 class DebugCommand(msgspec.Struct, frozen=True):

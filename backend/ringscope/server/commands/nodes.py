@@ -28,7 +28,7 @@ from ringscope.teaching.lessons.step_check import StepResult
 @rest("GET /api/files")
 def list_files(server: Services) -> ServedFileList:
     """List the node and scenario files that were passed to `ringscope serve`."""
-    server.files.refresh()
+    server.files.refresh(may_build=server.caller.trusted)
     return server.files.all()
 
 
@@ -82,9 +82,8 @@ def check_determinism(server: Services, run: RunId) -> Determinism:
     inputs = server.runs.find(run).inputs
     if (code := inputs.scenario.code) is None:
         return Determinism(None)
-    return Determinism(
-        server.checks.result(check_node_determinism(replace(inputs, lines=())), code)
-    )
+    check = check_node_determinism(replace(inputs, lines=()))
+    return Determinism(server.checks.result(check, code, trusted=server.caller.trusted))
 
 
 class NodeScenario(msgspec.Struct, frozen=True):
@@ -100,7 +99,7 @@ def list_course_scenarios(
     node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
 ) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
-    server.files.refresh()
+    server.files.refresh(may_build=server.caller.trusted)
     try:
         tests = (run.scenario for run in server.files.name_of(find_node(node)).course_tests())
         return [NodeScenario(test.name, test.text) for test in tests]
@@ -119,7 +118,7 @@ def read_standing(
     the request while `confirmation.state` is "pending".
     """
     server.files.refresh(may_build=False)
-    return server.standings.of(node)
+    return server.standings.of(node, trusted=server.caller.trusted)
 
 
 @rest("GET /api/exercises")

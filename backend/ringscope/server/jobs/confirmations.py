@@ -14,6 +14,7 @@ from msgspec.structs import replace
 from ringscope.grader import Confirmation, Standing, confirm_standing
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import find_node
+from ringscope.server.access import refuse_code
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.problems import ProblemError
@@ -48,11 +49,14 @@ class Confirmations:
         self._latest: dict[str, tuple[SavedFolder, Standing]] = {}  # by node name
         self._one_at_a_time = Lock()
 
-    def follow(self, code: NodeCode, membership: str | None, live: Standing) -> Standing:
+    def follow(
+        self, code: NodeCode, membership: str | None, live: Standing, *, trusted: bool = True
+    ) -> Standing:
         """Return the best grade of `code` known so far, without waiting.
 
         The first call for each saved version starts grading it with the course's own test program,
-        in the background. Until that has a result, the provisional grade `live` is returned.
+        in the background. Until that has a result, the provisional grade `live` is returned. For a
+        caller that is not `trusted`, this raises `ProblemError` instead of starting the grading.
         """
         # Starting a confirmation would slow down the build that is in progress.
         if self._files.is_loading(code.name):
@@ -61,6 +65,8 @@ class Confirmations:
             return replace(live, confirmation=Confirmation("unconfirmed", _REPLACED))
         known = self._latest.get(code.name)
         if known is None or known[0] != saved:
+            if not trusted:
+                raise refuse_code()
             known = self._latest[code.name] = saved, live
             self._runtime.spawn(lambda: self._run(code, membership, saved, live))
         return known[1]

@@ -46,12 +46,12 @@ class Standings:
         # For each file, a reported grade that the course's driver has not confirmed yet.
         self._provisional: dict[str, Standing] = {}
 
-    def of(self, node: str) -> Standing:
+    def of(self, node: str, *, trusted: bool = True) -> Standing:
         """Return the current grade of a node, which is named as in the `NODE` setting.
 
         The grade of C++ code can change between calls, until the course's own test program has
         confirmed it. Raises `ProblemError` if the node is unknown, solves no assignment, or cannot
-        be graded.
+        be graded. A caller that is not `trusted` gets only a grade that is already known.
         """
         try:
             code = find_node(node)
@@ -63,8 +63,10 @@ class Standings:
                 f"{code.name} is not a solution to one of the course's assignments",
                 "unknown-scenario",
             )
-        live = self._checks.result(grade_node(code.reference, membership), code)
-        return self._confirmations.follow(code, membership, live) if live.confirmation else live
+        live = self._checks.result(grade_node(code.reference, membership), code, trusted=trusted)
+        if not live.confirmation:
+            return live
+        return self._confirmations.follow(code, membership, live, trusted=trusted)
 
     def tell(self, say: Callable[[str], object]) -> None:
         """Call `say` with the grade of each node whose code has changed since the last call.

@@ -1,6 +1,7 @@
 """Serve a WSGI application with eventlet. No other module imports eventlet."""
 
 import errno
+import json
 import logging
 import os
 import signal
@@ -65,6 +66,7 @@ class EventletServer:
         import eventlet.wsgi
 
         eventlet.wsgi.MAX_HEADER_LINE = eventlet.wsgi.MAX_TOTAL_HEADER_SIZE = _MAX_HEADER_BYTES
+        eventlet.wsgi.RESPONSE_414 = _long_address_response(eventlet.wsgi.MAX_REQUEST_LINE)
         # Windows also reports a disconnected client as ECONNABORTED. Without this, eventlet would
         # log a traceback for it.
         for disconnect_errors in (
@@ -189,6 +191,17 @@ class EventletServer:
             return bytes(receive(size))
 
         connection.recv = receive_and_yield
+
+
+def _long_address_response(max_bytes: int) -> bytes:
+    """Return the whole HTTP response to a request line that eventlet refuses by itself."""
+    detail = f"The address must have fewer than {max_bytes} bytes. Send long values in the body."
+    problem = {"title": "URI Too Long", "status": 414, "detail": detail, "type": "about:blank"}
+    body = json.dumps(problem)
+    return (
+        "HTTP/1.0 414 URI Too Long\r\nConnection: close\r\n"
+        f"Content-Type: application/problem+json\r\nContent-Length: {len(body)}\r\n\r\n{body}"
+    ).encode()
 
 
 def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections: int) -> Any:
