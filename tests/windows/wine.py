@@ -24,7 +24,7 @@ ROOT = Path(__file__).parents[2]
 VERSION = "3.12"
 #: Seconds that anything under Wine may take, however slow or busy the machine is.
 PATIENCE = 600
-#: Wheels in Rust, such as pydantic's, take random bytes from a library that Wine 8 lacks.  This one
+#: Wheels in Rust take random bytes from a library that Wine 8 lacks.  This one
 #: has no code: it forwards to the older function that does the same.
 RANDOM = "LIBRARY bcryptprimitives.dll\nEXPORTS\nProcessPrng = advapi32.SystemFunction036\n"
 
@@ -135,7 +135,7 @@ class Wine:
             find_uv_bin(), "pip", "install", "--python", sys.executable, "--only-binary", ":all:",
             "--python-version", VERSION, "--python-platform", "x86_64-pc-windows-msvc",
             "--target", self._venv / "Lib/site-packages", "--constraint", "tests/requirements.txt",
-            "-r", "pyproject.toml", "pip", "pytest", "hypothesis", "requests", cwd=ROOT,
+            "-r", "pyproject.toml", "pip", "pytest", "hypothesis", "requests", "pandas", cwd=ROOT,
         )  # fmt: skip
         pip = "-m", "pip", "install", "--no-index", "--no-deps", "--no-compile", "--force-reinstall"
         self.run(self.python, *pip, windows_path(wheel))

@@ -138,7 +138,8 @@ class WithLibrary(Graded):
             return
         tables = grader.platform_tables(self._sheet)
         problems = [*self._sheet.problems, *(line for table in tables for line in table.problems)]
-        self.said = " ".join([*problems, *(line for table in tables for line in table.remarks)])
+        remarks = [*self._sheet.remarks, *(line for table in tables for line in table.remarks)]
+        self.said = " ".join([*problems, *remarks])
         self.is_incomplete = bool(problems)
 
     def _grade_logs(self, root: Path, roster_file: Path, choices):

@@ -7,6 +7,7 @@ is in doubt, but then the result must say that it is incomplete.
 
 import itertools
 import random
+import re
 import shutil
 import zipfile
 from dataclasses import replace
@@ -181,7 +182,7 @@ def packaging_changes_nothing(course, result, grade, chance):
 
 
 @relation("logs")
-def copying_a_log_adds_no_points(course, result, grade, chance):
+def copying_a_log_adds_no_points_without_a_warning(course, result, grade, chance):
     course = course.with_first(layout=chance.choice(["dbg{n}.txt", course.works[0].layout]))
     first = course.works[0]
     kept = first.results[:2]
@@ -192,7 +193,11 @@ def copying_a_log_adds_no_points(course, result, grade, chance):
         names.append(f"{TESTS[first.kind][-1]}.log")
     name = chance.choice(names)
     after = grade(course.with_first(results=kept, extra=((name, copied),)))
-    assert all(cell <= before.cells[key] for key, cell in after.cells.items())
+    gains = {key[0] for key, cell in after.cells.items() if cell > before.cells[key]}
+    if gains:  # As the manual says, a program can write the same log in two scenarios.
+        assert gains == {first.login}
+        assert name != "dbg (1).log", "this name suggests no separate run"
+        assert re.search(rf"warning: .*{first.login}.* has identical logs", after.said.lower())
 
 
 @relation("logs")
