@@ -20,6 +20,7 @@ from ringscope.benchmarks import (
     lecture,
     membership,
     search,
+    stored_runs,
     waits,
     whole_runs,
 )
@@ -45,14 +46,15 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "viewers": (browser.viewers, "a server with many viewers"),
     "lecture": (lecture.lecture, "a lecture with many phones"),
     "abuse": (abuse.abuse, "a server that is flooded with requests"),
+    "stored": (stored_runs.stored_runs, "a server that has stored many large runs"),
     "rewind": (browser.rewind, "jumping to other ticks"),
     "page": (browser.page, "the dashboard in a browser"),
     "cold": (whole_runs.cold, "the start-up time of commands"),
     "waits": (waits.waits, "whole commands"),
     "stages": (whole_runs.stages, "the time that a run spends in each module"),
 }
-#: These take several minutes each, and run only if they are named.
-ON_REQUEST = ("bugs", "mutants", "alarms")
+#: These take several minutes each, or a gigabyte of disk, and run only if they are named.
+ON_REQUEST = ("bugs", "mutants", "alarms", "stored")
 LEFT_OUT = "left out by --only"
 NO_REFERENCE = "no --reference was given; pass the path of your build of the course's Application"
 
