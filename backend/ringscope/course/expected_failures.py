@@ -41,6 +41,8 @@ def with_expected_failures(
     return Section.of(
         [
             replace(check, expected_failures=tuple(op.transaction for op in expected(check)))
+            if check.id in _OF_INVALID_KEY or check.id in _WITHOUT_QUORUM
+            else check
             for check in section.checks
         ]
     )

@@ -147,6 +147,8 @@ class _SixOperations:
 
     def __init__(self, test: OperationKind, lines: Sequence[LogLine], timeout: int) -> None:
         self.test, self.timeout = test, timeout
+        # Most lines are about other things. This saves searching them three times.
+        lines = [line for line in lines if test in line.text.lower() or not line.text.isascii()]
         self.operations = _lines_containing(lines, f"{test} operation")
         fields = sorted(without_brackets(cut(line.text, 3)) for line in self.operations)
         #: The ticks of the operations, sorted as text because the script orders them that way.

@@ -50,6 +50,8 @@ class ResultHistory:
         self._window_starts = [p.starts_at for p in plans if p.subject in ("read", "update")]
         self._evaluations: dict[tuple[int, int], dict[str, _Evaluation]] = {}
         self._results: dict[tuple[str, int], bool | None] = {}
+        # For each check and result, what `result_tick` found, and for which ticks that holds.
+        self._searches: dict[tuple[str, bool | None], tuple[int, range]] = {}
 
     def update(
         self, tick: int, results: Sequence[OfficialResult], changes: Sequence[PropertyChange]
@@ -79,13 +81,21 @@ class ResultHistory:
     def result_tick(self, plan: CheckPlan, tick: int) -> int:
         """Return the tick in which the check got the result that it has after `tick` ticks."""
         result = self.result(plan, tick)
+        found, ticks = self._searches.get((plan.id, result), (0, range(0)))
+        if tick in ticks:
+            return found
+        tried = [max(tick, self._scenario.ticks)]
+
+        def has_result(earlier: int) -> bool:
+            tried.append(earlier)
+            return earlier >= tick or self.result(plan, earlier) == result
+
         # A binary search evaluates few logs. Its range is fixed, so that all calls try the same
         # ticks, whose results are cached.
-        return bisect_left(
-            range(1, self._scenario.ticks + 1),
-            True,
-            key=lambda earlier: earlier >= tick or self.result(plan, earlier) == result,
-        )
+        found = bisect_left(range(1, self._scenario.ticks + 1), True, key=has_result)
+        last = min(later for later in tried if later >= tick)
+        self._searches[plan.id, result] = found, range(tick, last + 1)
+        return found
 
     def _read_group_changes(self, lines: Sequence[LogLine]) -> None:
         self._crash_ticks += [line.tick for line in lines if "Node failed at" in line.text]

@@ -3,6 +3,7 @@
 import re
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from itertools import repeat
 from typing import Literal, NamedTuple, TypeAlias
 
 import msgspec
@@ -113,6 +114,19 @@ def traced_message(event: MessagesSent, number: int) -> TracedMessage:
     )
 
 
+def _traced_messages(event: MessagesSent, numbers: Iterable[int]) -> Iterator[TracedMessage]:
+    """Build the messages with these `numbers`. For speed, a whole batch is built by columns."""
+    if numbers != all_message_numbers(event) or event.copies:
+        return map(traced_message, repeat(event), numbers)
+    prefix = f"{event.tick}{_LETTERS[event.layer]}"
+    return map(
+        TracedMessage, [f"{prefix}{number}" for number in numbers], repeat(event.tick),
+        repeat(event.layer), numbers, event.kinds, event.sources, event.targets, event.fates,
+        [arrival if arrival > 0 else None for arrival in event.arrivals],
+        event.keys or repeat(()), event.transactions or repeat(0), numbers,
+    )  # fmt: skip
+
+
 def _origin(event: MessagesSent, number: int) -> tuple[int, str]:
     """Return the number of the message's original, and the last part of the message's id.
 
@@ -177,18 +191,18 @@ class MessageTracker:
         undelivered: list[TracedMessage] = []
         for message in self._arrivals(tick):
             (received if tick.peers_up[message.target - 1] else undelivered).append(message)
-        sent = [
-            traced_message(event, number)
-            for event in tick.traffic
-            if type(event) is MessagesSent
-            for number in self._select(event)
-        ]
+        sent: list[TracedMessage] = []
+        for event in tick.traffic:
+            if type(event) is MessagesSent:
+                sent += _traced_messages(event, self._select(event))
+        now = tick.number
         for message in sent:
             # `CourseNet` can deliver a message in the tick in which it is sent.
-            if message.arrival == tick.number:
+            if message.arrival == now:
                 (received if tick.peers_up[message.target - 1] else undelivered).append(message)
-            elif not message.is_lost:
-                self.in_flight[position := message.position] = message
+            elif message.fate not in (LOST, CUT):
+                position = message.layer, message.tick, message.number
+                self.in_flight[position] = message
                 if message.arrival is not None:
                     self._due[message.arrival][position] = None
         return TickMessages(sent, received, undelivered)
@@ -315,6 +329,7 @@ class MessageSelection:
         until = min(query.until, rerun.until)
         self.span = span = range(min(query.first, until), until)
         self._query, self._operations = query, rerun.cache.operations
+        self._has_filter = query != MessageQuery(query.first, query.until, limit=query.limit)
         self._tracker = MessageTracker(self._select)
         self._messages: list[TracedMessage] = []
         self._total = 0
@@ -330,11 +345,13 @@ class MessageSelection:
             self._add_changes(tick.events)
         return tick.number + 1 >= self.span.stop and not self._tracker.in_flight
 
-    def _select(self, event: MessagesSent) -> list[int]:
+    def _select(self, event: MessagesSent) -> Sequence[int]:
         """Count the matching messages in `event`, and return the indexes of those to list."""
         if event.tick not in self.span:
             return []
-        matching: list[int] = self._matching(event).nonzero()[0].tolist()
+        matching: Sequence[int] = range(len(event.kinds))
+        if self._has_filter:
+            matching = self._matching(event).nonzero()[0].tolist()
         chosen = matching[-self._total % self._every :: self._every]
         self._total += len(matching)
         self._counts[event.tick - self.span.start] += len(matching)
@@ -383,7 +400,7 @@ class MessageSelection:
             fates=[message.fate for message in messages],
             arrivals=[message.arrival for message in messages],
             keys=[all_keys[:KEYS_LISTED] for all_keys in keys],
-            more_keys=[max(0, len(all_keys) - KEYS_LISTED) for all_keys in keys],
+            more_keys=[len(all_keys[KEYS_LISTED:]) for all_keys in keys],
             transactions=[message.transaction for message in messages],
             moments=self._changes,
             more_moments=self._more_changes,

@@ -14,7 +14,6 @@ from ringscope.scenario import Scenario, ScenarioError
 from ringscope.scenario.capabilities import features_under
 from ringscope.scenario.rules import NEWEST_RULES
 from ringscope.scenario.settings import ScenarioSettings
-from ringscope.scenario.with_node import can_be_graded
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.action_phrases import deed_before_peers, deed_of, peers_of
 from ringscope.workloads.declared import DeclaredWorkload
@@ -272,6 +271,8 @@ def _node_info(scenario: Scenario) -> NodeInfo | None:
     code = scenario.code
     if code is None:
         return None
+    from ringscope.scenario.with_node import can_be_graded  # This imports all code for nodes.
+
     workload, features = scenario.workload, features_under(code, scenario.rules)
     return NodeInfo(
         code.name,

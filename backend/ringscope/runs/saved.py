@@ -30,6 +30,7 @@ from ringscope.history.run_history import History
 from ringscope.runs.engine import RunEngine, RunGrade
 from ringscope.runs.info import RunInfo, run_info
 from ringscope.scenario import parse_scenario
+from ringscope.simulation.checkpoints import CHECKPOINT_INTERVAL
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
@@ -41,7 +42,6 @@ from ringscope.why.explanation import Explanation
 from ringscope.why.operation import explain
 from ringscope.why.other_run import with_other_run
 from ringscope.why.programs import with_output
-from ringscope.why.violation import WhyProperty
 
 #: The directory that contains the built frontend.
 STATIC_DIR = Path(__file__).parents[1] / "server" / "static"
@@ -126,6 +126,8 @@ def save_run(
     why = {f"operation={transaction}": answer for transaction, answer in explanations.items()}
     violated = {change.name for change in history.properties if change.standing == "violated"}
     for name in sorted(violated):
+        from ringscope.why.violation import WhyProperty  # Most runs need not import this.
+
         why[f"violated={name}"] = with_output(WhyProperty(name).answer(rerun), rerun)
     why, other_runs = _with_other_runs(why, inputs, history, yield_now)
     return SavedRun(
@@ -208,7 +210,8 @@ class _Recorder:
             if error := self.engine.advance(number + 1):
                 raise SaveError(f"The run cannot be saved: {error}.")
             tick = ComputedTick(cluster, number, self._events)
-            rerun.cache.on_tick(tick)
+            # Explanations go back to notable events, so a long quiet phase needs no checkpoints.
+            rerun.cache.on_tick(tick, self.engine.ticks_since_mark <= 2 * CHECKPOINT_INTERVAL)
             if cluster.trace:
                 messages.on_tick(tick)
                 sent += cluster.network.sent + cluster.network.lost

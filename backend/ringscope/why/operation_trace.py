@@ -12,7 +12,6 @@ from ringscope.history.operations import OperationTracker, OperationView, Replic
 from ringscope.protocol.store.messages import Reply
 from ringscope.simulation.rerun import Rerun
 from ringscope.why.nodes import has_handlers
-from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
 from ringscope.why.store.rounds import ROUND_TICKS, Round, RoundTracker
 
 
@@ -93,6 +92,9 @@ def _trace_lineages(
 
     `timeout` is the operation timeout in ticks, which limits how long handler calls are recorded.
     """
+    # Runs of the built-in store do not need this slow import.
+    from ringscope.why.nodes.handler_calls import HandlerTracker, operation_ticks
+
     watched = operation_ticks(wanted, timeout)
     handlers, operations = HandlerTracker(watched), OperationTracker()
     for tick in handlers.ticks(rerun, max(watched) + 1):

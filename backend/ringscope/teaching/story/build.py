@@ -12,6 +12,7 @@ Captions are derived from what happened in the run, and not from the name of the
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from itertools import accumulate
+from typing import TYPE_CHECKING
 
 from ringscope.course.report import Check
 from ringscope.events import AnyEvent, CopyDropped, CopyStored, TickEnded
@@ -61,7 +62,9 @@ from ringscope.why.operation_trace import (
     trace_operations,
 )
 from ringscope.why.outcome import OutcomeCauses
-from ringscope.why.violation import ExplainedViolation
+
+if TYPE_CHECKING:
+    from ringscope.why.violation import ExplainedViolation
 
 #: For each weight, lowest first: scenes of that weight are dropped while the story has more than
 #: this many scenes.
@@ -174,7 +177,7 @@ def _make_scenes(
     trace: TraceOperation,
     failure: str = "The request is refused.",
     checks: Sequence[Check] = (),
-    claims: Mapping[str, ExplainedViolation] | None = None,
+    claims: Mapping[str, "ExplainedViolation"] | None = None,
 ) -> list[Scene]:
     clients = (WorkloadScenes if story.run.offered.workload else ClientScenes)(
         story, trace, failure
