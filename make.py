@@ -280,10 +280,10 @@ def install_checkout(environment: Path, pins: str) -> None:
 
 
 def has_node() -> bool:
-    """Return whether a recent enough Node.js is on the PATH."""
+    """Return whether npm and a recent enough Node.js are on the PATH."""
     try:
-        check = "npm", "run", "--silent", "check-node"
-        return attempt(*check, cwd=FRONTEND, stderr=subprocess.DEVNULL)[0] == 0
+        is_recent = attempt("node", "frontend/check-node.js", stderr=subprocess.DEVNULL)[0] == 0
+        return is_recent and shutil.which("npm") is not None
     except OSError:
         return False
 

@@ -57,7 +57,7 @@ class Checkout:
             self.write(f"frontend/node_modules/.{name}", "")
         self.add_package(".venv", "pip")
         self.write(".venv/pyvenv.cfg", f"command = python -m venv {folder / '.venv'}\n")
-        for tool in "python", "ringscope", "npm", "ruff", "mypy", "pytest":
+        for tool in "python", "ringscope", "node", "npm", "ruff", "mypy", "pytest":
             self.write(f".venv/bin/{tool}", TOOL).chmod(0o755)
         for path in folder.rglob("*"):
             os.utime(path, (0, 0))
@@ -114,7 +114,7 @@ def checkout(tmp_path):
         ("frontend/package-lock.json", {"--loglevel=error", "build-dashboard", "build-saved-page"}),
         ("frontend/node_modules/a.js", set()),
         ("tests/requirements.txt", set()),
-        ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node", "compile"}),
+        ("requirements.txt", {"-r requirements.txt", "--editable .", "check-node.js", "compile"}),
     ],
 )
 def test_setup_repeats_only_the_steps_affected_by_a_change(checkout, changed, repeated):
@@ -169,7 +169,7 @@ def test_jupyterlab_is_pinned_to_the_same_packages_as_the_environment_that_compi
 @with_sh
 def test_nodejs_is_installed_if_missing(checkout):
     checkout.write("pyproject.toml", "")
-    calls = checkout.make("installed", FAILING="npm").calls
+    calls = checkout.make("installed", FAILING="node").calls
     assert calls[1].endswith("--require-hashes -r frontend/node-requirements.txt")
 
 

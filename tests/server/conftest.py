@@ -52,7 +52,7 @@ class VirtualTime:
         self._order = itertools.count()
         self.tasks: list[Callable[[], None]] = []
         # Without locks: a scheduled call may wait for another thread that sleeps, too.
-        self.runtime = Runtime(self.now, self.sleep, self.tasks.append, *2 * [nullcontext()])
+        self.runtime = Runtime(self.now, self.sleep, self.tasks.append, *3 * [nullcontext()])
 
     def now(self) -> float:
         self.seconds += self.cost

@@ -1,6 +1,7 @@
 """Compare a server that is full of the largest allowed runs with one that is full of small runs."""
 
 import re
+from collections.abc import Callable
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
@@ -28,7 +29,7 @@ def stored_runs(bench: Bench) -> None:
     with ExitStack() as stack:
         folders = [_fill(bench.folder(name), text, limits) for name, text in texts.items()]
         servers = [stack.enter_context(started(folder)) for folder in folders]
-        requests = {
+        requests: dict[str, list[Callable[[], object]]] = {
             "list": [partial(ask, f"{address}/api/runs") for address, _ in servers],
             "start": [partial(start_run, address, 10, 700, paused=True) for address, _ in servers],
         }

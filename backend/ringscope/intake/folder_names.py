@@ -3,6 +3,7 @@
 import re
 
 from ringscope.intake.archives import ARCHIVE_ENDING
+from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import blank_unprintable
 
 _COPY = "v|version|old|older|new|final|copy|backup|bak|orig|original|draft|try|attempt|fixed"
@@ -14,9 +15,9 @@ _KIND = (
     "|screenshots?|images?|pictures|figures|scripts?|folder|untitled"
 )
 #: Generic words that are not a person's name, and copy numbers such as `(2)`.
-_GENERIC_WORDS = re.compile(rf"(?<![^\W_])(({_COPY}) ?\d?|{_KIND})(?![^\W_])|\(\d\)")
-_DATE = re.compile(r"(?<!\d)20\d\d[-_.]?[01]\d[-_.]?[0-3]\d([-_T ]\d\d[-_.]?\d\d([-_.]?\d\d)?)?")
-_SECTION = re.compile(
+_GENERIC_WORDS = lazy_pattern(rf"(?<![^\W_])(({_COPY}) ?\d?|{_KIND})(?![^\W_])|\(\d\)")
+_DATE = lazy_pattern(r"(?<!\d)20\d\d[-_.]?[01]\d[-_.]?[0-3]\d([-_T ]\d\d[-_.]?\d\d([-_.]?\d\d)?)?")
+_SECTION = lazy_pattern(
     r"(?i)(sec(tion)?|campus|lab)([-_ ]\w+|\d+)?|(late|early|on[-_ ]?time)([-_ ]\w+)?"
     r"|class|students|submissions( ?\(\d+\))?"
 )

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from ringscope.intake.files import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
+from ringscope.lazy import lazy_pattern
 
 #: The possible headings of each column, normalised by `plain_key`. The first one listed here that
 #: occurs in the table is used.
@@ -35,25 +36,25 @@ _IDS = {
 }
 #: The headings that identify the heading row. "sid" is excluded, because Sid may be a first name.
 _KNOWN_HEADINGS = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
-_STAFF = re.compile(r"(?i)instructor|teacher|ta|reader|observer|staff")
+_STAFF = lazy_pattern(r"(?i)instructor|teacher|ta|reader|observer|staff")
 #: The names of rows that are not students, normalised by `plain_key`.
 _POINTS_ROW = "pointspossible"
 _NON_STUDENT_ROWS = ("studenttest", "teststudent", "total", "average")
 #: Canvas writes the id of an assignment after its title.
-_ASSIGNMENT = re.compile(r"\(\d+\)$")
+_ASSIGNMENT = lazy_pattern(r"\(\d+\)$")
 #: Patterns for Moodle's participant id in any language, such as `Participant 12`, and its full
 #: marks.
 _PARTICIPANT, _FULL_MARKS = re.compile(r"([^\W\d][^\d@]*)\d+"), re.compile(r"\d+[.,]\d\d+")
 #: The address in an email recipient such as `Ann Lee <ann@example.edu>`.
-_ADDRESSEE = re.compile(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
+_ADDRESSEE = lazy_pattern(r"[<(\[](?:mailto:)?([^\s<>()\[\]@]+@[^\s<>()\[\]@]+)[>)\]]")
 #: The answer in Moodle's column "Grade can be changed" for a locked grade, in common languages.
-_NO = re.compile(
+_NO = lazy_pattern(
     r"(?i)no|nein|non|não|nee|nej|nei|nie|ne|nem|nu|ei|hayır|нет|ні|否|いいえ|아니[오요]"
 )
 #: The heading of Moodle's column "Status", and its words for a late submission ("2 days late").
 _STATUS_HEADINGS = ("status", "statut", "estado", "stato")
-_LATE = re.compile(r"(?i)\d \w+ (late|zu spät|en retard|tarde|te laat|in ritardo)\b")
-_TITLE = re.compile(
+_LATE = lazy_pattern(r"(?i)\d \w+ (late|zu spät|en retard|tarde|te laat|in ritardo)\b")
+_TITLE = lazy_pattern(
     r"(?i)^#|:$|\b(roster|students|participants|class list|export(ed)?|cs ?425|mp ?[12]"
     r"|(fall|spring|summer|winter) 20\d\d)\b"
 )

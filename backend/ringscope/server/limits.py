@@ -8,6 +8,7 @@ from ringscope.course.official import MAX_MEMBERSHIP_PEERS
 from ringscope.faults.peers import Join
 from ringscope.faults.registry import VERBS
 from ringscope.intake.values import RANGE_SIGN, normalize
+from ringscope.lazy import lazy_pattern
 from ringscope.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.scenario.run_id import parse_all_injected
 from ringscope.server.problems import invalid, too_many
@@ -27,11 +28,11 @@ MAX_LOCAL_NODES = 16
 _COMMENT_BYTES = 20
 
 #: Matches a range of peers on a timeline line, such as `3-7`.
-_RANGE = re.compile(rf"(?<!\d)0*+(\d{{1,6}})\s*{RANGE_SIGN}\D*+0*+(\d{{1,6}})(?!\d)")
+_RANGE = lazy_pattern(rf"(?<!\d)0*+(\d{{1,6}})\s*{RANGE_SIGN}\D*+0*+(\d{{1,6}})(?!\d)")
 #: Matches a timeline line, in any of the accepted ways to write its tick.
-_TIMED = re.compile(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
+_TIMED = lazy_pattern(r"(?i)[^\w#/;]*+(at|tick\b|time\b|t ?=|\d+\W+[a-z]+\s)|[^#]*\s(at\s|@)\d")
 #: Matches the verb of a timeline line, and the word after it.
-_VERB = re.compile(r"(?<![A-Z])(?!(?:AT|TICK|TIME|T)(?![A-Z]))([A-Z][A-Z_]*)\s*([A-Z]*)")
+_VERB = lazy_pattern(r"(?<![A-Z])(?!(?:AT|TICK|TIME|T)(?![A-Z]))([A-Z][A-Z_]*)\s*([A-Z]*)")
 
 
 def timeline_of(text: str) -> list[str]:

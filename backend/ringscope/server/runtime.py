@@ -13,6 +13,8 @@ from ringscope.server.problems import ProblemError
 
 #: The length of a time slice, in seconds. All other requests are blocked during a slice.
 SLICE_SECONDS = 0.002
+#: Work is *long* once it has used this many slices. Most requests of a dashboard need fewer.
+_LONG_SLICES = 10
 _POLL_SECONDS = 0.05
 
 
@@ -39,11 +41,18 @@ class TimeSlice:
         self._runtime = runtime
         self._wanted = wanted
         self._end = runtime.now() + SLICE_SECONDS
+        self._used_slices = 0
 
     def __call__(self) -> None:
         """Yield to other requests if the time slice has expired, and then start a new slice."""
-        if self._runtime.now() >= self._end:
-            self._runtime.yield_now()
+        if (overrun := self._runtime.now() - self._end) >= 0:
+            slices = min(1 + int(overrun / SLICE_SECONDS), _LONG_SLICES)
+            # One slow step does not make work long, because its cause may be the garbage collector.
+            self._used_slices += min(slices, _LONG_SLICES // 2)
+            if self._used_slices <= _LONG_SLICES:
+                self._runtime.yield_now()
+            else:
+                self._runtime._yield_from_long_work(slices)
             if not self._wanted():
                 raise ClientDisconnectedError
             self._end = self._runtime.now() + SLICE_SECONDS
@@ -55,6 +64,7 @@ class Runtime:
 
     It also keeps the server responsive. Requests take turns to do a short slice of long work, and
     so do background tasks. A new request therefore waits for at most two slices, one of each.
+    All long requests together get one place in the queue, so a short one does not wait for each.
     """
 
     now: Callable[[], float]
@@ -62,11 +72,18 @@ class Runtime:
     spawn: Callable[[Callable[[], None]], object]
     _request_turn: AbstractContextManager[object] = field(default_factory=RLock)
     _background_turn: AbstractContextManager[object] = field(default_factory=RLock)
+    _long_turn: AbstractContextManager[object] = field(default_factory=RLock)
 
     def yield_now(self) -> None:
         """Let other requests and background tasks run before the current request continues."""
         with self._request_turn:
             self.sleep(0)
+
+    def _yield_from_long_work(self, slices: int) -> None:
+        """Yield once for each slice that the last step has taken, so that others can catch up."""
+        with self._long_turn:
+            for _ in range(slices):
+                self.yield_now()
 
     def wait(self, seconds: float) -> None:
         """Sleep for `seconds` in a background task. Tasks that wake together resume one by one."""

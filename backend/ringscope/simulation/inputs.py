@@ -124,6 +124,8 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         """Return the inputs with one more injected action."""
         inputs = replace(self, lines=(*self.lines, str(action)))
         inputs.__dict__.update(scenario=self.scenario, actions=(*self.actions, action))
+        if "tested_key" in vars(self):  # It is slow to compute, and ignores injected actions.
+            vars(inputs)["tested_key"] = self.tested_key
         return inputs
 
     def without_last_action(self) -> "RunInputs":

@@ -20,6 +20,7 @@ import msgspec
 
 from ringscope.events import OperationKind
 from ringscope.exports.debug_log import MAGIC, LogLine
+from ringscope.lazy import lazy_pattern
 from ringscope.phrasing import join_words, verb
 
 #: The peer number for a line without an address, such as the first record of a log.
@@ -195,27 +196,27 @@ def parse_records(lines: Iterable[LogLine]) -> Records:
 
 _BYTE = r"-?\d{1,3}"
 _ADDRESS = rf"(?:{_BYTE}\.{_BYTE}\.{_BYTE}\.{_BYTE}(?::\d{{1,5}})?|-?\d{{1,9}}:\d{{1,5}})"
-_HEAD = re.compile(rf"\s*(?:({_ADDRESS})\s*)?(?:\[\s*(\d{{1,9}})\s*\]\s*)?(@@|[A-Za-z]*)")
+_HEAD = lazy_pattern(rf"\s*(?:({_ADDRESS})\s*)?(?:\[\s*(\d{{1,9}})\s*\]\s*)?(@@|[A-Za-z]*)")
 _AT_TIME = r"\s+at\s+time(?:\s*[:=])?\s*(\d{1,9})"
 _END = r"[\s\x00-\x20\x7f-\x9f]*\Z"
 _I = re.IGNORECASE
-_MEMBER = re.compile(rf"Node\s+({_ADDRESS})\s+(joined|removed)(?:{_AT_TIME})?{_END}", _I)
-_FAILED = re.compile(rf"Node\s+failed\s+at\s+time(\s*)=\s*(\d{{1,9}}){_END}", _I)
-_APP = re.compile(rf"APP(\s+MP2)?{_END}", _I)
-_START = re.compile(rf"(?:(Starting\s+up\s+group)|Trying\s+to\s+join)\.*{_END}", _I)
-_LEAVING = re.compile(rf"Leaving\s+the\s+group\.*{_END}", _I)
-_TIME = re.compile(rf"@@\s*time\s*=\s*(\d{{1,9}}){_END}", _I)
-_ABORT = re.compile(
+_MEMBER = lazy_pattern(rf"Node\s+({_ADDRESS})\s+(joined|removed)(?:{_AT_TIME})?{_END}", _I)
+_FAILED = lazy_pattern(rf"Node\s+failed\s+at\s+time(\s*)=\s*(\d{{1,9}}){_END}", _I)
+_APP = lazy_pattern(rf"APP(\s+MP2)?{_END}", _I)
+_START = lazy_pattern(rf"(?:(Starting\s+up\s+group)|Trying\s+to\s+join)\.*{_END}", _I)
+_LEAVING = lazy_pattern(rf"Leaving\s+the\s+group\.*{_END}", _I)
+_TIME = lazy_pattern(rf"@@\s*time\s*=\s*(\d{{1,9}}){_END}", _I)
+_ABORT = lazy_pattern(
     r"(?:Could not (?:find at least quorum|fail )|init_thisnode failed|Unable to join self)", _I
 )
-_OPERATION = re.compile(r"(create|read|update|delete)\s+operation\s+key\s*:", _I)
-_VALUE = re.compile(r"\svalue\s*:", _I)
-_RESULT = re.compile(
+_OPERATION = lazy_pattern(r"(create|read|update|delete)\s+operation\s+key\s*:", _I)
+_VALUE = lazy_pattern(r"\svalue\s*:", _I)
+_RESULT = lazy_pattern(
     r"(server|coordinator)(?:\s*:)?\s*(create|read|update|delete)\s+(success|fail)(?:ed|ure)?"
     rf"(?:{_AT_TIME})?\s*,(?:\s*transID\s*=\s*(-?\d{{1,20}})\s*,)?\s*key\s*=",
     _I,
 )
-_RESULT_VALUE = re.compile(r",\s*value\s*=", _I)
+_RESULT_VALUE = lazy_pattern(r",\s*value\s*=", _I)
 #: The characters that are stripped from both ends of a key or value.
 _TRIM = "".join(map(chr, range(33))) + "\x7f"
 
@@ -250,7 +251,7 @@ def parse_address(address: str | None) -> int:
     return sum((int(part) & 255) << 8 * index for index, part in enumerate(parts))
 
 
-_TEXT_TIME = re.compile(rf"{_AT_TIME}|time\s*=\s*(\d{{1,9}})", _I)
+_TEXT_TIME = lazy_pattern(rf"{_AT_TIME}|time\s*=\s*(\d{{1,9}})", _I)
 
 
 def _with_tick_of_text(line: LogLine) -> LogLine:

@@ -15,13 +15,14 @@ from threading import Lock
 from typing import NamedTuple
 
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox, remove
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.cpp import cache
 
 #: The compiler flags that are safe to cache, because they name no file and start no program.
 _FLAGS = r"(?: -(?:g\d?|w|W[a-z][a-z-]+|std=[a-z+0-9]+|O[0-3s]?))*"
-_COMPILE = re.compile(rf"g\+\+ -c (\w+)\.cpp({_FLAGS})")
-_LINK = re.compile(rf"g\+\+ -o Application(?: \w+\.o)+{_FLAGS}")
-_INCLUDE = re.compile(rb'#[ \t]*include[ \t]*"([^"\n]+)"')
+_COMPILE = lazy_pattern(rf"g\+\+ -c (\w+)\.cpp({_FLAGS})")
+_LINK = lazy_pattern(rf"g\+\+ -o Application(?: \w+\.o)+{_FLAGS}")
+_INCLUDE = lazy_pattern(rb'#[ \t]*include[ \t]*"([^"\n]+)"')
 #: The size in bytes above which a source file is not cached, but compiled by make.
 _MAX_SOURCE = 1 << 20
 
@@ -32,8 +33,8 @@ _HEADER = "stdincludes.h"
 _MAX_HEADERS = 8
 _BLANK = rb"(?>(?:\s|//[^\n]*|/\*.*?\*/)*)"
 _GUARD = rb"#ifndef[ \t]+(?P<guard>\w+_H_*)\s+#define[ \t]+(?P=guard)\b"
-_GUARDED = re.compile(_BLANK + _GUARD, re.DOTALL)
-_FIRST_INCLUDE = re.compile(
+_GUARDED = lazy_pattern(_BLANK + _GUARD, re.DOTALL)
+_FIRST_INCLUDE = lazy_pattern(
     rb'%b(?:%b%b)?#include[ \t]*"(?P<name>[\w.]+)"' % (_BLANK, _GUARD, _BLANK), re.DOTALL
 )
 

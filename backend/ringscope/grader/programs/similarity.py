@@ -8,6 +8,8 @@ from itertools import chain
 import mmh3
 import msgspec
 
+from ringscope.lazy import lazy_pattern
+
 #: Solutions are compared by their sequences of this many tokens.
 SEQUENCE = 12
 #: Two solutions are similar if more than this fraction of the shorter one is also in the other.
@@ -17,7 +19,7 @@ SIMILAR = 0.6
 MIN_SEQUENCES = 200
 
 #: The pattern also accepts unclosed comments and literals, so that no text is scanned twice.
-_TOKEN = re.compile(
+_TOKEN = lazy_pattern(
     r"""//[^\n]* | /\*.*?(?:\*/|\Z) | \bthis\s*-> | \bstd\s*:: | [{}]
     | (?P<literal>"(?>(?:\\.|[^"\\\n])*)"? | '(?>(?:\\.|[^'\\\n])*)'? | \d[\w.']*)
     | (?P<name>\w+)
@@ -26,7 +28,7 @@ _TOKEN = re.compile(
 )
 #: Common names from the language, its library and the framework. Someone who copies code cannot
 #: rename them, so they are kept. All other names are treated as equal.
-_FIXED = re.compile(
+_FIXED = lazy_pattern(
     "auto|bool|break|case|char|const|continue|delete|do|else|false|for|if|int|long|new|return|short"
     "|sizeof|switch|true|void|while|at|begin|clear|empty|end|erase|find|first|free|insert|malloc"
     "|map|memcpy|push_back|rand|second|size_t|string|vector|Address|Entry|MemberListEntry|Message"

@@ -1,6 +1,5 @@
 """Recognise source code by its content, because students give their files any name."""
 
-import re
 from functools import cached_property
 from posixpath import basename
 
@@ -8,6 +7,7 @@ from ringscope.grader.programs.staff_mp1 import has_blank_mp1
 from ringscope.intake import UserFile
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import format_of, head_of
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.cpp.text import without_comments
 
 _HEADER_ENDINGS = {".h", ".hh", ".hpp", ".hxx", ".inc", ".inl", ".ipp", ".tpp"}
@@ -15,15 +15,17 @@ _UNIT_ENDINGS = {".c", ".cc", ".cpp", ".cxx"}
 _PYTHON_ENDINGS = {".py", ".ipynb"}
 #: How much of a file is read to recognise its language, and to compare it with other files.
 _START_BYTES, _COMPARED_BYTES = 1 << 13, 1 << 20
-_CPP = re.compile(r"(?m)\A\s*/[/*]|^#(include|ifndef|define|pragma)\b|(\)|\}|= \w+);\r?$")
-_PYTHON = re.compile(r"(?m)^((from [\w.]+ )?import \w|(def|class) \w.*:\r?$|[A-Z_]+ = \d)")
+_CPP = lazy_pattern(r"(?m)\A\s*/[/*]|^#(include|ifndef|define|pragma)\b|(\)|\}|= \w+);\r?$")
+_PYTHON = lazy_pattern(r"(?m)^((from [\w.]+ )?import \w|(def|class) \w.*:\r?$|[A-Z_]+ = \d)")
 #: In a notebook, the lines of code are inside JSON strings.
-_SUBCLASS = re.compile(r'(?m)(^|"|\\n)class \w+\((?!object\b|Exception\b|(unittest\.)?TestCase\b)')
-_METHOD = re.compile(r"\b(MP[12]Node)::\w+\s*\([^;{}]{0,500}\{")
-_CLASS = re.compile(r"\bclass\s+(MP[12]Node)\b[^;{}]{0,500}\{")
-_SOLUTION_NAME = re.compile(r"(?i)mp([12])[-_ ]?node")
+_SUBCLASS = lazy_pattern(
+    r'(?m)(^|"|\\n)class \w+\((?!object\b|Exception\b|(unittest\.)?TestCase\b)'
+)
+_METHOD = lazy_pattern(r"\b(MP[12]Node)::\w+\s*\([^;{}]{0,500}\{")
+_CLASS = lazy_pattern(r"\bclass\s+(MP[12]Node)\b[^;{}]{0,500}\{")
+_SOLUTION_NAME = lazy_pattern(r"(?i)mp([12])[-_ ]?node")
 #: The course's template of a store has these two methods, with nothing in them.
-_EMPTY_STORE_METHOD = re.compile(
+_EMPTY_STORE_METHOD = lazy_pattern(
     r"MP2Node::(clientCreate|createKeyValue)\([^()]*\)\s*\{\s*(?:return ?\w*;\s*)?\}"
 )
 

@@ -6,20 +6,21 @@ from posixpath import basename
 from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
+from ringscope.lazy import lazy_pattern
 from ringscope.nodes.loading.sources import NodeSources
 from ringscope.phrasing import blank_unprintable
 
-_ERROR = re.compile(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
-_PLACE = re.compile(r"([\w+.-]+):(\d+)\b")
+_ERROR = lazy_pattern(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
+_PLACE = lazy_pattern(r"([\w+.-]+):(\d+)\b")
 #: Matches an undefined symbol in the output of the Linux and macOS linkers.
-_UNDEFINED = re.compile(
+_UNDEFINED = lazy_pattern(
     r"^(.*)undefined (?:reference to [`']|symbol: )([^'\n]+)|^( +)\"(.+)\", referenced from",
     re.MULTILINE,
 )
-_TWICE = re.compile(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
-_REPLACED_CLASS = re.compile(r"(Application|EmulNet|Log)::")
+_TWICE = lazy_pattern(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '?)([^'\n]+)", re.M)
+_REPLACED_CLASS = lazy_pattern(r"(Application|EmulNet|Log)::")
 #: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
-_OTHER_LOG = re.compile(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
+_OTHER_LOG = lazy_pattern(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
 #: Suggested fixes that the compiler does not give itself, by the start of the error message.
 _SUGGESTED_FIXES = dict.fromkeys(
     ("assigning to an array from an initializer list", "array type '"),

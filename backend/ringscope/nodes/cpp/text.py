@@ -3,26 +3,28 @@
 import re
 from collections.abc import Iterable, Iterator, Mapping
 
+from ringscope.lazy import lazy_pattern
+
 #: Matches the names of the course's framework files, without the extension. A crash in them is
 #: attributed to the student's line that called them.
 FRAMEWORK = re.compile(
     "Application|EmulNet|Entry|HashTable|Log|Member|Message|Node|Params|Queue|Trace"
 )
-_NO_CODE = re.compile(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
-_ENUM = re.compile(r"\benum\s+(?:class\s+|struct\s+)?(\w*)[^{;()]*\{([^}]*)\}\s*(\w*)")
-_ENUMERATOR = re.compile(r"([A-Za-z_]\w*)\s*(?:=([^,]*)|[^,]*)")
+_NO_CODE = lazy_pattern(r"""//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])'""", re.DOTALL)
+_ENUM = lazy_pattern(r"\benum\s+(?:class\s+|struct\s+)?(\w*)[^{;()]*\{([^}]*)\}\s*(\w*)")
+_ENUMERATOR = lazy_pattern(r"([A-Za-z_]\w*)\s*(?:=([^,]*)|[^,]*)")
 #: Matches `#define FIRST 0` and `const int FIRST = 0;`.
-_NAMED_NUMBER = re.compile(
+_NAMED_NUMBER = lazy_pattern(
     r"(?:#define|\bconst(?:expr)?[ \t]+\w+)[ \t]+(\w+)[ \t=]+([-\w()]+)(?=[ \t]*[;\r\n])"
 )
-_INTEGER = re.compile(
+_INTEGER = lazy_pattern(
     r"(?i)\(?(-?)(0x[0-9a-f]{1,16}|0b[01]{1,64}|0[0-7]{0,22}|[1-9][0-9]{0,19})[ul]*"
     r"(?:\s*<<\s*([0-9]{1,2}))?\)?"
 )
-_LOOP = re.compile(r"\b(?:(?:for|while)\s*(?=\()|do\b)")
-_BOUNDARY = re.compile(r"[{};]|^[ \t]*#.*", re.MULTILINE)
-_METHOD = re.compile(r"\w+::(?:operator\s*[^\s(]+|~?\w+)(?=\s*\()")
-_TOKEN = re.compile(r"[(){};]")
+_LOOP = lazy_pattern(r"\b(?:(?:for|while)\s*(?=\()|do\b)")
+_BOUNDARY = lazy_pattern(r"[{};]|^[ \t]*#.*", re.MULTILINE)
+_METHOD = lazy_pattern(r"\w+::(?:operator\s*[^\s(]+|~?\w+)(?=\s*\()")
+_TOKEN = lazy_pattern(r"[(){};]")
 
 
 def without_comments(text: str) -> str:

@@ -7,6 +7,7 @@ from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
 from pathlib import Path
+from threading import Lock
 from unicodedata import normalize
 
 from msgspec.structs import replace
@@ -67,6 +68,8 @@ class ScenarioLibrary:
         self._storage = storage
         self._limits = limits
         self._time_slice = time_slice
+        self._examples: dict[Path, ScenarioInfo] = {}
+        self._loading = Lock()
         files = shipped()
         self._shipped = {name: path.read_text(encoding="utf-8") for name, path in files.items()}
         self._groups = {name: _group(name, path) for name, path in files.items()}
@@ -93,11 +96,17 @@ class ScenarioLibrary:
             self._served.refresh(may_build=False)
             for path, scenario in list(self._served.scenarios.items()):
                 yield _file_info(scenario, is_node_file(path), "served")
+            paths = [path for name, path in self._served.examples.items() if only in (None, name)]
+            if not self._examples.keys() >= {*paths}:
+                self._load_examples(paths)
+            yield from (self._examples[path] for path in paths)
+
+    def _load_examples(self, paths: list[Path]) -> None:
+        with self._loading:  # Otherwise many requests would each load one, without a pause.
             yield_now = self._time_slice()
-            for name, path in self._served.examples.items():
-                if only is None or name == only:
-                    yield _example_info(path)
-                    yield_now()  # The first list has to load each example.
+            for path in paths:
+                self._examples[path] = _example_info(path)
+                yield_now()
 
     def _info(self, name: str, text: str, shipped: bool) -> ScenarioInfo:
         group = self._groups[name] if shipped else "uploaded"

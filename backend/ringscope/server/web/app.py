@@ -1,6 +1,7 @@
 """Start and stop the server for `ringscope serve`."""
 
 import errno
+import gc
 import signal
 import socket
 import sys
@@ -31,6 +32,9 @@ USUAL_PORTS = range(5000, 5020)
 #: Errors that mean that a port is not available. Windows reports EACCES for ports that Hyper-V has
 #: reserved, or that another program has bound exclusively.
 _PORT_UNAVAILABLE_ERRORS = errno.EADDRINUSE, errno.EACCES
+#: The number of partial garbage collections before a full one, which stops a busy server for a
+#: tenth of a second. With Python's default of 10, that can happen every second.
+_PARTIAL_COLLECTIONS = 40
 
 
 def serve(
@@ -178,6 +182,7 @@ def serve(
         if files and log_format == "text" and not exit_with_parent:
             print_to_stderr = partial(print, file=sys.stderr, flush=True)
             services.runtime.spawn(partial(services.tell_standings, print_to_stderr))
+        gc.set_threshold(*gc.get_threshold()[:2], _PARTIAL_COLLECTIONS)
         server.start(app, config.limits.connections)
         if exit_with_parent:
             server.exit_with_parent()

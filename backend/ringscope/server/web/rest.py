@@ -7,6 +7,7 @@ import gzip
 import logging
 from collections.abc import Callable, Iterator
 from contextlib import nullcontext
+from functools import cache, partial
 from io import BytesIO
 from itertools import chain
 from typing import Any
@@ -14,6 +15,7 @@ from typing import Any
 import msgspec
 from flask import Flask, Response, request
 from werkzeug.exceptions import HTTPException
+from werkzeug.routing import Rule
 
 from ringscope.server.access import Caller
 from ringscope.server.commands import ROUTES, Route, execute
@@ -51,12 +53,23 @@ _IGNORED_IF_EMPTY = ("node", "membership", "conf", "column", "columns", "faults"
 _json = msgspec.json.Encoder().encode
 
 
+class _LazyRule(Rule):
+    """A route that generates the code for `url_for` only if that is called.
+
+    For all routes together, this code takes almost a tenth of the server's start.
+    """
+
+    def _compile_builder(self, *options: Any, **named: Any) -> Callable[..., tuple[str, str]]:
+        compile_builder = cache(partial(super()._compile_builder, *options, **named))
+        return lambda *arguments, **values: compile_builder()(*arguments, **values)
+
+
 def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
     """Add the REST routes and error handlers to `app`.
 
     This also adds security headers to Flask's responses, and compresses large text responses.
     """
-    app.request_class = StrictRequest
+    app.request_class, app.url_rule_class = StrictRequest, _LazyRule
     for route in ROUTES:
         name = f"{route.method} {route.path}"
         handler = _handler(route, server, clients, auth.guests)
