@@ -210,18 +210,31 @@ def find_uv() -> "str | None":
     return shutil.which("uv", path=os.pathsep.join(others))
 
 
+def pip_command(environment: Path) -> "list[object]":
+    """Return the command that runs pip for a virtual environment, which need not contain pip."""
+    python = folder_of(environment, "scripts") / "python"
+    if not any(folder_of(environment, "purelib").glob("pip-*.dist-info")):
+        # `pip --python` starts this script too, but prints a traceback after Ctrl-C.
+        pip = find_spec("pip")
+        runner = pip and pip.origin and Path(pip.origin).with_name("__pip-runner__.py")
+        if runner and runner.exists() and environment not in runner.parents:
+            return [python, runner]
+        piped = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        code, output = attempt(python, "-m", "ensurepip", "--default-pip", **piped)
+        if code:
+            advice = "Install pip (python3-pip on Debian or Ubuntu) or uv, and try again."
+            refuse("Stopped." if stopping.is_set() else output + advice)
+    return [python, "-m", "pip"]
+
+
 def pip_install(environment: Path, *words: object, **options: Any) -> None:
     """Run `pip install` for a virtual environment, with `words` as further arguments.
 
     uv does this instead if it is installed.
     """
-    python, packages = (
-        folder_of(environment, "scripts") / "python",
-        folder_of(environment, "purelib"),
-    )
     # RECORD and INSTALLER are written last. A package that was interrupted before that would
     # otherwise count as installed.
-    for notes in packages.glob("*.dist-info"):
+    for notes in folder_of(environment, "purelib").glob("*.dist-info"):
         if not ((notes / "RECORD").exists() and (notes / "INSTALLER").exists()):
             shutil.rmtree(notes)
     uv = find_uv()
@@ -232,17 +245,9 @@ def pip_install(environment: Path, *words: object, **options: Any) -> None:
             return
         if not stopping.is_set():  # For example, uv ignores a mirror in pip's configuration.
             print("uv has failed, so pip is used instead ...", flush=True)
-    pip = [python, "-m", "pip"]
-    if not any(packages.glob("pip-*.dist-info")):
-        if sys.prefix == sys.base_prefix and find_spec("pip"):
-            pip = [sys.executable, "-m", "pip", "--python", environment]
-        elif attempt(python, "-m", "ensurepip", "--default-pip", stdout=subprocess.DEVNULL)[0]:
-            advice = "This Python has no pip; install pip (python3-pip on Debian or Ubuntu) or uv."
-            refuse("Stopped." if stopping.is_set() else advice)
+    pip = [*pip_command(environment), "--disable-pip-version-check", "--quiet"]
     # Few of the modules are ever imported, and compiling all takes longer than the installation.
-    call(
-        *pip, "--disable-pip-version-check", "--quiet", "install", "--no-compile", *words, **options
-    )
+    call(*pip, "install", "--no-compile", *words, **options)
 
 
 def install_pins(environment: Path, pins: str) -> None:

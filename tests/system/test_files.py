@@ -82,3 +82,23 @@ def test_the_cache_is_where_the_system_keeps_caches(is_windows, tmp_path, monkey
     assert files.user_cache() == (tmp_path if is_windows else Path.home() / ".cache")
     monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "moved"))
     assert files.user_cache() == tmp_path / "moved"
+
+
+def test_a_second_holder_of_a_lock_waits_for_the_first_and_says_so(tmp_path, capsys):
+    first, sleeps = files.lock_folder(tmp_path), []
+
+    def sleep(seconds):
+        sleeps.append(seconds)
+        if len(sleeps) == 3:
+            os.close(first)
+
+    with files.holding_lock(tmp_path, "notice", sleep):
+        assert (files.is_locked(tmp_path), len(sleeps)) == (True, 3)
+    assert capsys.readouterr().err == "notice\n"
+    assert not files.is_locked(tmp_path)
+
+
+def test_a_lock_file_without_an_owner_and_a_missing_folder_are_not_locked(tmp_path):
+    (tmp_path / ".lock").touch()
+    assert (files.is_locked(tmp_path), files.is_locked(tmp_path / "missing")) == (False, False)
+    os.close(files.lock_folder(tmp_path))
