@@ -222,7 +222,7 @@ def pip_command(environment: Path) -> "list[object]":
         piped = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
         code, output = attempt(python, "-m", "ensurepip", "--default-pip", **piped)
         if code:
-            advice = "Install pip (python3-pip on Debian or Ubuntu) or uv, and try again."
+            advice = "Install pip (python3-venv on Debian or Ubuntu) or uv, and try again."
             refuse("Stopped." if stopping.is_set() else output + advice)
     return [python, "-m", "pip"]
 

@@ -155,7 +155,7 @@
   .page {
     display: grid;
     grid-template-rows: auto minmax(0, 1fr) auto;
-    height: 100dvh;
+    height: calc(100dvh - var(--build-banner, 0px));
   }
   .panes {
     display: grid;

@@ -254,7 +254,7 @@
     grid-template: "head head" auto "picture words" minmax(0, 1fr) "foot foot" auto / minmax(0, 1fr) calc(
         33 * var(--u)
       );
-    height: 100dvh;
+    height: calc(100dvh - var(--build-banner, 0px));
     overflow: hidden;
     background: var(--surface);
     font-size: var(--u);
@@ -356,7 +356,7 @@
       --u: 16px;
       grid-template: "head" auto "foot" auto "picture" 1fr "words" auto / minmax(0, 1fr);
       height: auto;
-      min-height: 100dvh;
+      min-height: calc(100dvh - var(--build-banner, 0px));
       overflow: clip;
     }
     .words {

@@ -177,7 +177,7 @@
   .page {
     display: grid;
     grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr);
-    height: 100dvh;
+    height: calc(100dvh - var(--build-banner, 0px));
     container: page / inline-size;
   }
   .desk {
@@ -339,7 +339,7 @@
     .page {
       display: block;
       height: auto;
-      min-height: 100dvh;
+      min-height: calc(100dvh - var(--build-banner, 0px));
     }
     .desk,
     .desk.guided {

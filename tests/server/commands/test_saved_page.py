@@ -1,13 +1,18 @@
 """A run as one HTML file, over REST."""
 
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 from flask.testing import FlaskClient
+from tests.waiting import wait_until
 
 from ringscope.runs.saved import SavedRun, saved_page
+from ringscope.server.commands import inspect
 from ringscope.server.runs import explanations
+from ringscope.system.files import holding_lock
 
 
 def start(client: FlaskClient, text: str) -> str:
@@ -66,3 +71,19 @@ def test_saved_page_contains_the_whole_run_unless_the_run_is_too_long(
 
     monkeypatch.setattr(explanations, "saved_page", summary)
     assert client.get(start(client, f"{text}AT 40 CREATE tea hot\n") + query).text == saved
+
+
+@pytest.mark.slow
+def test_saving_a_page_waits_while_make_builds_its_script(client, tmp_path, monkeypatch) -> None:
+    (folder := tmp_path / "offline").mkdir()
+    monkeypatch.setattr("ringscope.runs.saved.STATIC_DIR", tmp_path)
+    monkeypatch.setattr(explanations, "saved_page", partial(saved_page, static=tmp_path))
+    is_building = Mock(wraps=inspect.is_saved_page_building)
+    monkeypatch.setattr(inspect, "is_saved_page_building", is_building)
+    with ThreadPoolExecutor() as pool, holding_lock(folder, ""):
+        assert client.get("/api/health").json["is_building_saved_page"]
+        answer = pool.submit(client.get, start(client, "MAX_NNB: 3\nTICKS: 30\n"))
+        wait_until(lambda: is_building.call_count > 1, "the request waits")
+        for name in "page.js", "page.css":
+            (folder / name).write_text("")
+    assert answer.result().status_code == 200
