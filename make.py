@@ -239,9 +239,8 @@ def pip_install(environment: Path, *words: object, **options: Any) -> None:
             shutil.rmtree(notes)
     uv = find_uv()
     if uv:
-        if not attempt(uv, "pip", "install", "--quiet", "--python", environment, *words, **options)[
-            0
-        ]:
+        command = uv, "pip", "install", "--quiet", "--python", environment
+        if attempt(*command, *words, **options)[0] == 0:
             return
         if not stopping.is_set():  # For example, uv ignores a mirror in pip's configuration.
             print("uv has failed, so pip is used instead ...", flush=True)

@@ -209,7 +209,7 @@ def test_node_check_that_timed_out_on_a_busy_machine_is_tried_again_later():
         return ["sound"]
 
     checks = NodeChecks(
-        SimpleNamespace(results=results),
+        SimpleNamespace(results=results, compilation=SimpleNamespace(wait=lambda: None)),
         limits,
         SimpleNamespace(now=lambda: machine.time),
         SimpleNamespace(find_code=lambda name: None),

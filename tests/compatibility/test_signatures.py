@@ -37,6 +37,10 @@ def run_signatures(*arguments, **environment):
 @pytest.mark.parametrize("release", SINCE_0_11, ids=lambda release: release.name)
 def test_released_names_keep_their_signatures(release, tmp_path):
     source = extract_release(release, tmp_path, ["backend/", "testcases/"])
+    # Releases up to 0.12 import two classes from a package that is no longer installed.
+    (package := source / "backend/flask_openapi3").joinpath("models").mkdir(parents=True)
+    (package / "openapi.py").write_text("class OpenAPI: ...")
+    (package / "models/info.py").write_text("class Info: ...")
     record = tmp_path / "names.json"
     record.write_bytes(run_signatures(PYTHONPATH=str(source / "backend"), NUMBA_DISABLE_JIT="1"))
     breaks = json.loads(run_signatures(record))

@@ -14,6 +14,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.runs.session import Session
+from ringscope.server.runtime import SLICE_SECONDS
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import new_run
@@ -54,11 +55,11 @@ def test_runs_are_listed_newest_first(open_runs: Open) -> None:
 
 
 def test_listing_runs_yields_to_other_requests(open_runs: Open, time: VirtualTime) -> None:
-    """After a restart the scenarios of all runs are parsed again, perhaps a thousand."""
+    """A list can have a thousand runs."""
     runs = open_runs()
     for name in ("one", "two", "three"):
         start(runs, name, SMALL, paused=True)
-    time.cost, time.sleeps = 1.0, []
+    time.cost, time.sleeps = 1.5 * SLICE_SECONDS, []
     assert len(open_runs().all()) == 3
     assert time.sleeps == [0, 0, 0]
 
