@@ -176,3 +176,26 @@ describe("deleting a run", () => {
     expect(await grade).toEqual({ tick: 7 });
   });
 });
+
+describe("a late description of the run", () => {
+  const [before, after] = [[], ["AT 50 FAIL 8"]].map((actions) => info({ state: "paused", tick: 50, actions }));
+
+  it("does not hide an action that the socket has reported meanwhile", async () => {
+    const run = await openPausedRun(after);
+    await findRequests("GET /api/runs/r")[0]!.respond(before);
+    await vi.advanceTimersByTimeAsync(10);
+    expect(run.info!.actions).toEqual(["AT 50 FAIL 8"]);
+  });
+
+  it.each([
+    [0, 1],
+    [1, 0],
+  ])("gives way to the one from after subscribing, in the order %i, %i", async (...order) => {
+    const run = openRun("r", null);
+    socket.handlers.connect!();
+    await answerSocket(frame(1, { run: "r", complete: true, state: "paused", snapshot: snapshot(50) }));
+    for (const index of order) await findRequests("GET /api/runs/r")[index]!.respond([before, after][index]);
+    await vi.advanceTimersByTimeAsync(10);
+    expect(run.info!.actions).toEqual(["AT 50 FAIL 8"]);
+  });
+});

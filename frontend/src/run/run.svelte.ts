@@ -369,7 +369,9 @@ export class Run extends Cursor {
   private readonly histories = new LatestQuery((query) => this.source.fetch("consistency", query), { interval: 1000 });
   readonly source: RunSource;
 
-  /** Open the run `id` at snapshot `tick`. If `tick` is null, the cursor follows the newest snapshot. */
+  /** Open the run `id` at snapshot `tick`. If `tick` is null, the cursor follows the newest snapshot. */ /** Counts the requests for `info` and its updates from the socket, so that a late response replaces no newer one. */
+  private infoVersion = 0;
+
   constructor(
     readonly id: string,
     tick: number | null,
@@ -905,7 +907,8 @@ export class Run extends Cursor {
 
   // --- updates of the model ---
 
-  private update(message: ModelUpdate): void {
+  private update(message: ModelUpdate, isFetched = false): void {
+    if (message.type === "info" && !isFetched) this.infoVersion++;
     const { operations } = this.next;
     this.next = reduce(this.next, message);
     if (operations !== this.next.operations && isInconsistent(this.next))
@@ -929,8 +932,9 @@ export class Run extends Cursor {
 
   private async load(): Promise<void> {
     try {
+      const version = ++this.infoVersion;
       const info = await this.source.fetch("info");
-      this.update({ type: "info", info });
+      if (version === this.infoVersion || !this.next.info) this.update({ type: "info", info }, true);
       if (info.origin === "log") return await this.loadGrading(info);
       void this.loadFamily().then(async () => {
         const ended = continuedRun(info, this.family);
