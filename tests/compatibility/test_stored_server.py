@@ -146,6 +146,19 @@ def test_a_migration_that_is_killed_loses_nothing(folder: Path) -> None:
     check_all(folder)
 
 
+def test_migrated_runs_take_no_more_space_than_before(folder: Path) -> None:
+    def measure():
+        return sum(file.stat().st_size for file in folder.glob("ringscope.sqlite*"))
+
+    columns = "name, seed, tick, state, speed, created"
+    for number in range(30):
+        copy = f"INSERT INTO runs (id, scenario, {columns}) SELECT ?, ?, {columns} FROM runs"
+        change(folder, f"{copy} LIMIT 1", f"long{number}", "MAX_NNB: 5\n" + "# a note\n" * 20_000)
+    before = measure()
+    with closing(open_database(folder)):
+        assert measure() < 1.2 * before
+
+
 def test_damaged_log_table_does_not_lose_the_runs(folder: Path) -> None:
     with closing(sqlite3.connect(folder / "ringscope.sqlite")) as file:
         [(page,)] = file.execute("SELECT rootpage FROM sqlite_master WHERE name = 'log_pieces'")

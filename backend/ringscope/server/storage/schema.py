@@ -5,6 +5,7 @@ version 0 or 1, and the tables in `_TABLES`. To change the schema, add a migrati
 remove an existing migration.
 """
 
+import logging
 import zlib
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -16,6 +17,11 @@ from ringscope.scenario import ScenarioError
 from ringscope.scenario.stored_text import as_stored, stored_line
 from ringscope.server.storage.class_summary import ClassSummary, summarize_class
 from ringscope.server.storage.database import Database
+
+_log = logging.getLogger(__name__)
+
+#: The migration of a larger file delays the start noticeably, so it is announced.
+_LARGE_FILE_BYTES = 50_000_000
 
 _TABLES = """
 CREATE TABLE IF NOT EXISTS scenarios (
@@ -91,10 +97,11 @@ CREATE TABLE IF NOT EXISTS run_summaries (
 );
 CREATE INDEX IF NOT EXISTS runs_of_owner ON runs (owner);
 CREATE INDEX IF NOT EXISTS runs_of_parent ON runs (parent);
-REPLACE INTO run_texts SELECT id, scenario FROM runs WHERE scenario != '';
+"""
+_CLEAR_RUN_TEXT = """
 UPDATE runs SET scenario = '', size = length(CAST(scenario AS BLOB))
     + (SELECT total(length(CAST(line AS BLOB))) FROM actions WHERE run = runs.id)
-    WHERE scenario != '';
+    WHERE id = ?
 """
 #: Columns of `runs` that the first releases did not have.
 _COLUMNS_OF_0_6 = {
@@ -181,6 +188,10 @@ def _separate_run_texts(database: Database) -> None:
     """
     _add_columns(database, "runs", {"size": "INTEGER NOT NULL DEFAULT 0"})
     _execute(database, _RUN_TEXTS_AND_SUMMARIES)
+    # Each text reuses the pages of the one before. Moving all at once would double the file.
+    for (run,) in database.rows("SELECT id FROM runs WHERE scenario != ''"):
+        database.write("REPLACE INTO run_texts SELECT id, scenario FROM runs WHERE id = ?", run)
+        database.write(_CLEAR_RUN_TEXT, run)
     for change, row in ("INSERT", "new"), ("DELETE", "old"):
         database.write(
             f"CREATE TRIGGER IF NOT EXISTS summary_after_{change.lower()} AFTER {change} "
@@ -238,6 +249,8 @@ def migrate(database: Database, file: Path) -> None:
     # was rolled back.
     copy.unlink(missing_ok=True)
     if has_data:
+        if file.stat().st_size > _LARGE_FILE_BYTES:
+            _log.warning("migrating %s to this release; this may take a few minutes", file)
         database.copy_to(copy)
     with database.transaction():
         for number in missing:
@@ -245,3 +258,5 @@ def migrate(database: Database, file: Path) -> None:
         database.write(f"PRAGMA user_version = {newest}")
     with suppress(OSError):  # There may be no backup, or a virus scanner may have it open.
         copy.unlink()
+    # The journal can be as large as the database now, and would stay so until the server stops.
+    database.rows("PRAGMA wal_checkpoint(TRUNCATE)")
