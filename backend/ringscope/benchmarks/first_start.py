@@ -2,7 +2,8 @@
 
     python -m ringscope.benchmarks.first_start COMMIT [ROUNDS]
 
-Run this in a clone. Each round clones both commits, with an empty cache of kernels, and times:
+Run this in a clone, after `make test`, which installs the Socket.IO client. Each round clones both
+commits, with an empty cache of kernels, and times:
 
 - `first`: from `git clone`, through `make run`, until the page and a frame have arrived.
 - `later`: the same for a second `make run`, when everything is built.
@@ -94,4 +95,8 @@ def _main(commit: str, rounds: str = "3") -> None:
 if __name__ == "__main__":
     if len(sys.argv) not in (2, 3):
         sys.exit(__doc__)
-    _main(*sys.argv[1:])
+    try:
+        _main(*sys.argv[1:])
+    except (CannotMeasureError, subprocess.CalledProcessError) as error:
+        print(f"Not measured: {error}", file=sys.stderr)
+        sys.exit(2)
