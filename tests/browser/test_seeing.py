@@ -15,6 +15,7 @@ from tests.browser.workbench import (
     status,
     visit,
 )
+from tests.waiting import wait_until
 
 COFFEE = "MAX_NNB: 10\nTICKS: 300\nAT 60 CREATE coffee black\n"
 SPLIT = f"""{COFFEE}AT 100 PARTITION 1-5 | 6-10 UNTIL 180
@@ -90,6 +91,7 @@ def test_why_shows_the_run_beside_the_run_without_the_cause(page, split):
     opener.press("Enter")
     open_steps(page).locator("li.root").first.get_by_role("button").first.click()
     expect(other).to_contain_text("tick 100")
+    expect(happened).to_have_attribute("aria-busy", "false")
     page.keyboard.press("Escape")
     expect_tick(page, 200)
     expect(page.get_by_role("main")).to_be_focused()  # at tick 100 the opener did not exist
@@ -97,6 +99,31 @@ def test_why_shows_the_run_beside_the_run_without_the_cause(page, split):
     other.get_by_role("button", name="Open this run").click()
     expect(page).not_to_have_url(re.compile(split))
     expect(page.locator("[data-copy]")).to_have_text(["white"] * 3)
+
+
+def test_focus_stays_in_the_page_if_a_step_arrives_after_why_is_closed(page, split):
+    visit(page, f"{split}?tick=200")
+    opener = page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?")
+    opener.press("Enter")
+    expect(page.locator("[data-what-happened]")).to_contain_text("· tick 152")
+    # The page shows a past snapshot together with its grade, so this holds back the snapshots.
+    held = []
+    page.route("**/grade?tick=*", lambda route: held.append(route))
+
+    def release_snapshot():
+        # Playwright calls the handler of a route only during a call to the page.
+        wait_until(lambda: page.evaluate("true") and held, "the page requests a grade")
+        held.pop().continue_()
+
+    open_steps(page).locator("li.root").first.get_by_role("button").first.click()
+    expect_tick(page, 100)
+    page.keyboard.press("Escape")
+    expect(opener).to_be_focused()
+    release_snapshot()
+    expect(opener).to_have_count(0)  # At tick 100, the read has not started.
+    release_snapshot()
+    expect(opener).to_be_visible()
+    expect(page.get_by_role("main")).to_be_focused()
 
 
 def test_why_shows_its_headline_and_pictures_and_folds_the_proof_and_the_steps(page, split):

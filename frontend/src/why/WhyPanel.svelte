@@ -88,8 +88,12 @@
   // The full-page panel hides the opening button, so we wait until it is visible again before we focus it. The button
   // may also be gone, if the user has moved the cursor to an earlier tick.
   onDestroy(async () => {
+    const explainedRun = run; // If the user leaves the run, the property changes while we wait.
     await tick();
     if (opener instanceof HTMLElement && opener.isConnected) opener.focus();
+    await takeFocus();
+    // The snapshot of an earlier step may still be loading, and remove the button when it arrives.
+    await explainedRun.catchUp();
     await takeFocus();
   });
 
