@@ -2,6 +2,8 @@
 
 The files of a class do not show what the staff asked for. So the settings are stored with the
 grades, and every class report begins with them. The shell, REST and the page all use this type.
+
+A CSV table has no place for the settings, so the command prints them to stderr.
 """
 
 from collections import Counter

@@ -6,6 +6,10 @@ The result is called a `Standing`. Begin reading at `standing_of`, which has thr
 2. Repeat the first run that raised an error or lost points, this time recording the details that
    are needed to find the cause.
 3. For C++, add the errors and warnings from a build with the student's Makefile.
+
+Problems found by the compiler or a memory checker have the highest priority. Next comes the first
+crash, and then the first failed check. If a check was already lost before a crash, the advice
+explains that check first.
 """
 
 from collections.abc import Iterator, Sequence

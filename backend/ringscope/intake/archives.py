@@ -3,6 +3,8 @@
 A member is never extracted under its own name. It is read as a stream, up to the size in the zip's
 directory, which is checked against `ZipLimits` first. Other formats have no directory, so they are
 first repacked as a temporary zip.
+
+A zip is refused if it uses a compression method other than deflate.
 """
 
 import importlib

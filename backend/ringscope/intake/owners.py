@@ -8,6 +8,9 @@ A wrong owner means a wrong grade, so the most reliable evidence is used first:
    and `bob/mp1` does not, because it has MP1 twice.
 
 A student's folder includes its subfolders, whatever they are called.
+
+If a group's folder has a subfolder with the name of a group member, the group's folder is listed as
+unassigned.
 """
 
 import re

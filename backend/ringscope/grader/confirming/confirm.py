@@ -1,4 +1,12 @@
-"""Run a C++ solution with the course's own driver, to get its final points and verdict."""
+"""Run a C++ solution with the course's own driver, to get its final points and verdict.
+
+Official runs are skipped for an empty template, and for code that does not build, never returns or
+floods the network. Code that is too slow for a live run still gets official runs. When the runs are
+slow, the remaining runs may be skipped after one run has lost points.
+
+A scenario that lost points in the live run needs 24 successful official runs, and keeps the advice
+for that live run. If code that measures time fails, we look for a seed that repeats the failure.
+"""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence

@@ -1,4 +1,8 @@
-"""Detect failures that the grader's machine has caused, so that they cost the student no points."""
+"""Detect failures that the grader's machine has caused, so that they cost the student no points.
+
+If the operating system kills a build or a run, that submission is graded again, with no other
+submissions in parallel. If the process is killed again, the grade is in doubt.
+"""
 
 import os
 import re

@@ -2,6 +2,10 @@
 
 With the rule "last", an attempt is replaced if the platform shows that another one came later.
 With the rule "best", no attempt is replaced. The best of the remaining attempts counts.
+
+Blackboard and Brightspace order attempts by time, Canvas by file id, and Gradescope by submission
+id. An attempt that is in two downloads counts once. A download for MP2 does not replace one for
+MP1.
 """
 
 from collections.abc import Iterable, Sequence

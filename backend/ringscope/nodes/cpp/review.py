@@ -2,6 +2,9 @@
 
 Ringscope's own build adds a prelude of standard headers, which hides a missing `#include`. So the
 student's files are compiled once more without the prelude, with the course's framework restored.
+
+A missing `#include <stdint.h>` is only a suspected obstacle to submission, because older libraries
+do not need it.
 """
 
 from collections.abc import Iterator, Sequence
