@@ -22,6 +22,20 @@ For longer checks, run `cd tests && python -m models.interleavings` with argumen
     create,delete,update --queries 1
     delete,update --has-key --queries 3 --decline
     create,create --restart without-disk --late-replies 1
+
+Tests add 13 bugs, and the check finds each of them. The tests run these cases:
+
+- In CI: all 32 cases of two operations, with and without the key, with 2 queries for each
+  operation. Any repair can be declined.
+- In CI (27 cases) and `make release` (the others): all 32 cases with 1 query. One replica restarts
+  without its disk, and gets a hand-over. Five cases also keep the disk.
+- In CI: one write with 1 query, a restart, and a delayed reply.
+- In `make release`: all 32 cases with 1 query. One reply at a time can be delayed.
+- In `make release`: three pairs with 3 queries. Any repair can be declined.
+- In `make release`: seven cases of three operations with 1 query.
+
+The check does not run the code that decides when to send digests, offers or a catch-up. A repair
+needs a second query, so no case has both a repair and a restart.
 """
 
 import argparse

@@ -2,6 +2,9 @@
 
 The judge sees only what clients see.  These checks notice a broken rule even if no client happens
 to ask at the wrong moment.
+
+The tests use random faults, all sequences of two faults on three and four peers, and samples of
+longer sequences. For each invariant, one test adds a bug that violates it.
 """
 
 from collections import defaultdict

@@ -1,4 +1,11 @@
-"""Keep the faults of a schedule within the assumptions that the peers declare."""
+"""Keep the faults of a schedule within the assumptions that the peers declare.
+
+The search skips a forbidden fault, or uses a weaker one. For example, with `loss=False` it replaces
+a `CUT`, which loses messages, with a `CLOG`, which only delays them.
+
+In four of five schedules, at most *f* peers lose their state. The limit *f* is defined under "Lost
+state" in docs/reference/assumptions.md.
+"""
 
 from collections.abc import Iterable, Iterator
 

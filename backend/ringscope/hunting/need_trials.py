@@ -3,6 +3,9 @@
 That run may contain a lost message, although another run would show the same bug without one. This
 module looks for such runs. It tries a fixed number of them, so that the result is the same on every
 machine unless time runs out.
+
+The search runs the same clients without faults, with up to 100 other seeds. It also runs up to 30
+schedules for each assumption that forbids the finding's faults, such as `loss=False`.
 """
 
 from collections.abc import Collection, Iterator

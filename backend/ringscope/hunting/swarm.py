@@ -7,6 +7,10 @@ network that loses half of its messages. A run has four stages:
 2. The `Nemesis` injects faults according to a random plan, while `Clients` sends operations.
 3. The faults end. Some runs then wait for so long that the peers must have recovered.
 4. Final operations check the data and the progress of the peers.
+
+Some schedules end with a period without faults. If the node declares `tolerates = 1`, one peer
+stays down in this period. The search then checks that the node's liveness conditions stay true, and
+that clients can read and write.
 """
 
 from collections import defaultdict

@@ -8,6 +8,17 @@ The first of these rules that applies gives the result:
 4. Otherwise: "survived".
 
 The course's tests leave some clients without an answer on purpose. That does not count as harm.
+
+The answer is "unchecked" in these cases:
+
+- No fault has taken effect.
+- A split, cut or pause is still active, or the peers still have time to recover.
+- The run has not checked enough. For example, no client has used the store since the fault.
+- An operation got no answer. No guarantee forbids this, but no limit explains it either.
+- A key has vanished from the store without a crash or a delete.
+- A live peer was removed during a fault that did not cut it off for `T_CLEANUP` ticks, such as
+  message loss. The detector may be too hasty, or only unlucky.
+- A guarantee is violated in a run with more than `MAX_EVENTS` events.
 """
 
 from collections.abc import Iterator, Sequence

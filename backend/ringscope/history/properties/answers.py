@@ -1,4 +1,9 @@
-"""Check that a user's node answers its clients as its workload (a reference model) requires."""
+"""Check that a user's node answers its clients as its workload (a reference model) requires.
+
+The search for a linearizable order has a limit. The limit counts steps, so the verdict is the same
+on every machine. A *wrong* answer from a queue or a log takes more steps, because Ringscope must
+try every order of the earlier writes.
+"""
 
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any

@@ -1,4 +1,10 @@
-"""The convergence property for users' nodes: all copies of a key eventually become equal."""
+"""The convergence property for users' nodes: all copies of a key eventually become equal.
+
+Convergence requires a copy on certain peers. If the node calls `replicas`, these are the replicas
+of the key. Otherwise, they are the peers that had a copy before, and the peers that answered a
+client about the key without asking others. Some nodes use neither `store` nor a workload. Ringscope
+then checks that reads at different peers return the same value.
+"""
 
 from ast import literal_eval
 from collections import defaultdict

@@ -2,6 +2,21 @@
 
 Finding no violation proves nothing if none could have been seen. `find_unproven` is the only rule
 for this. A run applies it to its own verdicts, and a search to those of all its runs together.
+
+A property counts as checked after these events:
+
+- replicas: A key is stored on its replicas.
+- durability: A write is acknowledged. If a user's node keeps the write outside `store`, checking
+  begins after clients have read each key.
+- consistency: A client gets an answer about a key that was written earlier. Workloads have more
+  rules.
+- completeness, agreement, accuracy: The group has two members.
+- progress: A client gets an answer. A user's node needs one successful operation, and one answer
+  after the last fault.
+- convergence: A key has two copies.
+- code, eventually, detection: A peer of a user's node does something after its start.
+- invariant: A value that the invariant reads has changed. Until then, the invariant is *never
+  exercised*.
 """
 
 from collections.abc import Collection, Iterable, Sequence

@@ -7,6 +7,10 @@ could be granted (see `waiters`).
 
 A refusal counts as an answer. Wrong refusals are normally left to the consistency property. If the
 node lacks that property, `_Refusals` looks for peers that refuse a write to an unused key.
+
+Progress is violated when three operations in a row time out at the same peer. The same is true for
+three writes in a row at any peers. In both cases, the operations must be of at least two kinds,
+such as a create and an update.
 """
 
 from collections import Counter, defaultdict

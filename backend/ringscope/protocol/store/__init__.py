@@ -11,4 +11,24 @@ of the `messages` to one of its parts:
 
 `legacy` keeps earlier versions of the protocol for stored runs, and `versions` lists them all.
 `buggy_stores` has deliberately broken variants for teaching.
+
+Each entry below gives our term, its source in the literature, and how Ringscope differs:
+
+- query, write, write-back (`coordinator`): The two phases of ABD (Attiya, Bar-Noy and Dolev). ABD
+  calls a version a tag. Here: A read skips the second phase if a quorum agrees.
+- promise, preempt (`replica`): Prepare and accept in CASPaxos (Rystsov). CASPaxos calls a version a
+  ballot. Here: Reads and refusals normally get no promise. Updates share promises.
+- repair (`settling`, `coordinator`): CASPaxos with the identity function. Here: A repair uses the
+  smallest possible ballot, because ballots also decide which side wins after a partition.
+- catch-up (`catch_up`): Hinted handoff in Dynamo. Here: The coordinator keeps the write only in
+  memory, and for 18 ticks.
+- contested copy (`replica`): None. In Paxos, values arrive only in accept messages. Here:
+  Stabilisation also delivers values.
+- hand-over (`hand_over`): Reconfiguration in RAMBO (Lynch and Shvartsman). Here: The configuration
+  is not chosen by consensus. A new replica trusts its member list, and waits for all old replicas
+  in that list.
+- last members (`recovery`): The last process to fail (Skeen). Here: The store also continues if
+  fewer than a quorum of peers are missing.
+- stabilisation (`stabilisation`): Anti-entropy in Dynamo. Here: One digest replaces the Merkle
+  tree. Concurrent versions are not kept.
 """
