@@ -2,6 +2,10 @@
 
 The run lives in a server process (see `serving`). A `Dashboard` sends it the same commands as the
 page does.
+
+`make release` tests JupyterLab in Chromium, directly and through jupyter-server-proxy 4.6.
+Notebook, NbClassic and JupyterHub (in Chromium), and JupyterLab in Firefox, were tried but have no
+automatic test. All tests used Linux and HTTP, with the browser on the kernel's machine.
 """
 
 from __future__ import annotations

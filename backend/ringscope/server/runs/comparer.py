@@ -1,4 +1,8 @@
-"""Compare two runs, computing both again to find the first tick in which their states differ."""
+"""Compare two runs, computing both again to find the first tick in which their states differ.
+
+Any two runs can be compared. An operation is compared with the operation of the other run that has
+the same tick, kind and key.
+"""
 
 from collections.abc import Callable, Sequence
 from threading import Lock

@@ -1,6 +1,9 @@
 """Serve the commands in `ringscope.server.commands.EVENTS` over Socket.IO.
 
 Each event is acknowledged with the result of its command, or with a `Problem` if the command fails.
+
+If a client stops reading from its socket, the server first sends fewer frames. Later it rejects the
+client's commands with 429.
 """
 
 import io

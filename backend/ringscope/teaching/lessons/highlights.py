@@ -4,6 +4,15 @@ The page ignores these highlights, so an author could believe that the picture s
 it does not. They cause warnings instead of errors, because earlier releases accepted them.
 
 The rules here mirror what `frontend/src/learn/ScenePicture.svelte` draws.
+
+- The ring shows a `peer`, a `key` with its copies, and an `operation` with its answers.
+- `view members` shows the row of an `observer`, and the column of a `peer`. If a message has just
+  made a node add this peer to the observer's list, an arrow shows who sent the message.
+- `view messages` shows an `operation`, and `view history` shows a `key` and an `operation`.
+- A `property` or a `panel` works with any picture.
+
+Below the picture, the lesson lists the active faults, and the sentences that the highlighted peers
+reported with `say` in that tick.
 """
 
 from collections.abc import Container, Iterator, Sequence
