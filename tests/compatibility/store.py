@@ -1,10 +1,6 @@
 """Store one of everything that a release can store, and what it shows of it.
 
-Run with the environment of that release, here 0.12.0.  This file in each release stores the one
-before it::
-
-    git worktree add old v0.12.0 && make -C old setup .venv/test-installed
-    old/.venv/bin/python tests/compatibility/store.py tests/compatibility/stored-0.12
+Run it with the environment of that release, as "Make a release" in CONTRIBUTING.md shows.
 """
 
 import gzip

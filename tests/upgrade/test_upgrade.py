@@ -1,6 +1,8 @@
 """Each release's own examples give today the results that the release recorded.
 
 `record.py` makes the records. `accepted.toml` lists the differences that we chose to make.
+Results are exit codes, points, violated properties and run ids, but not the wording of messages.
+Notebooks are skipped, as are commands that serve, debug, measure speed or need another machine.
 """
 
 import json
@@ -91,11 +93,11 @@ def test_every_example_of_a_release_is_recorded(release, source_of):
     assert [*RECORDS[release]] == list_examples(source_of(release))
 
 
-@pytest.mark.parametrize("change", ACCEPTED, ids=lambda change: change["changelog"][:40])
-def test_an_accepted_difference_has_a_reason_and_is_in_the_changelog(change):
-    changelog = re.sub(r"\s+", " ", (ROOT / "CHANGELOG.md").read_text("utf-8"))
+@pytest.mark.parametrize("change", ACCEPTED, ids=lambda change: change["notice"][:40])
+def test_an_accepted_difference_has_a_reason_and_is_on_the_upgrade_page(change):
+    page = re.sub(r"\s+", " ", (ROOT / "docs/how-to/upgrade.md").read_text("utf-8"))
     assert change["reason"]
-    assert change["changelog"] in changelog
+    assert change["notice"] in page
     known = {(example, release.name) for example, release in CASES}
     assert {
         (case["example"], name) for case in change["cases"] for name in case["releases"]
