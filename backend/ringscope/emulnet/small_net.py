@@ -3,7 +3,7 @@
 Such a run sends about two messages per tick. At that rate, the numpy arrays of `EmulNet` cost three
 times as much as lists. This network behaves like `EmulNet`, but has no membership layer and keeps
 nothing for traces, hashes or explanations. Tests compare the two networks, and the search repeats
-each failing run on `EmulNet`.
+each failing run on `EmulNet`. Only this network can resend old messages (see `hunting.replays`).
 """
 
 from collections import defaultdict

@@ -7,6 +7,9 @@ built-in store, Python nodes, C++ solutions and socket programs.
 A peer has up to two turns in a tick: a *membership turn* for the membership protocol, and then a
 *store turn* for everything else. It gets the store turn only if a message arrives or a turn was
 scheduled for it. Peers are numbered from 1, but `group` indexes them from 0.
+
+Where the order of the peers affects the log, it is the order of the course's program. In many
+ticks, only the membership protocol is active. Compiled code computes several such ticks at once.
 """
 
 from collections import defaultdict

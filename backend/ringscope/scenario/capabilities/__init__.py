@@ -3,7 +3,8 @@
 Start reading with `declaration`, which defines `Capabilities`. The other modules fill it in for one
 kind of peer each. The cluster, the properties, the explanations and the failure search mostly read
 these fields instead of testing the kind of peer. The fields depend only on the scenario, so they
-are known before a run begins.
+are known before a run begins. Code that must read the internal state of a peer, such as *Why?*,
+uses `Capabilities.kind` to look up an implementation in a table.
 """
 
 from functools import lru_cache
