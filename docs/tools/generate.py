@@ -28,7 +28,6 @@ from ringscope.cli.sweep import MEASURES
 from ringscope.course.official import GRADED_PEERS
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.rubric import RULES
-from ringscope.events import FOR_OBSERVERS, AnyEvent, FaultStruck
 from ringscope.exports import perfetto, shiviz
 from ringscope.faults.palette import FaultForm, palette
 from ringscope.faults.registry import VERBS
@@ -125,21 +124,10 @@ def commands() -> str:
     return table("command", "what it does", rows=rows)
 
 
-# --- Events and the types of REST -----------------------------------------------------------------
+# --- The types of REST ----------------------------------------------------------------------------
 
 #: The types that the reports of the command line have, too; only the server describes the others.
 TYPES = ("Check", "LostPoints", "Cause")
-
-
-def events() -> str:
-    """Return a table of the events of a recording."""
-
-    def row(kind: type[msgspec.Struct]) -> tuple[str, str]:
-        own = (field.encode_name for field in msgspec.structs.fields(kind) if field.name != "tick")
-        return f"`{kind.__name__}`", names(own)
-
-    recorded = (kind for kind in get_args(AnyEvent) if kind not in {FaultStruck, *FOR_OBSERVERS})
-    return table("event", "fields", rows=map(row, recorded))
 
 
 def errors() -> str:
@@ -393,7 +381,6 @@ def workloads() -> str:
 PARTS: Mapping[str, Callable[..., str]] = {
     "commands": commands,
     "errors": errors,
-    "events": events,
     "faults": faults,
     "limits": limits,
     "measures": list_measures,

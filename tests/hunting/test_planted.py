@@ -31,9 +31,10 @@ def test_scenario_of_a_planted_bug_fails_the_buggy_node_and_passes_the_correct_n
 def test_planted_bugs_match_their_scenarios_and_the_manual():
     assert {path.stem for path in SHOWN.iterdir()} == {*BUGS}
     page = (SHOWN.parents[2] / "docs/explanation/why-and-search.md").read_text(encoding="utf-8")
-    assert f"inserts {len(BUGS)} other bugs" in page
+    figures = (SHOWN.parents[2] / "docs/reference/search.md").read_text(encoding="utf-8")
+    assert f"| {len(BUGS)} bugs that" in figures
     assert sum(bool(bug.source) for bug in BUGS.values()) == 10
-    assert "Ten of them are based on published bugs" in page
+    assert "Ten of them are based on published bugs" in figures
     figure_8 = re.findall("AT .*\n", (SHOWN / "raft-figure-8.conf").read_text(encoding="utf-8"))
     assert "".join(figure_8) in page
 

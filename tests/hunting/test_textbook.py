@@ -1,9 +1,5 @@
-"""The lectures as a test: the default search convicts each classic mistake, and no sound version.
+"""The default search finds a classic mistake in each algorithm, and nothing in the correct one."""
 
-`docs/reference/assumptions.md` has the same algorithms as a table.
-"""
-
-import re
 from pathlib import Path
 from typing import NamedTuple
 
@@ -28,22 +24,34 @@ def swapped(first, second):
 
 
 MISTAKES = {
+    # It runs f rounds for f crashes, instead of f + 1.
     "flooding": Mistake("number > F + 1", "number > F", is_within_step=True),
+    # Receivers do not forward the message.
     "reliable_multicast": Mistake("self.multicast(name)", "pass", "eventually", True),
+    # A peer delivers a message before forwarding it.
     "uniform_multicast": Mistake(
         *swapped("self.multicast(name)", "self.delivered.add(name)"), "eventually", True
     ),
+    # It keeps only FIFO order.
     "causal_multicast": Mistake(" and knows_past", ""),
+    # A peer delivers later messages while an earlier message still waits for its final position.
     "total_order": Mistake("break", "continue"),
+    # Messages in the channels are not recorded.
     "snapshot": Mistake('cut["total"] += amount', "pass", "consistency"),
+    # Requests with equal timestamps are not ordered.
     "mutual_exclusion": Mistake("(self.stamp, self.id) < (stamp, sender)", "self.stamp < stamp"),
+    # The timeout is too short.
     "bully": Mistake("2 * ONE_WAY + DELAY + 1", "ONE_WAY"),
+    # There is no safety margin for wrong clocks.
     "lease": Mistake(" + 2 * SKEW", ""),
+    # A participant aborts when it does not know the decision.
     "two_phase_commit": Mistake('self.send(self.peers, "query")', 'self.outcome = "abort"'),
+    # A peer sends its vote before saving it to disk.
     "election_vote": Mistake(
         *swapped('self.disk["vote"] = term, sender', 'self.send(sender, "grant", term=term)'),
         is_within_step=True,
     ),
+    # An acceptor does not save its promise to disk.
     "synod": Mistake('self.promised = self.disk["promised"] = ballot', "self.promised = ballot"),
 }
 #: The first schedule that shows a mistake, where many come before it.
@@ -84,4 +92,6 @@ def test_search_finds_nothing_in_the_correct_textbook_algorithms(name):
 
 def test_manual_lists_all_textbook_algorithms():
     manual = (HERE.parents[1] / "docs/reference/assumptions.md").read_text("utf-8")
-    assert re.findall(r"textbook/(\w+)\.py", manual) == [*MISTAKES]
+    assert "has twelve algorithms" in manual
+    assert len(MISTAKES) == 12
+    assert {path.stem for path in HERE.glob("textbook/*.py")} == {*MISTAKES}

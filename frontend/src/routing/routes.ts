@@ -73,6 +73,7 @@ const FOCUS = {
   follow: field("follow", optionalText),
   /** The peer whose member list is shown, or null to show the actual state. */
   observer: field("view", integer),
+  /** The open tab (attributes, messages, history, counts) or the enlarged part (members, events, grade, output). */
   tab: field("tab", optionalText),
   /** Show tables instead of diagrams. */
   table: flag("table"),
