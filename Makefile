@@ -40,12 +40,14 @@ notebooks: setup
 	@build/docs-env/bin/python docs/notebooks.py renew
 
 # The documentation as web pages in build/manual, in an environment of its own.
+# Do not add --quiet: it hides the warnings from --strict, so broken links would pass.
 docs: setup
 	@$(PYTHON) make.py docs-installed
 	@rm -rf build/docs && mkdir build/docs
 	@cp -r README.md CONTRIBUTING.md SECURITY.md CHANGELOG.md LICENSE docs testcases build/docs
+	@build/docs-env/bin/python docs/tools/linked_sources.py build/docs
 	@build/docs-env/bin/python docs/notebooks.py pages build/docs
-	@NO_MKDOCS_2_WARNING=1 build/docs-env/bin/mkdocs build --strict --quiet
+	@NO_MKDOCS_2_WARNING=1 build/docs-env/bin/mkdocs build --strict
 
 # The dashboard without a server, and the documentation, in build/site: see docs/how-to/static-site.md.
 site: setup
