@@ -95,6 +95,9 @@ def test_wrong_cpp_detector_is_broken(tmp_path):
         ("update", "", "survived", ""),  # It writes the same value several times.
         ("create", "AT 200 JOIN 11", "survived", ""),  # The old replicas keep spare copies.
         ("multifailure", SPLIT, "beyond_limits", "removed-for-good"),
+        ("singlefailure", "AT 1 FAIL 1", "unchecked", ""),  # Nobody answers the join requests.
+        ("singlefailure", "AT 3 FAIL 1", "unchecked", ""),
+        ("singlefailure", "AT 150 FAIL 1\nAT 200 JOIN 11", "unchecked", ""),
     ],
 )
 def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limit):
@@ -109,6 +112,21 @@ def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limi
 def test_cpp_may_keep_spare_copies_but_must_restore_missing_ones(tmp_path, targets, result):
     node = edited(tmp_path / "other", old="findNodes(pair.first)", new=targets)
     assert report_on("create", "AT 150 FAIL 3", node=node, keys=10).result == result
+
+
+@needs_cpp
+def test_cpp_that_keeps_its_keys_elsewhere_has_not_survived_their_loss(tmp_path):
+    node = edited(tmp_path / "own", "MP2Node.h", "*ht = new", "*own = new HashTable, *ht = new")
+    source = node / "MP2Node.cpp"
+    source.write_text(source.read_text().replace("ht->", "own->"))
+    report = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=node)
+    assert (report.result, report.guarantee) == ("unchecked", "replicas")
+
+
+@needs_cpp
+def test_a_crash_of_the_introducer_after_the_last_join_hides_no_bug(tmp_path):
+    wrong = edited(tmp_path / "wrong", "MP1Node.cpp", "> TREMOVE", "> TREMOVE && list[i].id != 1")
+    assert report_on("singlefailure", "AT 4 FAIL 1", node=wrong).result == "broken"
 
 
 def test_a_python_store_must_restore_copies_that_no_client_reads(tmp_path):

@@ -16,6 +16,8 @@ The answer is "unchecked" in these cases:
 - The run has not checked enough. For example, no client has used the store since the fault.
 - An operation got no answer. No guarantee forbids this, but no limit explains it either.
 - A key has vanished from the store without a crash or a delete.
+- A store keeps its keys where we cannot see them, so they may be lost.
+- A student's peers do not recover after one of them has started while the introducer was down.
 - A live peer was removed during a fault that did not cut it off for `T_CLEANUP` ticks, such as
   message loss. The detector may be too hasty, or only unlucky.
 - A guarantee is violated in a run with more than `MAX_EVENTS` events.
@@ -31,8 +33,8 @@ from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary, assumptions
 from ringscope.phrasing import join_words, peer_set, verb
 from ringscope.scenario import Scenario
-from ringscope.tolerance.assignment import find_required_replicas
-from ringscope.tolerance.excuses.table import OUTSIDE, REASONS
+from ringscope.tolerance.assignment import find_required_replicas, find_start_without_introducer
+from ringscope.tolerance.excuses.table import OUTSIDE, REASONS, RECOVERING_PROPERTIES
 from ringscope.tolerance.record import MAX_EVENTS, RunRecord, count_before
 from ringscope.tolerance.recovery import Doubt, find_early_removal, list_doubts
 from ringscope.tolerance.report import ToleranceReport
@@ -145,6 +147,17 @@ class _Assessment:
         if not self._bugs:
             return None
         bug = self._bugs[0]
+        if start := find_start_without_introducer(self._record, self._tick):
+            may_follow = (*RECOVERING_PROPERTIES, "progress")
+            others = [b for b in self._bugs if b.tick < start.began or b.property not in may_follow]
+            if not others:
+                text = (
+                    f"{bug.property} is violated, but that may be no bug. The introducer was down "
+                    f"when peer {start.peer} tried to join, and the assignment does not require "
+                    "you to handle this."
+                )
+                return _about(bug, self._unchecked(Doubt(text)))
+            bug = others[0]
         evidence = f"this is a bug, because the faults were within the limits. {bug.text}"
         return _about(bug, ToleranceReport("broken", self._headline("Broken", bug.tick), evidence))
 
@@ -219,7 +232,8 @@ class _Assessment:
         text = f"{self._describe_unanswered(entry)}, for no known reason."
         if self._record.scenario.code and entry.operation.replicas:
             text += " This may be a bug, because a quorum of its replicas was reachable."
-        return _about_operation(entry, self._unchecked(Doubt(text)))
+            text += " If your code only answers later, raise OPERATION_TIMEOUT in the scenario."
+        return _about_operation(entry, self._unchecked(Doubt(text), entry.tick))
 
     def _list_doubts(self) -> Iterator[Doubt]:
         if not self._incidents:
@@ -230,10 +244,16 @@ class _Assessment:
         yield from list_doubts(self._record, self._properties, self._tick)
         removals = (found for found in self._exempt if found.property == "accuracy")
         yield from filter(None, (find_early_removal(found, self._faults) for found in removals))
+        if self._copies.is_hidden:
+            table = "ht" if self._record.scenario.capabilities.kind == "C++" else "self.store"
+            yield Doubt(
+                f"Ringscope cannot tell whether keys were lost, because they are not in {table}.",
+                "replicas",
+            )
 
-    def _unchecked(self, doubt: Doubt) -> ToleranceReport:
+    def _unchecked(self, doubt: Doubt, tick: int | None = None) -> ToleranceReport:
         is_open = doubt.is_recovering and self._tick < self._record.scenario.ticks
-        headline = self._headline("Not decided yet" if is_open else "Not decided")
+        headline = self._headline("Not decided yet" if is_open else "Not decided", tick)
         if not self._incidents:
             headline = "Fault tolerance was not tested"
         is_cut_short = doubt.is_recovering and not is_open

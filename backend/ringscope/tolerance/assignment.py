@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from ringscope.events import OperationEnded, OperationStarted
+from ringscope.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.history.properties import PropertySummary
 from ringscope.history.properties.calm import find_calm_start, recovery_ticks
 from ringscope.phrasing import peer_set, pluralize
@@ -18,6 +19,10 @@ from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import CPP_EXCUSES, excuses_of, with_excuse
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.violation import Violation
+
+_INTRODUCER = 1
+#: The ticks that a join request needs to reach the introducer.
+_REQUEST_TICKS = 1
 
 
 def follows_assignment(record: RunRecord) -> bool:
@@ -30,6 +35,23 @@ def follows_assignment(record: RunRecord) -> bool:
         return True
     is_tested_store = record.is_course_test and scenario.capabilities.uses_ring
     return bool(is_tested_store and scenario.code and scenario.code.cls.properties is None)
+
+
+def find_start_without_introducer(record: RunRecord, tick: int) -> Incident | None:
+    """Return the first start before `tick` of a student's peer whose introducer was down, or None.
+
+    In the assignment, peers join only through the introducer, so such a peer need not get in.
+    """
+    if record.scenario.membership != "NODE" or not follows_assignment(record):
+        return None
+    incidents = record.faults_before(tick).incidents
+    for start in incidents.all:
+        if start.kind in STARTS and start.peer != _INTRODUCER:
+            arrival = start.began + _REQUEST_TICKS
+            absence = incidents.last(_INTRODUCER, arrival, *ABSENCES)
+            if absence and absence.is_active(arrival, arrival):
+                return start
+    return None
 
 
 def find_required_replicas(record: RunRecord, tick: int) -> PropertySummary | None:

@@ -26,6 +26,7 @@ class CopiesState(NamedTuple):
         missing: For the first few of those keys, the replicas that lack them.
         lost: A key that no running peer has any more, or None.
         is_lost_in_crash: Whether the last holder of a lost key went down with it.
+        is_hidden: Whether there are such keys, but none of them was ever seen in a store.
     """
 
     tick: int = -1
@@ -34,6 +35,7 @@ class CopiesState(NamedTuple):
     missing: tuple[tuple[str, tuple[int, ...]], ...] = ()
     lost: str | None = None
     is_lost_in_crash: bool = False
+    is_hidden: bool = False
 
 
 class CopyWatcher:
@@ -76,13 +78,15 @@ class CopyWatcher:
             return
         for key in keys:
             self._update(key)
+        has_keys = not self._values.keys().isdisjoint(self._written)
         state = CopiesState(
             tick,
-            has_keys=not self._values.keys().isdisjoint(self._written),
+            has_keys=has_keys,
             incomplete=len(self._missing),
             missing=tuple(islice(self._missing.items(), _MAX_NAMED_KEYS)),
             lost=next(iter(self._lost), None),
             is_lost_in_crash=self._copies.lost() > 0,
+            is_hidden=bool(self._written) and not has_keys,
         )
         if state != self.states[-1]._replace(tick=tick):
             self.states.append(state)
