@@ -139,7 +139,11 @@ def _show_class(console: Console, grades: "Sequence[ProgramGrade]") -> None:
         )
         table.add_row(escape(grade.name), *row[:2], escape(row[2]))
     console.print(table)
-    counts = Counter(grade.points for grade in grades if not (grade.doubt or grade.is_superseded))
+    counts = Counter(
+        grade.points
+        for grade in grades
+        if not (grade.doubt or grade.is_superseded or grade.is_excused)
+    )
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
     built = sum(grade.built for grade in grades)
     console.print(

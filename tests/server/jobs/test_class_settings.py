@@ -187,6 +187,22 @@ def test_upload_reports_the_points_that_have_changed(client):
     assert len(again["warnings"]) == 1
 
 
+def test_a_correction_does_not_hide_a_better_resubmission(client):
+    def upload_with_correction(logs):
+        table = b"student,assignment,points,reason\n101,mp2,45,Office hour\n"
+        return post(
+            client,
+            "grade-log",
+            log=canvas(logs, LOGS),
+            corrections=table,
+        ).json
+
+    upload_with_correction(LOGS)
+    assert upload_with_correction(LOGS | {"delete.log": DELETE})["changed_grades"] == [
+        {"student": "ashann (101)", "assignment": "mp2", "before": 43, "after": 50}
+    ]
+
+
 def test_correction_of_an_earlier_upload_is_offered_to_the_later_ones(client):
     def list_omitted(grading):
         stored = client.get(f"/api/grade-log/{grading['id']}").json

@@ -88,9 +88,10 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         return sum(present.isdisjoint(names) for names in submitters)
 
     def list_changed_grades(self, sheet: MarkSheet) -> list[ChangedGrade]:
-        """Return the uncorrected grades of `sheet` whose points were different before.
+        """Return the grades of `sheet` whose points before corrections have changed.
 
         This reveals many mistakes without knowing their cause, such as grading an older download.
+        Corrected grades are included, because a correction also replaces a better resubmission.
         """
         indexes = defaultdict(list)
         for index, names in enumerate(self.students[: len(self.earned)]):
@@ -104,7 +105,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             changes += [
                 ChangedGrade(label_of(mark.who), kind, before[kind], final.earned)
                 for kind, final in sheet.final_grades.get(mark.who, {}).items()
-                if kind and kind in sheet.assignments and not final.correction
+                if kind and kind in sheet.assignments
                 if final.earned is not None and before.get(kind, final.earned) != final.earned
             ]
         return changes
