@@ -21,7 +21,11 @@ from ringscope.server.problems import ProblemError
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.served_files import SavedFolder, ServedFiles
 
-_REPLACED = "Not confirmed with the course's driver: the code has changed since this grading began."
+#: The folder has changed, or a notebook has sent only its code.
+_NO_FOLDER = (
+    "Not confirmed with the course's driver: the server has no folder with this version of the "
+    "code. To confirm the points, run `ringscope grade` on your folder."
+)
 
 
 @task("confirmations")
@@ -62,7 +66,7 @@ class Confirmations:
         if self._files.is_loading(code.name):
             return live
         if (saved := self._files.find_folder(code)) is None:
-            return replace(live, confirmation=Confirmation("unconfirmed", _REPLACED))
+            return replace(live, confirmation=Confirmation("unconfirmed", _NO_FOLDER))
         known = self._latest.get(code.name)
         if known is None or known[0] != saved:
             if not trusted:
