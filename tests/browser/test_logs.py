@@ -360,6 +360,13 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     page.get_by_role("button", name="Apply 1 earlier correction").click()
     expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5 of 90. on appeal")
 
+    # The message about a changed maximum recommends this form.
+    page.get_by_role("combobox", name="Student").select_option("Ann (101)")
+    page.get_by_role("textbox", name="Points out of 90").fill("60 of 90")
+    page.get_by_label("Reason").fill("again")
+    page.get_by_role("button", name="Correct", exact=True).click()
+    expect(page.get_by_role("list", name="Corrections")).to_contain_text("60 of 90. again")
+
 
 def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
     evil = "<img src=x onerror=document.title='owned'>"

@@ -10,7 +10,7 @@
   }
   let { sheet, choose }: Props = $props();
 
-  const POINTS_PATTERN = String.raw`\s*\d{1,4}([.,]\d{1,2})?\s*`;
+  const POINTS_PATTERN = String.raw`\s*\d{1,4}([.,]\d{1,2})?(\s+of\s+\d{1,4})?\s*`;
   /** The maximum points that the form shows if the mark sheet has none for the assignment. */
   const DEFAULT_FULL_MARKS = 90;
   const corrections = $derived(sheet.choices.corrections);
@@ -35,8 +35,10 @@
     // Store the assignment, so that the correction is not applied to a later assignment by mistake. Only dropping the
     // course applies to all assignments.
     const targetAssignment = decision === "dropped" ? null : (assignment ?? kinds[0] ?? null);
-    const newPoints = decision === "points" ? Number(points.replace(",", ".")) : decision;
-    const added = { student, assignment: targetAssignment, points: newPoints, reason, max: null };
+    const [given, outOf] = points.replace(",", ".").split("of").map(Number);
+    const newPoints = decision === "points" ? given! : decision;
+    const max = decision === "points" ? (outOf ?? null) : null;
+    const added = { student, assignment: targetAssignment, points: newPoints, reason, max };
     const others = corrections.filter(
       (correction) => correction.student !== student || correction.assignment !== targetAssignment,
     );
