@@ -44,4 +44,5 @@ RELEASES = [
     Release("0.10", "046e9d3c", 9),
     Release("0.11", "4d0fc46e", 10),
     Release("0.12", "5561f04e", 11),
+    Release("0.13", "c833c685", 12),
 ]

@@ -81,6 +81,14 @@ AT 150 READ tea VIA 1
 AT 160 HEAL PARTITION
 AT 240 READ tea VIA 1
 """
+#: Under rules 12, the peers form a group without the introducer, and missed writes are sent again.
+NO_INTRODUCER = """MAX_NNB: 6
+TICKS: 120
+AT 1 FAIL 1
+AT 55 DROP 0.3 UNTIL 70
+AT 60 CREATE tea green
+AT 100 READ tea
+"""
 #: The store in C++ without its MP1.
 ON_GOSSIP = """MAX_NNB: 5
 TICKS: 120
@@ -208,6 +216,7 @@ def main(folder: Path, work: Path) -> None:
     runs += [run(100, text=TUNED, name="tuned"), run(60, scenario="chord")]
     runs.append(run(60, scenario="own", of_lesson=True))
     runs += [run(80, scenario="steady"), run(60, scenario="cassandra")]
+    runs.append(run(120, text=NO_INTRODUCER, name="no-introducer"))
     of_cpp = [run(150, scenario="cpp"), run(120, text=ON_GOSSIP, name="on-gossip")]
 
     shell("hunt", "tally.py", "--allow=loss", "--faults=loss", "--jobs=1")
@@ -243,6 +252,9 @@ def main(folder: Path, work: Path) -> None:
     with open(shutil.make_archive(str(students), "zip", students), "rb") as file:
         upload = {"file": (file, "class.zip")}
         programs = client.post("/api/grade-program?runs=1&wait=100", data=upload).json
+    correction = {"student": "second", "points": 15, "reason": "Showed it in the office hour"}
+    post(f"/grade-log/{programs['job']}/choices", corrections=[correction])
+    programs = get(f"/grade-program/{programs['job']}")
     writes_book = "grade-program", "class", "--runs=1", f"--book={folder / 'book'}"
     shell(*writes_book)
     with (folder / "book/corrections.csv").open("a") as corrections:
@@ -277,6 +289,7 @@ def main(folder: Path, work: Path) -> None:
         "ballot": client.get(f"/api{lecture}/ballot", headers=PHONES[1]).json,
         "lesson": {"code": shared, "played": get(f"/lessons/{shared}")},
         "programs": programs,
+        "corrected": {"second": "15"},
         "finding": {"run_id": replayed.id, "violated": [*violated["name"]]},
     }
     (folder / "expected.json").write_text(json.dumps(expected, indent=1))

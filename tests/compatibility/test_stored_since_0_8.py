@@ -86,7 +86,8 @@ def test_a_server_keeps_the_grades_of_a_class(release, folder):
     with application(Config(folder)) as client:
         grading = f"/api/grade-program/{then['job']}"
         assert as_then(client.get(grading).json, then) == then
-        assert points(client.get(f"{grading}/grades.csv").text) == {"first": "40", "second": "0"}
+        expected = {"first": "40", "second": "0"} | release.expected.get("corrected", {})
+        assert points(client.get(f"{grading}/grades.csv").text) == expected
 
 
 @pytest.mark.slow
