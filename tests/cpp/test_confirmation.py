@@ -257,7 +257,7 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         first, old = standing(), client.get("/api/files").json["files"][0]["node"]
         assert (total(first), first["confirmation"]["state"]) == (90, "pending")
         edited(store, *FREES_MEMBER)
-        assert "the code has changed" in standing(old)["confirmation"]["summary"]
+        assert standing(old)["confirmation"]["state"] == "unconfirmed"
         wait_until(lambda: standing()["confirmation"]["state"] != "pending", "it was confirmed")
         last = standing()
         assert (total(last), last["confirmation"]["state"]) == (0, "failed")
