@@ -21,6 +21,7 @@ from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.nodes.cpp.build import DRIVER
 from ringscope.nodes.cpp.compiler import find_compiler
 from ringscope.scenario.with_node import course_scenarios, node_code
+from ringscope.server.jobs.confirmations import _NO_FOLDER
 from ringscope.server.web.factory import Config
 
 pytestmark = pytest.mark.slow
@@ -257,7 +258,8 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         first, old = standing(), client.get("/api/files").json["files"][0]["node"]
         assert (total(first), first["confirmation"]["state"]) == (90, "pending")
         edited(store, *FREES_MEMBER)
-        assert standing(old)["confirmation"]["state"] == "unconfirmed"
+        replaced = standing(old)["confirmation"]
+        assert (replaced["state"], replaced["summary"]) == ("unconfirmed", _NO_FOLDER)
         wait_until(lambda: standing()["confirmation"]["state"] != "pending", "it was confirmed")
         last = standing()
         assert (total(last), last["confirmation"]["state"]) == (0, "failed")
