@@ -188,13 +188,22 @@ def progress_of(text):
     return next(verdict.standing for verdict in verdicts if verdict.name == "progress")
 
 
-@pytest.mark.parametrize(("healed", "progress"), [(4, "holds"), (11, "violated")])
-def test_a_timeout_while_the_store_waits_for_its_founders_violates_progress(healed, progress):
-    cut = f"0 CUT FROM 3 TO 1,2 UNTIL {healed}"
-    assert progress_of(conf(3, 40, cut, "3 READ tea VIA 2")) == progress
+@pytest.mark.parametrize("fault", ["0 CUT FROM 3 TO 1,2 UNTIL 11", "0 PAUSE 3 UNTIL 18"])
+def test_an_operation_may_time_out_while_the_store_waits_for_its_founders(fault):
+    text = conf(3, 60, fault, "3 READ tea VIA 2", "50 READ tea VIA 2")
+    assert [op.outcome for op in rs.run(text).history.operations] == ["timeout", "failure"]
+    assert progress_of(text) == "holds"
 
 
-@pytest.mark.parametrize(("crash", "progress"), [(31, "violated"), (45, "holds")])
+@pytest.mark.parametrize(("tick", "progress"), [(15, "holds"), (30, "violated")])
+def test_a_store_that_waits_longer_than_t_cleanup_for_founders_violates_progress(tick, progress):
+    waits_for_ever = Change(StoreHost._found, "self._config.t_cleanup", "1000")
+    lines = "0 PAUSE 3 UNTIL 60", "3 READ tea VIA 2", f"{tick} READ jam VIA 2", "140 READ tea VIA 2"
+    with planted(waits_for_ever):
+        assert progress_of(conf(3, 160, *lines)) == progress
+
+
+@pytest.mark.parametrize(("crash", "progress"), [(31, "open"), (45, "holds")])
 def test_the_store_waits_if_its_only_founder_crashes_before_it_admits_a_peer(crash, progress):
     start = "0 CUT FROM 3,4 TO 1,2 UNTIL 21", "8 READ tea VIA 1", "10 FAIL 1"
     assert progress_of(conf(4, 150, *start, f"{crash} FAIL 2", "120 READ tea VIA 3")) == progress

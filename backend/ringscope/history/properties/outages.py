@@ -14,6 +14,7 @@ from itertools import islice
 from ringscope.events import ActionApplied, AnyEvent, PeerFailed, PeerLeft, PeerStarted
 from ringscope.faults.peers import Forget
 from ringscope.history.presence import Incarnation
+from ringscope.history.properties._founding import Founding
 from ringscope.history.properties.property import PropertyContext
 from ringscope.scenario.rules import TERMS, WITNESSES
 from ringscope.simulation.hosts.store_host import FOUNDERS
@@ -57,6 +58,7 @@ class Outages:
         self._was_ever_thinned = False
         # The tick of the first operation, if the group was still forming at that time.
         self._founded: int | None = None
+        self._founding: Founding | None = None
 
     @property
     def has_doubts(self) -> bool:
@@ -96,6 +98,18 @@ class Outages:
         scenario = self._context.scenario
         has_formed = self._had_time(scenario.start_tick(scenario.peers), now, self._peers.running)
         self._founded = None if has_formed else now
+        if self._has_terms:  # Older stores do not wait for founders.
+            self._founding = Founding(self._context, now)
+
+    def _follow_founding(self, now: int) -> None:
+        if self._founding:
+            self._founding.update(now)
+
+    def _awaited_founders(self, tick: int) -> bool:
+        """Return whether the store was still waiting for its founders at the end of `tick`."""
+        if self._founding is None:
+            return False
+        return self._founding.ended is None or tick < self._founding.ended
 
     def on_recovery(self) -> None:
         """Clear the recorded outage, because the store works normally again.
@@ -159,5 +173,8 @@ class Outages:
         # There is no outage if some remaining peer certainly knows the group.
         if self._founded is not None and not self._had_time(self._founded, now, running):
             self.has_happened |= self._stopped >= min(FOUNDERS, self._context.scenario.peers)
+            self._follow_founding(now)
+            if self._founding and self._founding.few_founders:
+                self.has_happened |= self._founding.few_founders.isdisjoint(self._peers.running)
         else:
             self.has_happened |= not (oldest and is_settled(oldest[0]))

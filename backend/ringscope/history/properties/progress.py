@@ -46,6 +46,7 @@ class Progress(Property):
     An operation is allowed to time out in these cases:
 
     - Member lists are wrong, or keys are being moved to new replicas.
+    - The group is so young that the store still waits for its founders.
     - The timeout is too short for the operation's rounds of messages.
     - Another write to the key was answered meanwhile, or is held up by a fault.
     - Too few replicas are reachable, or the store has to wait for crashed peers to return.
@@ -125,6 +126,7 @@ class Progress(Property):
         return not (has_news or self._timed_out or self._wait or self._short.due is not None)
 
     def judge(self, now: int) -> Verdict:
+        self._outages._follow_founding(now)
         for operation in self._timed_out:
             if self._violation is None and not self._may_time_out(operation, now):
                 self._violation = Verdict(
@@ -194,7 +196,7 @@ class Progress(Property):
     def _may_time_out(self, operation: OperationStarted, now: int) -> bool:
         if self._served.get(operation.key, -1) >= operation.tick:
             return True
-        if not self._is_settled(operation.tick):
+        if not self._is_settled(operation.tick) or self._outages._awaited_founders(operation.tick):
             return True
         if len(self._reachable(operation)) < self._peers.quorum(operation.quorum):
             return True
