@@ -427,3 +427,34 @@ def test_word_limit_hides_no_essential_step_root_cause_or_effect():
     ]
     printed = repr(Explanation("Why?", "Because.", steps))
     assert [step.tick for step in steps if step.line in printed] == [1, 2, 4]
+
+
+class AlternatingBit(rs.Node):
+    """Peer 1 takes any acknowledgement for that of its current item."""
+
+    def start(self):
+        self.bit, self.next, self.got = 0, 0, []
+        if self.id == 1:
+            self.after(1, self.transmit)
+
+    def transmit(self):
+        self.send(2, "data", bit=self.bit, item=self.next)
+        self.after(5, self.transmit)
+
+    def on_data(self, sender, bit, item):
+        if bit == self.bit:
+            self.got.append(item)
+            self.bit = 1 - self.bit
+        self.send(sender, "ack", bit=bit)
+
+    def on_ack(self, sender, bit):
+        self.bit, self.next = 1 - self.bit, self.next + 1
+
+    @staticmethod
+    def invariant(nodes):
+        return all(node.got == list(range(len(node.got))) for node in nodes)
+
+
+def test_the_write_between_two_shown_writes_of_a_variable_is_shown():
+    calls = printed_calls(AlternatingBit, "invariant", "6 CLOG FROM 2 TO 1 UNTIL 12")
+    assert [tick for tick, _, handler in calls if handler == "on_ack"] == [12, 13, 18]
