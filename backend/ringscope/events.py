@@ -309,6 +309,8 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
         request: For an operation of a `Workload`, its text, such as `write x 3`. The answer will be
             in `OperationEnded`, as JSON.
         reads: Whether this is a read-only operation of a `Workload`.
+        is_uncounted: Whether a user added the operation to a course test that has no operation of
+            this kind on this key. Its lines in dbg.log are then marked, and are not graded.
     """
 
     transaction: int
@@ -321,6 +323,7 @@ class OperationStarted(Event, frozen=True, gc=False, tag=True, omit_defaults=Tru
     operands: tuple[str, ...] = ()
     request: str = ""
     reads: bool = False
+    is_uncounted: bool = False
 
     @property
     def writes(self) -> bool:

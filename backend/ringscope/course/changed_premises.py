@@ -73,6 +73,7 @@ def store_premise(
     """
     tested = batches.by_check[plan.id].operations
     keys = {operation.key for operation in tested if operation.tick <= failed_at}
+    counted_keys = {operation.key for operation in batches.by_kind[plan.subject]}
     related = [
         operation
         for operations in batches.by_kind.values()
@@ -91,7 +92,8 @@ def store_premise(
 
     def has_touched(added: AddedAction) -> bool:
         if isinstance(action := added.action, ClientOperation):
-            return action.kind == plan.subject or (action.writes and action.key in keys)
+            is_counted = action.kind == plan.subject and action.key in counted_keys
+            return is_counted or (action.writes and action.key in keys)
         if len(stopped) > 1 and added.peers & stopped:
             return True  # Together with the test's own crashes, too few peers may be left.
         if added.kind in ("crash", "leave") and added.action.tick <= formed_at:

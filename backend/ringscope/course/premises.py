@@ -11,12 +11,14 @@ from typing import Literal
 import msgspec
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import OPERATIONS
 from ringscope.course.timetable import CheckPlan, plan_checks
 from ringscope.faults.fault import Fault, NetworkFault, SpeedFault
 from ringscope.faults.peers import Join, Leave, Restart, Skew
 from ringscope.faults.registry import all_faults
 from ringscope.phrasing import pluralize
 from ringscope.scenario import Scenario
+from ringscope.scenario.course_driver import course_timeline, list_counted_operations
 
 ActionKind = Literal["crash", "leave", "join", "restart", "pause", "network", "clock", "operation"]
 _KINDS: dict[type[Fault], ActionKind] = {
@@ -27,18 +29,21 @@ _KINDS: dict[type[Fault], ActionKind] = {
     Restart: "restart",
     Skew: "clock",
 }
+#: The keys of a larger test are not sent to the page, which then warns about any key.
+_MAX_LISTED_KEYS = 1_000
 
 
 class Premise(msgspec.Struct, frozen=True):
-    """An assumption of some of the course's checks, which a fault can make untrue.
+    """An assumption of some of the course's checks, which a fault or an operation can make untrue.
 
     Attributes:
         text: The assumption, such as "expects exactly one crash".
-        verbs: The first words of the faults that can make it untrue, such as `FAIL`.
+        verbs: The first words of the lines that can make it untrue, such as `FAIL` or `READ`.
         checks: The ids of the checks.
         is_certain: Whether every such fault makes it untrue. Otherwise that depends on the peers
             and messages that the fault affects.
         outlasts_test: Whether a fault matters even after the check has passed.
+        keys: For operations, the keys on which they matter. If it is empty, any key may matter.
     """
 
     text: str
@@ -46,6 +51,7 @@ class Premise(msgspec.Struct, frozen=True):
     checks: Sequence[str]
     is_certain: bool
     outlasts_test: bool
+    keys: Sequence[str] = ()
 
 
 def find_kind(action: type[Action]) -> ActionKind | None:
@@ -102,6 +108,27 @@ def list_premises(scenario: Scenario) -> list[Premise]:
         for (kind, text, certain, outlasts_test), ids in checks.items()
         if (verbs := _verbs(kind))
     ]
+
+
+def list_operation_premises(scenario: Scenario, seed: int) -> list[Premise]:
+    """Return the assumptions of the scenario's checks that an added operation can make untrue."""
+    plans = [plan for plan in plan_checks(scenario) if not plan.is_membership]
+    if not plans:
+        return []
+    kind = plans[0].subject
+    checks = [plan.id for plan in plans]
+    text = premises_of(plans[0], scenario)["operation"]
+    counted = None
+    if scenario.keys <= _MAX_LISTED_KEYS:
+        counted = list_counted_operations(scenario, course_timeline(scenario, seed))
+    keys = sorted(key for other, key in counted or () if other == kind)
+    # The lines of the tested kind are counted until the end of the run. Other writes only matter
+    # if they change a key before its test.
+    premises = [Premise(text, [kind.upper()], checks, False, True, keys)]
+    if keys:
+        writes = [name.upper() for name, cls in OPERATIONS.items() if cls.writes and name != kind]
+        premises.append(Premise(text, writes, checks, False, False, keys))
+    return premises
 
 
 @cache

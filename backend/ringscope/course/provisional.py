@@ -139,7 +139,7 @@ class ResultHistory:
         for line in reversed(self._lines[: bisect_left(self._line_ticks, tick)]):
             if line.tick <= max(plan.starts_at, tick - self._scenario.operation_timeout - 2):
                 break
-            if " OPERATION " in line.text:
+            if f" {plan.subject.upper()} OPERATION " in line.text:
                 tick = line.tick
         return self.result(plan, tick)
 

@@ -46,7 +46,7 @@ class OperationBatches:
 
     Attributes:
         by_check: The batch of each check, by the check's id.
-        by_kind: All operations of the run so far, by their kind.
+        by_kind: All operations of the run so far whose log lines are graded, by their kind.
     """
 
     def __init__(self, scenario: Scenario, plans: Sequence[CheckPlan]) -> None:
@@ -73,6 +73,8 @@ class OperationBatches:
             handler(event)
 
     def _on_start(self, event: OperationStarted) -> None:
+        if event.is_uncounted:
+            return
         self.by_kind[event.kind].append(event)
         if batch := self._by_start.get((event.tick, event.kind, event.key == INVALID_KEY)):
             self._by_transaction[event.transaction] = batch

@@ -9,10 +9,15 @@ A student's C++ writes its own lines about members and results, so that its logg
 visible. Its log ends at its first crash, as it would in the course's program. Any log ends when the
 run is stopped for exceeding a limit.
 
+The course's graders count the lines with words such as `read success`, whatever their key. So the
+lines of an operation that a user adds to a test get a mark between these words, as in
+`read (added) success`. If the user's key or value has such words, the line is left out.
+
 Unlike the course's program, we print the bytes of an address as unsigned numbers. That program
 prints peer 128 as `-128.0.0.0:0` on most machines.
 """
 
+import re
 from bisect import bisect_left, bisect_right
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -44,6 +49,16 @@ MAGIC = "131"
 #: The peer that logs the current time, and the number of ticks between those lines.
 TIME_KEEPER = 1
 TIME_LINE_INTERVAL = 500
+
+#: The words by which the course's graders find their lines.
+_GRADED_WORDS = re.compile(
+    r"(?i:create|read|update|delete) (?i:operation|success|fail)|joined|removed|Node failed at time"
+)
+#: A result that a student's C++ has logged through the course's class `Log`.
+_LOGGED_RESULT = re.compile(
+    r"(?:server|coordinator): (?P<kind>\w+) \w+ at time \S+ transID=\S+ key=(?P<key>.*?)"
+    r"(?:, value=.*)?"
+)
 
 
 class LogLine(NamedTuple):
@@ -84,6 +99,7 @@ class DebugLog:
         self._is_time_keeper_up = self._peers_log = False
         self._end: int | None = None  # The number of lines to keep after a C++ crash or a stop.
         self._time_line_due: int | None = None
+        self._uncounted: set[tuple[str, str]] = set()  # The kinds and keys of added operations.
         self.handlers: dict[type, Callable[..., None]] = {
             RunStarted: self._run_started,
             PeerStarted: self._peer_started,
@@ -149,6 +165,17 @@ class DebugLog:
 
     def _peer_logged(self, event: PeerLogged) -> None:
         self._lines.append(f" {event.address} [{event.tick}] {event.text}")
+        if self._uncounted and (result := _LOGGED_RESULT.fullmatch(event.text)):
+            self._mark_if_uncounted(result["kind"], result["key"])
+
+    def _mark_if_uncounted(self, kind: str, key: str) -> None:
+        """Keep the graders from counting the last line, if it is about an added operation."""
+        if (kind, key) not in self._uncounted:
+            return
+        line = self._lines.pop()
+        marked = re.sub(rf"(?i) {re.escape(kind)} ", r"\g<0>(added) ", line, count=1)
+        if not _GRADED_WORDS.search(marked):
+            self._lines.append(marked)
 
     def _node_failed(self, event: NodeFailed) -> None:
         if (self._peers_log or event.limit) and self._end is None:
@@ -218,12 +245,17 @@ class DebugLog:
             f" {address(event.coordinator)} [{tick}] {event.kind.upper()} OPERATION "
             f"KEY: {event.key}{value} at time: {tick}"
         )
+        if event.is_uncounted:
+            self._uncounted.add((event.kind, event.key))
+            self._mark_if_uncounted(event.kind, event.key)
 
     def _replica_answered(self, event: ReplicaAnswered) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:
             self._log_time(event.tick)
         if not self._peers_log:
             self._lines.append(format_result(event.peer, "server", event, event.ok))
+            if self._uncounted:
+                self._mark_if_uncounted(event.kind, event.key)
 
     def _operation_ended(self, event: OperationEnded) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:
@@ -231,6 +263,8 @@ class DebugLog:
         if not self._peers_log and event.outcome != "lost":
             ok = event.outcome == "success"
             self._lines.append(format_result(event.coordinator, "coordinator", event, ok))
+            if self._uncounted:
+                self._mark_if_uncounted(event.kind, event.key)
 
     def _tick_ended(self, event: TickEnded) -> None:
         if event.tick % TIME_LINE_INTERVAL == 0:

@@ -7,7 +7,7 @@ from typing import Literal
 import msgspec
 
 from ringscope.actions.action import Action
-from ringscope.course.premises import Premise, list_premises
+from ringscope.course.premises import Premise, list_operation_premises, list_premises
 from ringscope.faults.fault import Fault, LastingFault
 from ringscope.protocol.ring import FULL_CIRCLE
 from ringscope.scenario import Scenario, ScenarioError
@@ -153,8 +153,8 @@ class RunInfo(msgspec.Struct, frozen=True):
         tested_key: The key that the scenario uses most.
         of_lesson: Whether a lesson started and labelled the run.
         notes: Notes about parts of the scenario that have no effect.
-        premises: The assumptions of the course's checks that a fault can make untrue. It is empty
-            in lists of runs.
+        premises: The assumptions of the course's checks that an added action can make untrue. It
+            is empty in lists of runs.
     """
 
     id: str
@@ -221,7 +221,10 @@ def run_info(
         faults = _fault_infos(inputs.scenario) if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
-        premises = list_premises(inputs.scenario) if with_text else []
+        premises = []
+        if with_text:
+            premises += list_premises(inputs.scenario)
+            premises += list_operation_premises(inputs.scenario, inputs.seed)
     except ScenarioError:  # The error is reported when the run is opened.
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
         injected, faults, tested_key, notes, premises = (), (), None, (), []

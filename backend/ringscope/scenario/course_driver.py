@@ -12,6 +12,7 @@ from ringscope.actions.operations import ClientOperation, Create, Delete, Read, 
 from ringscope.faults.network import Drop
 from ringscope.faults.peers import FailBystander, FailHalf, FailRandom, FailReplicas
 from ringscope.randomness import draw_many, stream_key
+from ringscope.scenario.rules import UNCOUNTED_OPERATIONS
 from ringscope.scenario.scenario import INSERT_TICK, Scenario
 
 #: The first tick in which `DROP_MSG` loses messages, and the first in which it no longer does.
@@ -75,6 +76,20 @@ def course_timeline(scenario: Scenario, seed: int) -> list[Action]:
         crash = FailRandom if scenario.single_failure else FailHalf
         actions.append(crash(CRASH_TICK + delay))
     return actions
+
+
+def list_counted_operations(scenario: Scenario, test: list[Action]) -> set[tuple[str, str]] | None:
+    """Return the (kind, key) pairs whose log lines are graded, or None if all lines are.
+
+    `test` is the scenario's `course_timeline`. If a store test sends no operation itself, as to a
+    node with a workload, its rules apply to the operations in the scenario's lines.
+    """
+    if scenario.rules < UNCOUNTED_OPERATIONS:
+        return None
+    counted = {(action.kind, action.key) for action in test if isinstance(action, ClientOperation)}
+    if scenario.single_failure is None and not counted:
+        return None
+    return counted
 
 
 def _crud_test(test: str, pairs: list[tuple[str, str]], delay: int) -> list[Action]:

@@ -51,6 +51,11 @@ RULES: dict[int, str] = {
         "sending a confirmed write to the replicas that have missed it (the previous store is in "
         "`legacy.rules11`)."
     ),
+    13: (
+        "In a course test, dbg.log marks the lines of an added operation that the test does not "
+        "send itself, so that they are not graded.  Such an operation does not change which peers "
+        "coordinate the test's operations."
+    ),
 }
 OLDEST_RULES, NEWEST_RULES = min(RULES), max(RULES)
 #: From these rules on, a key's old replicas hand over their copies before the new replicas answer.
@@ -93,6 +98,8 @@ STRICT_RECOVERY = 11
 REPAIRS_KEEP_RANK = 11
 #: From these rules on, all peers search for the group with `joining.seek_group`.
 ONE_SEARCH = 12
+#: From these rules on, a course test does not count the operations that a user adds on other keys.
+UNCOUNTED_OPERATIONS = 13
 
 
 def engine_name(rules: int) -> str:

@@ -17,6 +17,8 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import groupby
 from typing import TYPE_CHECKING, Any
 
+from msgspec.structs import replace
+
 from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.actions.request import Request
@@ -32,6 +34,7 @@ from ringscope.events import (
     MembersRemoved,
     MessagesCounted,
     MessagesSent,
+    OperationStarted,
     PeerFailed,
     PeerLeaving,
     PeerLeft,
@@ -44,7 +47,7 @@ from ringscope.protocol.membership.lists import DOWN, JOINING, LEAVING, MEMBER
 from ringscope.protocol.ring import Ring
 from ringscope.protocol.store.messages import QueryRequest, StoreEnvelope
 from ringscope.protocol.store.node import KeyValueNode
-from ringscope.randomness import RandomStream
+from ringscope.randomness import RandomStream, draw_in_python, stream_key
 from ringscope.scenario import Scenario, course_driver
 from ringscope.scenario.rules import engine_name
 from ringscope.scenario.scenario import check_is_scenario
@@ -84,7 +87,7 @@ class Cluster:
     """
 
     #: Attributes that may be replaced but are never modified in place, so checkpoints share them.
-    INPUTS = ("scenario", "_due")
+    INPUTS = ("scenario", "_due", "_counted_operations")
 
     def __init__(
         self,
@@ -132,7 +135,9 @@ class Cluster:
         self.nodes: Sequence[HostedNode] = host.nodes
         self._grow_lists()
         due: dict[int, list[tuple[Action, bool]]] = defaultdict(list)
-        for action in [*course_driver.course_timeline(scenario, self.seed), *scenario.timeline]:
+        test = course_driver.course_timeline(scenario, self.seed)
+        self._counted_operations = course_driver.list_counted_operations(scenario, test)
+        for action in [*test, *scenario.timeline]:
             due[action.tick].append((action, False))
         for action in actions:
             due[action.tick].append((action, True))
@@ -172,6 +177,10 @@ class Cluster:
             for tick in {action.tick for action in actions}
         }
         self._due = {**self._due, **kept}
+
+    def _cancel_later_actions(self) -> None:
+        """Empty the schedule, so that only newly injected actions are applied."""
+        self._due = {}
 
     def replace_actions(self, others: Mapping[Action, Action]) -> None:
         """Replace each scheduled action that is a key of `others` with the mapped action.
@@ -540,16 +549,34 @@ class Cluster:
             return f"Peer {action.via} cannot coordinate: {why}."
         if not live:
             return "The group has no live member that can coordinate the operation."
-        coordinator = action.via or live[self._client_stream.randbelow(len(live))]
+        counted = self._counted_operations
+        is_uncounted = counted is not None and (action.kind, action.key) not in counted
+        coordinator = action.via or self._draw_coordinator(live, is_uncounted=is_uncounted)
         if not self._transactions:
             self._admit_clients()
         transaction = self._transactions = self._transactions + 1
         version = (self.active_faults.clock(coordinator), transaction, coordinator)
         request = QueryRequest.of(action, version)
         quorum = self.scenario.write_quorum if action.writes else self.scenario.read_quorum
+        first_event = len(self.events)
         due = self._host.start_operation(self.tick, coordinator, request, action.value, quorum)
         self.schedule_turn(coordinator, due)
+        if is_uncounted:
+            self._mark_as_uncounted(first_event)
         return None
+
+    def _draw_coordinator(self, peers: Sequence[int], *, is_uncounted: bool) -> int:
+        if not is_uncounted:
+            return peers[self._client_stream.randbelow(len(peers))]
+        # With a stream of its own, this draw leaves the coordinators of the test unchanged.
+        bits = draw_in_python(stream_key(self.seed, "uncounted"), self._transactions, 0, 0)
+        return peers[bits % len(peers)]
+
+    def _mark_as_uncounted(self, first_event: int) -> None:
+        """Mark the start of the operation that the host has reported from `first_event` on."""
+        for index, event in enumerate(self.events[first_event:], first_event):
+            if type(event) is OperationStarted:
+                self.events[index] = replace(event, is_uncounted=True)
 
     def _admit_clients(self) -> None:
         """Wake the live members before the first client operation, so that the store can start."""

@@ -1,7 +1,8 @@
-/** Warns, before a fault is injected, that it changes what the course's checks assume. The server lists the premises. */
+/** Warns, before an action is added, that it changes what the course's checks assume. The server lists the premises. */
+import { typedWord, wordsOf } from "../run/peerActions";
 import { joinWords } from "../run/phrasing";
 import { checksOf, stateOf } from "../run/score";
-import type { Premise, RunGrade, RunInfo } from "../wire";
+import { OPERATIONS, type Premise, type RunGrade, type RunInfo } from "../wire";
 
 /** A run at its cursor. */
 interface GradedRun {
@@ -12,7 +13,7 @@ interface GradedRun {
 /** More checks than this are counted, and not named. */
 const MAX_NAMED_CHECKS = 2;
 
-/** Return the warning for a fault whose scenario line begins with `line`, or "" if it cannot affect any check. */
+/** Return the warning for an action whose scenario line begins with `line`, or "" if it cannot affect any check. */
 export function premiseWarning(line: string, { info, grade }: GradedRun): string {
   // A fault after the end continues the run, whose grade stays.
   if (!grade || grade.final) return "";
@@ -21,10 +22,11 @@ export function premiseWarning(line: string, { info, grade }: GradedRun): string
       const state = stateOf(check);
       return checks.includes(check.id) && (state === "pending" || (state === "passed" && outlasts_test));
     });
-  const [verb = ""] = line.split(" ");
-  const premises = (info?.premises ?? []).filter(
-    (premise) => premise.verbs.includes(verb) && affectedBy(premise).length,
-  );
+  const [verb = "", key = ""] = wordsOf(line);
+  // A page that release 0.13 has saved has no `keys`.
+  const matches = ({ verbs, keys }: Premise) =>
+    verbs.includes(verb.toUpperCase()) && (!keys?.length || keys.includes(typedWord(key)));
+  const premises = (info?.premises ?? []).filter((premise) => matches(premise) && affectedBy(premise).length);
   const first = premises.find(({ is_certain }) => is_certain) ?? premises[0];
   if (!first) return "";
   const names = premises
@@ -33,7 +35,9 @@ export function premiseWarning(line: string, { info, grade }: GradedRun): string
     .map(({ title }) => `“${title}”`);
   const which = names.length > MAX_NAMED_CHECKS ? `up to ${names.length} checks` : joinWords(names);
   const effect = `${first.is_certain ? "will" : "may"} turn grey and lose points`;
-  return `The course's test ${first.text}. After this fault, ${which} ${effect}, even with correct code.`;
+  const action = verb.toLowerCase() in OPERATIONS ? "operation" : "fault";
+  const scope = first.keys?.length ? " on its own keys" : "";
+  return `The course's test ${first.text}${scope}. After this ${action}, ${which} ${effect}, even with correct code.`;
 }
 
 /** Return a button's `tooltip`, followed by the warning for the fault `line` if there is one. */

@@ -2,6 +2,7 @@
   /**
    * A text field for sending a client operation, in the same syntax as in a scenario, such as `create coffee black`.
    */
+  import { premiseWarning } from "../../faults/premiseWarning";
   import { exampleOf, OPERATION_KINDS, quote, withWord, wordsOf } from "../../run/peerActions";
   import { joinWords } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
@@ -25,6 +26,7 @@
   const words = $derived(wordsOf(line));
   const kind = $derived(kinds.find((name) => name === words[0]?.toLowerCase()));
   const choices = $derived((kind && workload?.choices?.[kind]) || []);
+  const warning = $derived(premiseWarning(line, run));
 
   function choose(wordIndex: number, word: string) {
     text = withWord(line, exampleOf(workload!, kind!, key, true), wordIndex, word);
@@ -74,6 +76,7 @@
     {/if}
   {/each}
   {#if mistake}<p class="bad small" role="alert">{mistake}</p>{/if}
+  {#if warning && text}<p class="small" role="status" data-premise>{warning}</p>{/if}
 </form>
 
 <style>
