@@ -3,9 +3,9 @@
 import pytest
 from tests.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
 from tests.tolerance.conftest import report_on
+from tests.tolerance.stores import edited_node
 
 from ringscope.scenario import load_scenario
-from ringscope.testcases import NODES_DIR
 from zoo.bugs import BUGS
 from zoo.hunt import CAUGHT
 from zoo.planting import planted
@@ -15,13 +15,6 @@ needs_cpp = pytest.mark.posix("C++ and programs with sockets")
 
 REMOVAL = "self.silent_for(self.T_CLEANUP)"
 SPLIT = "AT 200 PARTITION HALVES UNTIL 240"
-
-
-def edited_node(folder, name, old, new):
-    text = (NODES_DIR / f"{name}.py").read_text("utf-8")
-    assert old in text
-    (path := folder / "wrong.py").write_text(text.replace(old, new), "utf-8")
-    return path
 
 
 @pytest.mark.parametrize("name", BUGS)
@@ -120,7 +113,9 @@ def test_cpp_that_keeps_its_keys_elsewhere_has_not_survived_their_loss(tmp_path)
     source = node / "MP2Node.cpp"
     source.write_text(source.read_text().replace("ht->", "own->"))
     report = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=node)
-    assert (report.result, report.guarantee) == ("unchecked", "replicas")
+    seen = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=SOLUTION)
+    assert (report.result, report.keys.unanswered) == ("beyond_limits", seen.keys.lost)
+    assert report_on("create", "AT 150 FAIL 3", node=node).result == "survived"
 
 
 @needs_cpp

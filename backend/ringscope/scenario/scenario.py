@@ -116,6 +116,8 @@ class Scenario(ScenarioSettings):
     #: The versions among which the rules choose. This is set on the instance if the user has named
     #: the node without a digest. It is no field, because the text alone determines the run.
     _versions: ClassVar[NodeVersions | None] = None
+    #: The actions that the library's argument `timeline=` has added. It is no field either.
+    _appended: ClassVar[frozenset[Action]] = frozenset()
 
     def __post_init__(self, source: str | None, default_rules: int) -> None:
         vars(self)["rules"] = default_rules
@@ -149,7 +151,15 @@ class Scenario(ScenarioSettings):
         changed = parse_scenario(text, name or self.name, rules=rules)
         if self._versions and "node" not in values:
             changed = changed._with_versions(self._versions, chooses="rules" in values)
+        if self._appended:
+            changed = changed._with_attributes(_appended=self._appended)
         return changed.supposing(self.supposed) if self.supposed else changed
+
+    def _with_attributes(self, **attributes: object) -> Scenario:
+        """Return a copy with other attributes. Its text stays the same, and nothing is checked."""
+        scenario = object.__new__(Scenario)
+        vars(scenario).update(vars(self), **attributes)
+        return scenario
 
     def _with_versions(self, versions: NodeVersions | None, *, chooses: bool = True) -> Scenario:
         """Return a copy whose rules choose among `versions`, now or only when they next change."""
@@ -186,9 +196,7 @@ class Scenario(ScenarioSettings):
 
         The text of the scenario stays the same.
         """
-        scenario = object.__new__(Scenario)
-        vars(scenario).update(vars(self), supposed=assumptions)
-        return scenario
+        return self._with_attributes(supposed=assumptions)
 
     def with_actions(self, actions: Iterable[Action]) -> Scenario:
         """Return a copy with `actions` added to the timeline and appended to the text.

@@ -3,5 +3,11 @@
 A violated property is a bug unless it has an exemption (`excuses`). `blame` applies the exemptions,
 both for the failure search and for the verdict on a single run.
 
-Start with `assessment`, which gives the answer for a single run as a `ToleranceReport`.
+Start with `assessment`, which gives the answer for a single run as a `ToleranceReport`:
+
+1. `record` keeps the run's events, and `_episodes` groups the faults that a user has added.
+2. `_audit` reads every key in a discarded copy of the run.
+3. `_harm` collects the violations, damaged keys and missing answers in a period.
+4. `_attribution` compares that harm with a control, which is the run without the user's faults.
+5. Without harm, `_survival` decides whether there is enough evidence.
 """

@@ -9,7 +9,6 @@ from collections.abc import Iterator
 
 from msgspec.structs import replace
 
-from ringscope.events import OperationEnded, OperationStarted
 from ringscope.history.incidents import ABSENCES, STARTS, Incident
 from ringscope.history.properties import PropertySummary
 from ringscope.history.properties.calm import find_calm_start, recovery_ticks
@@ -94,11 +93,6 @@ def exempt_outdated_answer(violation: Violation, run: Evidence) -> Violation:
     client wrote to the key is never exempt.
     """
     if violation.excuse or violation.kind != "wrong-answer":
-        return violation
-    of_key = [event for event in run.events if getattr(event, "key", None) == violation.key]
-    written = {event.value for event in of_key if type(event) is OperationStarted and event.writes}
-    reads = (event for event in of_key if type(event) is OperationEnded and event.kind == "read")
-    if any(read.outcome == "success" and read.value not in written for read in reads):
         return violation
     exempt = with_excuse(replace(violation, property="progress"), run, CPP_EXCUSES)
     return replace(exempt, property=violation.property)

@@ -9,7 +9,8 @@ The built-in store guarantees the following:
 - After the faults end, member lists and copies recover in time.
 
 A violation outside these conditions has an *exemption* (`Violation.excuse`), and does not count. A
-user's node is exempt if the faults are worse than it has to survive; see `lost_state`.
+user's node is exempt if the faults are worse than it has to survive; see `lost_state`. A read of a
+value that nobody wrote is never exempt.
 """
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
@@ -128,6 +129,10 @@ def with_hidden_violations(
     hide a real bug, so where possible we drop its events and check the run again.
     """
     name, events = broken.property, run.events
+    if name == Consistency.name and (invented := next(iter(run._invented_reads.values()), None)):
+        first = with_excuse(broken, run, excuses)
+        yield invented if first.excuse else first
+        return
     for _ in range(_MAX_EXCUSED_KEYS):
         yield (broken := with_excuse(broken, run, excuses))
         if not broken.excuse:

@@ -1,7 +1,6 @@
 """Follow the copies of a user's store, which by default has no property about lost keys.
 
-Without this, a store could lose keys, or never restore a copy, and still seem to survive as long
-as no client reads those keys.
+An audit cannot replace this, because a quorum answers correctly although a copy is missing.
 """
 
 from itertools import islice
@@ -43,6 +42,8 @@ class CopyWatcher:
 
     def __init__(self, scenario: Scenario) -> None:
         self.states = [CopiesState()]
+        self._wrong_ring_ticks: set[int] = set()  # After these, a member had a wrong ring.
+        self._has_lists = scenario.capabilities.has_member_lists
         self._membership = MembershipMatrix()
         self._copies = CopyTracker(self._membership, scenario.placement)
         # Other stores may add their own data to a value, so that equal copies seem to differ.
@@ -73,6 +74,9 @@ class CopyWatcher:
                 self._end_tick(event.tick)
 
     def _end_tick(self, tick: int) -> None:
+        rings = self._membership.rings()
+        if self._has_lists and rings.numbers.count(rings.expected) < len(rings.numbers):
+            self._wrong_ring_ticks.add(tick)
         keys, self._used = [*self._copies.changes(), *self._used], []
         if not keys:
             return

@@ -3,12 +3,14 @@
 from bisect import bisect_left
 from collections import defaultdict
 from collections.abc import Callable, Sequence
+from functools import cached_property
 from operator import attrgetter
 from typing import Any
 
 import numpy as np
 
 from ringscope.actions.action import Action
+from ringscope.actions.operations import ClientOperation
 from ringscope.events import (
     ActionApplied,
     ActionRejected,
@@ -28,7 +30,9 @@ from ringscope.events import (
 from ringscope.faults.fault import Fault
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
+from ringscope.scenario.course_driver import course_timeline
 from ringscope.simulation.play import EventObserver
+from ringscope.tolerance._added_lines import list_added_faults
 from ringscope.tolerance.copies import CopiesState, CopyWatcher
 from ringscope.tolerance.unanswered import Unanswered, explain_unanswered
 
@@ -52,6 +56,8 @@ class RunRecord:
         events: The events that the exemptions read. See `is_complete`.
         outline: All events about faults, and about peers that start or stop.
         added: The faults that a user added to the scenario's own, up to the current tick.
+        injected: All actions that are not part of the scenario. With `seed`, they repeat the run.
+        operations: The start and the end of every operation, however large the run is.
         removals: The ticks in which a peer removed a member.
         removals_of: For each peer, the ticks in which it was removed while it was down.
         busy_ticks: The ticks after which a client was waiting for an answer.
@@ -63,6 +69,16 @@ class RunRecord:
         self._full_at: int | None = None  # The tick in which `MAX_EVENTS` was exceeded.
         self.outline: list[AnyEvent] = []
         self.added: list[Fault] = []
+        self.injected: list[Action] = []
+        self.seed = scenario.seed
+        self.operations: list[OperationStarted | OperationEnded] = []
+        self._added_faults = list_added_faults(scenario, is_course_test=is_course_test)
+        # The tick, kind and key of the operations that the course's test does not send.
+        self._other_operations = {
+            (action.tick, action.kind, action.key)
+            for action in scenario.timeline
+            if isinstance(action, ClientOperation)
+        }
         self.unanswered: list[Unanswered] = []
         self.removals: list[int] = []
         self.removals_of: dict[int, list[int]] = defaultdict(list)
@@ -80,7 +96,8 @@ class RunRecord:
         self._given_up: list[tuple[OperationStarted, OperationEnded]] = []  # in this tick
         self.handlers: dict[type[Any], Callable[[Any], None]] = {
             **dict.fromkeys(_OTHER_EVENTS, self._keep),
-            **dict.fromkeys((RunStarted, NodeFailed, *DISTURBANCES), self._on_outline),
+            **dict.fromkeys((NodeFailed, *DISTURBANCES), self._on_outline),
+            RunStarted: self._on_start,
             **dict.fromkeys((ActionApplied, ActionRejected), self._on_action),
             MembersJoined: lambda event: self._keep(event, len(event.members)),
             MembersRemoved: self._on_removal,
@@ -99,6 +116,28 @@ class RunRecord:
         """Return whether `action` is a fault that the course's test itself contains."""
         return self.is_course_test and action is not None and action not in self._unscripted
 
+    def is_of_test(self, operation: OperationStarted) -> bool:
+        """Return whether the course's test itself has sent `operation`."""
+        identity = operation.tick, operation.kind, operation.key
+        return self.is_course_test and identity not in self._other_operations
+
+    def was_stopped(self, tick: int) -> bool:
+        """Return whether the user's code has exceeded a limit of time or size before `tick`."""
+        errors = (event for event in self.outline if type(event) is NodeFailed)
+        return any(error.limit or error.is_endless for error in errors if error.tick < tick)
+
+    @cached_property
+    def shows_lists(self) -> bool:
+        """Whether a property or `has_wrong_ring` shows when the member lists have recovered."""
+        capabilities = self.scenario.capabilities
+        if capabilities.properties is None or "completeness" in capabilities.properties:
+            return True
+        return self._copies is not None and capabilities.has_member_lists
+
+    def has_wrong_ring(self, tick: int) -> bool:
+        """Return whether a member of a user's ring store had a wrong ring after `tick` ticks."""
+        return self._copies is not None and tick - 1 in self._copies._wrong_ring_ticks
+
     def is_complete(self, tick: int) -> bool:
         """Return whether `events` covers the first `tick` ticks."""
         return self._full_at is None or tick <= self._full_at
@@ -116,7 +155,7 @@ class RunRecord:
         if count not in self._faults_by_count:
             self._faults_by_count = {count: Disturbances(self.scenario)}
             for event in self.outline[:count]:
-                _track(self._faults_by_count[count], event)
+                track_fault(self._faults_by_count[count], event)
         return self._faults_by_count[count]
 
     def _keep(self, event: AnyEvent, size: int = 1) -> None:
@@ -129,17 +168,35 @@ class RunRecord:
     def _on_outline(self, event: AnyEvent) -> None:
         self._keep(event)
         self.outline.append(event)
-        _track(self._faults, event)
+        track_fault(self._faults, event)
+
+    def _on_start(self, event: RunStarted) -> None:
+        self._on_outline(event)
+        if event.seed is not None:
+            self.seed = event.seed
+
+    @cached_property
+    def _scheduled(self) -> set[Action]:
+        return {*course_timeline(self.scenario, self.seed), *self.scenario.timeline}
 
     def _on_action(self, event: ActionApplied | ActionRejected) -> None:
-        if not isinstance(fault := event.action, Fault):
+        action = event.action
+        if isinstance(event, ActionApplied):
+            is_injected = event.injected
+        else:
+            is_injected = action not in self._scheduled
+        if is_injected:
+            self.injected.append(action)
+        if isinstance(action, ClientOperation) and is_injected:
+            self._other_operations.add((action.tick, action.kind, action.key))
+        if not isinstance(action, Fault):
             return
         self._on_outline(event)
-        is_injected = isinstance(event, ActionApplied) and event.injected
-        if is_injected or (self.is_course_test and fault in self._unscripted):
-            self._unscripted.add(fault)
-            if fault.does != "ends":
-                self.added.append(fault)
+        if is_injected or action in self._added_faults:
+            self._unscripted.add(action)
+            self._added_faults.add(action)
+            if action.does != "ends":
+                self.added.append(action)
 
     def _on_removal(self, event: MembersRemoved) -> None:
         self._keep(event, len(event.members))
@@ -149,10 +206,12 @@ class RunRecord:
 
     def _on_request(self, event: OperationStarted) -> None:
         self._keep(event)
+        self.operations.append(event)
         self._pending[event.transaction] = event
 
     def _on_answer(self, event: OperationEnded) -> None:
         self._keep(event)
+        self.operations.append(event)
         started = self._pending.pop(event.transaction, None)
         if started and event.outcome in ("timeout", "lost"):
             self._given_up.append((started, event))
@@ -174,16 +233,19 @@ class RunRecord:
             self.busy_ticks.add(event.tick)
         if self._given_up:
             # A crash is reported before its action, so its cause is known only now.
-            self.unanswered += (
-                explain_unanswered(
-                    started, ended, self._faults, self._list_awaited(started), self.is_scripted
-                )
-                for started, ended in self._given_up
-            )
+            self.unanswered += (self._explain(*operation) for operation in self._given_up)
             self._given_up.clear()
 
+    def _explain(self, started: OperationStarted, ended: OperationEnded) -> Unanswered:
+        # Only the test's own operations are meant to time out.
+        is_scripted = self.is_scripted if self.is_of_test(started) else lambda action: False
+        awaited = self._list_awaited(started)
+        added = self._added_faults if self.added else ()
+        return explain_unanswered(started, ended, self._faults, awaited, is_scripted, added)
 
-def _track(faults: Disturbances, event: AnyEvent) -> None:
+
+def track_fault(faults: Disturbances, event: AnyEvent) -> None:
+    """Update `faults` with an event of `RunRecord.outline`."""
     if type(event) in DISTURBANCES:
         faults.on_disturbance(event)
     else:

@@ -1,7 +1,7 @@
 """Decide whether a run without violations has really shown that the peers recover.
 
-Just after a split, every property still holds, because no timeout has expired yet. And a store
-that no client uses after a crash proves nothing. Neither has survived yet.
+Just after a split, every property still holds, because no timeout has expired yet. And a run
+that has checked no guarantee proves nothing. Neither has survived yet.
 """
 
 from collections.abc import Iterator, Sequence
@@ -11,8 +11,10 @@ from ringscope.faults.peers import Skew
 from ringscope.history.properties import PropertySummary
 from ringscope.history.properties.calm import find_calm_start, recovery_ticks
 from ringscope.history.properties.evidence import lacking_evidence
+from ringscope.history.properties.obstacles import Obstacle
 from ringscope.history.properties.property import Disturbances, recovery_limits
 from ringscope.protocol.membership.registry import PROTOCOLS
+from ringscope.scenario import Scenario
 from ringscope.tolerance.record import RunRecord, count_before
 from ringscope.tolerance.violation import Violation
 from ringscope.tolerance.wording import as_clause, describe_active_fault
@@ -47,37 +49,50 @@ def list_doubts(
         yield Doubt(as_clause(outside.text), outside.name)
     unanswered = record.unanswered[: count_before(record.unanswered, tick)]
     scripted = {entry.operation.transaction for entry in unanswered if entry.is_scripted}
-    unsettled = [
-        summary
-        for summary in properties
-        if summary.standing != "holds" and not summary.is_unchecked
-        if summary.name != "accuracy" and summary.transaction not in scripted
-    ]
-    last_violation = max((s.violated_at or 0 for s in properties if not s.kept), default=-1)
-    for obstacle in faults.obstacles:
-        # Peers can work through loss and delay, but not across a complete block.
-        is_tolerated = (obstacle.loss or obstacle.delay) and last_violation < obstacle.began
-        if obstacle.incident.ended is None and not is_tolerated:
-            yield Doubt(describe_active_fault(obstacle.incident), is_recovering=True)
-    for summary in sorted(unsettled, key=lambda summary: summary.name != "completeness"):
-        text = f"{_NOT_YET[summary.name]}." if summary.name in _NOT_YET else as_clause(summary.text)
-        can_recover = summary.kind not in ("too-hard", "workload-error")
-        yield Doubt(text, summary.name, is_recovering=can_recover)
+    if not faults.presence.up:
+        yield Doubt("no peer is running.")
+    yield from list_active_faults(faults.obstacles, properties)
+    yield from list_unsettled([prop for prop in properties if prop.transaction not in scripted])
     if tick <= (due := _last_tick_of_effects(faults, has_lists="completeness" in by_name)):
         yield Doubt(f"the effects may take until tick {due} to show.", is_recovering=True)
     is_recent = tick <= find_calm_start(faults) + scenario.operation_timeout
     if tick - 1 in record.busy_ticks and (is_recent or tick >= scenario.ticks):
         yield Doubt("a client is still waiting for an answer.", "progress", is_recovering=True)
+    yield from list_missing_evidence(scenario, properties)
+
+
+def list_active_faults(
+    obstacles: Sequence[Obstacle], properties: Sequence[PropertySummary]
+) -> Iterator[Doubt]:
+    """Yield a doubt for each of the `obstacles` that still keeps the peers from recovering."""
+    last_violation = max((s.violated_at or 0 for s in properties if not s.kept), default=-1)
+    for obstacle in obstacles:
+        # Peers can work through loss and delay, but not across a complete block.
+        is_tolerated = (obstacle.loss or obstacle.delay) and last_violation < obstacle.began
+        if obstacle.incident.ended is None and not is_tolerated:
+            yield Doubt(describe_active_fault(obstacle.incident), is_recovering=True)
+
+
+def list_unsettled(properties: Sequence[PropertySummary]) -> Iterator[Doubt]:
+    """Yield a doubt for each property that was checked, and does not hold at the moment."""
+    for summary in sorted(properties, key=lambda summary: summary.name != "completeness"):
+        if summary.standing == "holds" or summary.is_unchecked or summary.name == "accuracy":
+            continue
+        text = f"{_NOT_YET[summary.name]}." if summary.name in _NOT_YET else as_clause(summary.text)
+        can_recover = summary.kind not in ("too-hard", "workload-error")
+        yield Doubt(text, summary.name, is_recovering=can_recover)
+
+
+def list_missing_evidence(
+    scenario: Scenario, properties: Sequence[PropertySummary]
+) -> Iterator[Doubt]:
+    """Yield a doubt for each property that the run must check, but has not checked."""
     lacking = lacking_evidence(scenario, properties)
     of_recovery = [summary for summary in properties if summary.name in _OF_RECOVERY]
     if all(summary.standing != "holds" for summary in of_recovery):
         lacking += of_recovery
     for summary in lacking:
-        needs_client = (
-            summary.name in ("consistency", "progress") and scenario.capabilities.has_clients
-        )
-        advice = "Add an operation, such as a read, to check it." if needs_client else summary.text
-        yield Doubt(f"{summary.name} was not checked. {advice}", summary.name)
+        yield Doubt(f"{summary.name} was not checked. {summary.text}", summary.name)
     if all(summary.standing != "holds" or summary.name == "code" for summary in properties):
         yield Doubt("the run has checked no guarantee.")
 

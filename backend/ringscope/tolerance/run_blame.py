@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from ringscope.events import CopyStored
 from ringscope.history.properties import PropertySummary, judge_events
 from ringscope.history.properties.property import recovery_limits
+from ringscope.tolerance._invented import list_invented_reads
 from ringscope.tolerance.assignment import (
     examine_missing_copies,
     exempt_outdated_answer,
@@ -39,6 +40,8 @@ class RunBlame:
         # By property, what the last result depended on, and that result.
         self._latest: dict[str, tuple[object, list[Violation]]] = {}
         self._first_violations: dict[str, Violation | None] = {}
+        self._first_invented: Violation | None = None
+        self._searched_operations = 0
 
     def violations(self, properties: Sequence[PropertySummary], tick: int) -> Iterator[Violation]:
         """Yield the violations after `tick` ticks, given the state of the `properties` then.
@@ -99,6 +102,8 @@ class RunBlame:
         changes: object = None  # The exemption of a past answer depends only on earlier events.
         if summary.name == "accuracy":
             changes = bisect_left(record.removals, tick)
+        elif summary.name == "consistency":
+            changes = self._has_invented_read(tick)
         elif summary.name in RECOVERING_PROPERTIES:
             changes = count_before(record.outline, tick), record.copies_before(tick)
         inputs = violation, is_final, changes
@@ -109,6 +114,13 @@ class RunBlame:
             most = None if is_final or summary.name == "accuracy" else 1
             self._latest[summary.name] = inputs, [*islice(found, most)]
         return self._latest[summary.name][1]
+
+    def _has_invented_read(self, tick: int) -> bool:
+        operations = self._record.operations
+        if self._first_invented is None and self._searched_operations < len(operations):
+            self._first_invented = next(list_invented_reads(self._scenario, operations), None)
+            self._searched_operations = len(operations)
+        return self._first_invented is not None and self._first_invented.tick < tick
 
     def _examine(self, violation: Violation, tick: int) -> Iterator[Violation]:
         run, copies = self._evidence(tick), self._record.copies_before(tick)

@@ -5,6 +5,7 @@ client without an answer was harmed in any case, so the run has not simply survi
 """
 
 from collections.abc import Callable, Collection
+from functools import partial
 from typing import NamedTuple
 
 from ringscope.actions.action import Action
@@ -25,18 +26,27 @@ class Limit(NamedTuple):
     clause: str
 
 
+#: The built-in store may time out soon after a fault. Its events do not show the exact reason.
+RECENT_FAULT = Limit("recovery-time", "the store was still recovering from a fault")
+
+
 class Unanswered(NamedTuple):
     """An operation that ended in `tick` without an answer.
 
     Attributes:
         limit: The limit that explains this, or None if no limit is known to be exceeded.
-        is_scripted: Whether the faults of the course's test alone exceed that limit.
+        is_scripted: Whether this is an operation of the course's test, and the test's own faults
+            explain the timeout.
+        is_due_to_added: Whether the faults that the user added explain it on their own.
+        is_due_to_scenario: Whether the other faults explain it on their own.
     """
 
     tick: int
     operation: OperationStarted
     limit: Limit | None
     is_scripted: bool
+    is_due_to_added: bool = False
+    is_due_to_scenario: bool = False
 
 
 def explain_unanswered(
@@ -45,19 +55,27 @@ def explain_unanswered(
     faults: Disturbances,
     awaited: Collection[int],
     is_scripted: Callable[[Action | None], bool],
+    added: Collection[Action | None] = (),
 ) -> Unanswered:
     """Find the limit that explains a timeout or a lost operation, in the tick in which it ends.
 
-    `awaited` has the peers whose data the built-in store is waiting for.
+    `awaited` has the peers whose data the built-in store is waiting for. `added` has the faults
+    that the user has added.
     """
-    of_script = _Causes(
-        started, ended, faults, awaited, lambda incident: is_scripted(incident.action)
+    causes = partial(_Causes, started, ended, faults, awaited)
+    of_all = causes(lambda incident: True)
+    of_script = causes(lambda incident: is_scripted(incident.action)).find_direct_limit()
+    limit = of_script or of_all.find_direct_limit() or of_all.find_recovery_limit()
+    unanswered = Unanswered(ended.tick, started, limit, is_scripted=of_script is not None)
+    if not added:
+        return unanswered._replace(is_due_to_scenario=limit is not None)
+    of_added = causes(lambda incident: incident.action in added).find_direct_limit()
+    of_others = causes(lambda incident: incident.action not in added).find_direct_limit()
+    return unanswered._replace(
+        limit=of_added or limit,
+        is_due_to_added=of_added is not None,
+        is_due_to_scenario=of_others is not None,
     )
-    of_all = _Causes(started, ended, faults, awaited, lambda incident: True)
-    if limit := of_script.find_direct_limit():
-        return Unanswered(ended.tick, started, limit, is_scripted=True)
-    limit = of_all.find_direct_limit() or of_all.find_recovery_limit()
-    return Unanswered(ended.tick, started, limit, is_scripted=False)
 
 
 class _Causes(NamedTuple):
@@ -113,9 +131,8 @@ class _Causes(NamedTuple):
             return Limit("awaited-peers", clause)
         if not scenario.code:
             limits = recovery_limits(scenario)
-            clause = "the store does not answer while a key's replicas are being replaced"
             is_recent = self._has_recent_fault(limits.members + limits.handover)
-            return Limit("hand-over", clause) if is_recent else None
+            return RECENT_FAULT if is_recent else None
         # A user's store on the ring could reach a quorum, so a recent fault explains nothing.
         if started.replicas:
             return None

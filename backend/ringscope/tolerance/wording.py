@@ -4,8 +4,9 @@ from collections.abc import Collection, Iterator, Sequence
 
 from ringscope.history.incidents import Incident
 from ringscope.history.properties import PropertySummary
-from ringscope.phrasing import join_words, name_peers, pluralize
+from ringscope.phrasing import join_words, name_peers, pluralize, verb
 from ringscope.tolerance.record import RunRecord
+from ringscope.tolerance.report import KeyCounts
 
 #: The nouns for lasting faults, by the first word of their line.
 _LASTING_FAULTS = {
@@ -20,8 +21,6 @@ _CHANGES_OF_PEERS = {
 }  # fmt: skip
 #: What each property shows if it holds, in the order in which the evidence lists them.
 _HOLDING = {
-    "durability": "no key lost",
-    "replicas": "all copies restored",
     "convergence": "all copies equal",
     "consistency": "no wrong answer",
     "invariant": "invariants hold",
@@ -70,14 +69,41 @@ def name_faults(incidents: Sequence[Incident]) -> str:
     return text
 
 
+def describe_damage(keys: KeyCounts, example: str | None = None) -> str:
+    """Return a clause such as "13 of 100 keys are lost, 2 are wrong and 85 are intact".
+
+    `example` is a damaged key to name.
+    """
+    states = (
+        (keys.lost, "is lost", "are lost"),
+        (keys.wrong, "is wrong", "are wrong"),
+        (keys.returned, "is back after a delete", "are back after a delete"),
+        (keys.unanswered, "gets no answer", "get no answer"),
+        (keys.unchecked, "is not checked", "are not checked"),
+        (keys.intact, "is intact", "are intact"),
+    )
+    clauses: list[str] = []
+    for count, singular, plural in states:
+        if count:
+            total = "" if clauses else f" of {pluralize(keys.total, 'key')}"
+            clauses.append(f"{count:,}{total} {verb(count, singular, plural)}")
+    if example:
+        clauses[-2 if keys.intact else -1] += f" (see key {example})"
+    return join_words(clauses)
+
+
 def describe_survival(
     record: RunRecord,
     incidents: Sequence[Incident],
     properties: Sequence[PropertySummary],
     exempt: Collection[str],
     tick: int,
+    data: Sequence[str] = (),
 ) -> Iterator[str]:
-    """Yield a clause for each thing that was checked after `incidents`, such as "no key lost"."""
+    """Yield a clause for each thing that was checked after `incidents`.
+
+    `data` has the clauses about keys and copies, which come from an audit.
+    """
     holding = {summary.name for summary in properties if summary.standing == "holds"}
     if "completeness" in holding:
         ticks = _find_removal_time(record, incidents, tick)
@@ -87,11 +113,10 @@ def describe_survival(
             yield "unreachable peers were removed and taken back"
         elif ticks is None:
             yield "all member lists correct"
-    if "accuracy" in holding and "replicas" not in holding:
+    if "accuracy" in holding and not data:
         yield "no live peer removed"
+    yield from data
     yield from (clause for name, clause in _HOLDING.items() if name in holding)
-    if "replicas" in exempt:
-        yield "all copies restored, with some spare ones"
     if "progress" in holding and "completeness" not in holding:
         yield "clients get answers"
 

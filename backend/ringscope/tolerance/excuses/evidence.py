@@ -60,6 +60,13 @@ class Evidence:
         return find_excess_loss(self.scenario, self.events)
 
     @cached_property
+    def _invented_reads(self) -> dict[int | None, Violation]:
+        """The reads of values that nobody wrote, by transaction."""
+        from ringscope.tolerance._invented import list_invented_reads
+
+        return {read.transaction: read for read in list_invented_reads(self.scenario, self.events)}
+
+    @cached_property
     def group(self) -> "Group":
         """The membership of the group at the end of the run."""
         return self.show(Group(self.scenario))

@@ -281,6 +281,8 @@ def with_excuse(broken: Violation, run: Evidence, names: Collection[str]) -> Vio
 
     `names` are the keys of `EXCUSES` to try, in order. If none applies, `broken` is unchanged.
     """
+    if broken.kind == "wrong-answer" and broken.transaction in run._invented_reads:
+        return broken
     for excuse in (EXCUSES[name] for name in names):
         since = excuse.since(run, broken) if broken.property in excuse.properties else None
         if since is not None:

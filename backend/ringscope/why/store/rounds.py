@@ -19,9 +19,10 @@ from ringscope.history.message_tracker import (
 from ringscope.history.waits import Wait
 from ringscope.protocol.store.coordinator import PendingOperation
 from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest, declining
-from ringscope.scenario.rules import COUNTED_DECLINES, HAND_OVER, ROSTER
+from ringscope.scenario.rules import COUNTED_DECLINES, ROSTER
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
+from ringscope.tolerance._silent_replicas import explain_silence
 from ringscope.why.facts.store import NoReplyReason
 
 #: The request that a coordinator sends to all replicas, and repeats until a quorum has replied.
@@ -234,26 +235,8 @@ class RoundTracker:
 
 def no_reply_reason(tick: ComputedTick, replica: int, request: RoundMessage) -> NoReplyReason:
     """Return why `replica` did not reply to `request`, which it received in `tick`."""
-    node, key = tick.cluster.store_node(replica), request.key
-    ring, hands_over = node.stabiliser.ring, tick.cluster.scenario.rules >= HAND_OVER
-    state = tick.cluster.state_of(replica)
-    if node.decommission or state == "left":
-        return NoReplyReason("leaving")
-    if ring is None:
-        return NoReplyReason("outside")
-    replicas = ring.replicas(key)
     asked = request.replicas if isinstance(request, QueryRequest) else (replica,)
-    if node.can_answer(key, asked):
-        return NoReplyReason("lease", writer=node.replica.lease_holder(key))
-    if replica not in replicas or (replicas != asked and not hands_over):
-        return NoReplyReason("not-replica", tuple(replicas), asked=tuple(asked))
-    if not hands_over:
-        return NoReplyReason("incomplete")
-    if awaited := node.hand_over.awaited(key):
-        return NoReplyReason("hand-over", tuple(awaited))
-    if missing := node.hand_over.missing():
-        return NoReplyReason("outage", tuple(missing))
-    return NoReplyReason("group")
+    return NoReplyReason(*explain_silence(tick.cluster, replica, request.key, asked))
 
 
 def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait | None:

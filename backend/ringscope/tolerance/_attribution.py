@@ -1,0 +1,73 @@
+"""Decide whether the user's faults have caused some harm, by comparing the run with its control.
+
+We compare counts, not single operations or keys. Any change shifts the random draws of a run, so
+under message loss even a harmless fault makes other operations time out.
+"""
+
+from collections.abc import Sequence
+from math import sqrt
+from typing import NamedTuple
+
+from ringscope.faults.fault import Fault
+from ringscope.tolerance._finding import DAMAGED_KEYS, Finding
+from ringscope.tolerance._harm import Period
+from ringscope.tolerance.report import Blame, rank_of
+
+#: Two counts may differ by chance if they are within this many standard deviations.
+_CHANCE_DEVIATIONS = 2
+
+
+class Harm(NamedTuple):
+    """A finding, with its cause. The control has `cases_without` cases of the same kind."""
+
+    finding: Finding
+    blame: Blame = ""
+    cases_without: int = 0
+
+
+def rank_harm(harm: Harm) -> tuple[int, bool]:
+    """Return a sort key that puts the worst harm first, and prefers harm by the user's faults."""
+    return rank_of(harm.finding.result), harm.blame != "added"
+
+
+def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
+    """Return the harm in `period`, the worst first, and say whether `faults` have caused it.
+
+    The timeouts that the course's test plans are left out, unless `faults` have added to them.
+    """
+    run = period.run
+    # Code that was stopped for taking too long would take as long in the control.
+    if not period.findings or run.record.was_stopped(period.tick):
+        return [Harm(finding) for finding in period.findings if not finding.is_planned]
+    control = run.control(faults, period.tick)
+    audit = None
+    if period.audit and (period.audit.damage or period.audit.wrong_answers or period.audit.error):
+        audit = control.audit(period.audit.tick)
+    baseline = Period(control, period.since, period.tick, audit)
+    harms = [_compare(finding, baseline) for finding in period.findings]
+    unplanned = (harm for harm in harms if harm.blame == "added" or not harm.finding.is_planned)
+    return sorted(unplanned, key=rank_harm)
+
+
+def _compare(finding: Finding, baseline: Period) -> Harm:
+    alike = [other for other in baseline.findings if other.kind == finding.kind]
+    if finding.result == "broken":
+        alike = [other for other in alike if other.result == "broken"]
+    cases_without = max((other.cases for other in alike), default=0)
+    excess = finding.cases - cases_without
+    if excess <= 0:
+        return Harm(finding, "other", cases_without)
+    is_small = excess <= _CHANCE_DEVIATIONS * sqrt(finding.cases + cases_without)
+    if is_small and _may_be_chance(finding, baseline, cases_without):
+        return Harm(finding, "uncertain", cases_without)
+    return Harm(finding, "added", cases_without)
+
+
+def _may_be_chance(finding: Finding, baseline: Period, cases_without: int) -> bool:
+    """Return whether the scenario's own faults can do this harm, given other random draws."""
+    if finding.timeouts:
+        return all(op.is_due_to_scenario and not op.is_due_to_added for op in finding.timeouts)
+    if finding.kind != DAMAGED_KEYS or not cases_without:
+        return False
+    obstacles = baseline.run.record.faults_before(baseline.tick).obstacles
+    return any(entry.loss and entry.cleared > (baseline.since or 0) for entry in obstacles)

@@ -1,0 +1,167 @@
+"""Measure the state of the data at one tick of a run, by reading every key in a copy of the run.
+
+`_final_reads` gets the answers, `_key_states` checks them, and `_damage_blame` decides whether the
+damage is a bug. The idea is that of Jepsen's final reads.
+"""
+
+import re
+from collections import Counter, defaultdict
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
+from typing import NamedTuple
+
+from ringscope.events import AnyEvent, NodeFailed, OperationEnded, OperationStarted
+from ringscope.history.properties import properties_of
+from ringscope.history.properties.property import DISTURBANCES
+from ringscope.scenario import Scenario
+from ringscope.simulation.cluster import Cluster
+from ringscope.tolerance._experiments import Steps, advance, as_part
+from ringscope.tolerance._final_reads import FinalReads, find_read
+from ringscope.tolerance._finding import DAMAGED_KEYS, Finding
+from ringscope.tolerance._key_states import CheckedKey, OperationEvent, check_key
+from ringscope.tolerance.record import RunRecord, count_before
+from ringscope.tolerance.report import KeyCounts
+from ringscope.tolerance.violation import Violation
+
+_KEYS_PER_STEP = 20
+
+
+class Audit(NamedTuple):
+    """The state of the data after `tick` ticks, once the peers have had time to recover.
+
+    Attributes:
+        damaged: The state of each key that is neither intact nor unchecked.
+        damage: Whether that damage is a bug. The finding's text has only a remark.
+        wrong_answers: The wrong answers that the run's own clients got, with their exemptions.
+        error: The first error of the user's code in the copy, if any.
+        doubt: A sentence on why the audit proves too little although it found no damage, or "".
+        shows_copies: Whether any key was seen in a peer's store.
+        differing: The number of keys whose copies are not all equal.
+    """
+
+    tick: int
+    keys: KeyCounts = KeyCounts()
+    damaged: Mapping[str, str] = {}
+    damage: Finding | None = None
+    wrong_answers: Sequence[Violation] = ()
+    error: NodeFailed | None = None
+    doubt: str = ""
+    shows_copies: bool = False
+    differing: int = 0
+
+    @property
+    def is_clean(self) -> bool:
+        """Whether there are keys, and all of them are intact."""
+        return 0 < self.keys.intact == self.keys.total
+
+
+def list_written_keys(record: RunRecord, tick: int) -> list[str]:
+    """Return the keys that a client has tried to write before `tick`."""
+    operations = record.operations[: count_before(record.operations, tick)]
+    return sorted({op.key for op in operations if type(op) is OperationStarted and op.writes})
+
+
+def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> Steps[Audit]:
+    """Audit the run of `record` after `tick` ticks.
+
+    `new_copy` returns a lengthened cluster of that run, at `tick` or at its start.
+    """
+    keys = list_written_keys(record, tick)
+    unread = Audit(tick, KeyCounts(unchecked=len(keys)))
+    if not keys or not find_read(record.scenario, keys[0]) or record.was_stopped(tick):
+        return unread
+    with closing(new_copy()) as copy:
+        if copy.tick < tick:
+            is_same = yield from as_part(_replay(copy, record, tick), 0.0, 0.5)
+            if not is_same:
+                doubt = "the keys were not checked, because the code does not repeat its answers."
+                return unread._replace(doubt=doubt)
+        final = FinalReads(copy, record, keys)
+        yield from as_part(final.run(), 0.5, 0.9)
+    errors = [event for event in final.events if type(event) is NodeFailed]
+    if copy.finished or any(error.limit for error in errors):
+        return unread._replace(doubt="reading the keys took too much time or too many messages.")
+    audit = yield from as_part(_evaluate(record, tick, final, copy.scenario), 0.9, 1.0)
+    return audit._replace(error=errors[0] if errors else None)
+
+
+def _replay(copy: Cluster, record: RunRecord, tick: int) -> Steps[bool]:
+    """Advance `copy` to `tick`, and return whether its clients got the same results as before."""
+    repeated: list[AnyEvent] = []
+
+    def collect(events: Sequence[AnyEvent]) -> None:
+        repeated.extend(event for event in events if isinstance(event, OperationEvent))
+
+    yield from advance(copy, tick, collect)
+    return repeated == record.operations[: count_before(record.operations, tick)]
+
+
+def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario) -> Steps[Audit]:
+    histories: dict[str, list[OperationEvent]] = defaultdict(list)
+    for event in (*record.operations[: count_before(record.operations, tick)], *final.events):
+        if isinstance(event, OperationEvent):
+            histories[event.key].append(event)
+    outline = (*record.outline[: count_before(record.outline, tick)], *final.events)
+    faults = [event for event in outline if type(event) in DISTURBANCES]
+    keys: list[CheckedKey] = []
+    for index, (key, reads) in enumerate(final.reads.items()):
+        if checked := check_key(longer, histories[key], reads, faults):
+            keys.append(checked)
+        if index % _KEYS_PER_STEP == 0:
+            yield index / len(final.reads)
+    damaged = [checked for checked in keys if checked.state not in ("intact", "unchecked")]
+    differing = {key: held for key, held in final.copies.items() if len(set(held.values())) > 1}
+    audit = Audit(
+        tick,
+        KeyCounts(**Counter[str](checked.state for checked in keys)),
+        {checked.key: checked.state for checked in damaged},
+        doubt=_describe_corrupt_copy(differing, histories),
+        shows_copies=bool(final.copies),
+        differing=len(differing),
+    )
+    wrong_answers = _list_wrong_answers(longer, keys, tick)
+    if not (damaged or wrong_answers):
+        return audit
+    if not record.is_complete(tick):
+        remark = "The run is too large to find out whether the faults explain this."
+        damage = Finding(DAMAGED_KEYS, "unchecked", remark, key=min(audit.damaged, default=None))
+        return audit._replace(damage=damage if damaged else None)
+    from ringscope.tolerance._damage_blame import DamageBlame  # Most audits are clean.
+
+    blame = DamageBlame(record, longer)
+    yield from blame.load([*record.events[: count_before(record.events, tick)], *final.events])
+    if damaged:
+        audit = audit._replace(damage=(yield from blame.find_worst(damaged)))
+    return audit._replace(wrong_answers=(yield from blame.examine_answers(wrong_answers)))
+
+
+def _list_wrong_answers(
+    scenario: Scenario, keys: Sequence[CheckedKey], tick: int
+) -> list[OperationEnded]:
+    answers = [answer for key in keys for answer in key.wrong_answers if answer.tick < tick]
+    if answers and all(prop.name != "consistency" for prop in properties_of(scenario)):
+        return []
+    return sorted(answers, key=lambda answer: answer.tick)
+
+
+def _describe_corrupt_copy(
+    copies: Mapping[str, Mapping[int, str]], histories: Mapping[str, Sequence[OperationEvent]]
+) -> str:
+    """Return a sentence about a copy whose value no client wrote, which a quorum hides, or "".
+
+    A store may encode its values, or mark a deleted key. So we only suspect a copy if another copy
+    shows a written value, and if nobody has tried to delete the key.
+    """
+    for key, held in copies.items():
+        writes = [op for op in histories[key] if type(op) is OperationStarted and op.writes]
+        if any(write.request or write.kind not in ("create", "update") for write in writes):
+            continue
+        written = "|".join(re.escape(write.value or "") for write in writes)
+        pattern = re.compile(rf"(?<![^\W_])(?:{written})(?![^\W_])")
+        corrupt = [peer for peer, value in held.items() if not pattern.search(value)]
+        if 0 < len(corrupt) < len(held):
+            return (
+                f"peer {corrupt[0]} stores '{held[corrupt[0]]}' for key {key}, although no client "
+                "wrote this value to the key. This may be a bug."
+            )
+    return ""

@@ -1,0 +1,155 @@
+"""Decide whether the damage that an audit has found is a bug.
+
+A final read is treated like a client's read: the same properties and exemptions apply to it.
+"""
+
+from collections import defaultdict
+from collections.abc import Sequence
+from heapq import merge
+
+from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
+from ringscope.history.properties import new_monitor, properties_of
+from ringscope.scenario import Scenario
+from ringscope.simulation.play import EventDispatcher
+from ringscope.tolerance._experiments import Steps
+from ringscope.tolerance._finding import DAMAGED_KEYS, Finding, limit_of
+from ringscope.tolerance._key_states import CheckedKey
+from ringscope.tolerance.assignment import exempt_outdated_answer, follows_assignment
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.table import with_excuse
+from ringscope.tolerance.record import RunRecord
+from ringscope.tolerance.report import rank_of
+from ringscope.tolerance.run_blame import RunBlame
+from ringscope.tolerance.unanswered import Limit
+from ringscope.tolerance.violation import Violation
+
+#: Examining a key replays the changes of all member lists. The number of examined keys times the
+#: square of the group's size stays below this number, which allows 200 keys in a group of ten.
+_MAX_EXAMINED_PAIRS = 20_000
+_MIN_EXAMINED_KEYS = 3
+_EVENTS_PER_STEP = 500
+
+
+class DamageBlame:
+    """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first."""
+
+    def __init__(self, real: RunRecord, scenario: Scenario) -> None:
+        self._scenario = scenario
+        self._record = RunRecord(scenario, is_course_test=real.is_course_test)
+        self._blame = RunBlame(self._record)
+        self._promised = {prop.name for prop in properties_of(scenario)}
+        self._monitor, self._observers = new_monitor(scenario, only="progress")
+        self._most_keys = max(_MIN_EXAMINED_KEYS, _MAX_EXAMINED_PAIRS // scenario.peers**2)
+        # Indexes into the record's events. Those that matter for all keys are under None.
+        self._indexes: dict[str | None, list[int]] = defaultdict(list)
+
+    def load(self, events: Sequence[AnyEvent]) -> Steps[None]:
+        """Take in all `events` of the copy, from its first tick on."""
+        dispatcher = EventDispatcher([self._record, *self._observers])
+        for first in range(0, len(events), _EVENTS_PER_STEP):
+            dispatcher.dispatch(events[first : first + _EVENTS_PER_STEP])
+            yield 1.0
+        last_repair = None
+        for index, event in enumerate(self._record.events):
+            key = getattr(event, "key", None)
+            is_repair = type(event) is CopyStored and event.cause == "stabilisation"
+            if is_repair and event.tick != last_repair:
+                # The assignment's exemptions need the ticks in which any key was copied.
+                last_repair = event.tick
+                key = None
+            if type(event) is not TickEnded:
+                self._indexes[key].append(index)
+
+    def find_worst(self, damaged: Sequence[CheckedKey]) -> Steps[Finding]:
+        """Return the finding for the worst of the `damaged` keys. Its text has only a remark."""
+        findings = []
+        ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
+        for checked in ordered[: self._most_keys]:
+            findings.append(self._examine(checked)._replace(key=checked.key))
+            if findings[-1].result == "broken":
+                break
+            yield 1.0
+        return min(findings, key=lambda finding: rank_of(finding.result))
+
+    def examine_answers(self, answers: Sequence[OperationEnded]) -> Steps[list[Violation]]:
+        """Return a violation for the latest of the wrong `answers`, with its exemption, if any."""
+        violations = []
+        for answer in answers[-self._most_keys :]:
+            violations.append(self._examine_answer(answer))
+            yield 1.0
+        return violations
+
+    def _examine(self, checked: CheckedKey) -> Finding:
+        read = checked.read
+        if read is None:
+            return _exempt(Limit("coordinator-down", "no member was left that a client could ask"))
+        if checked.state == "unanswered":
+            return self._examine_silence(read)
+        if checked.is_allowed:
+            return _exempt(Limit("lost-holders", "the peer that had confirmed a write has stopped"))
+        guarantee = "consistency"
+        if checked.state == "lost" and "durability" in self._promised:
+            guarantee = "durability"
+        if checked.is_invented and self._promised & {"consistency", "durability", "convergence"}:
+            remark = f"A read returns '{read.value}', which no client wrote to this key."
+            return Finding(DAMAGED_KEYS, "broken", remark, guarantee=guarantee, is_invented=True)
+        if exemption := self._examine_answer(read).excuse_name:
+            return _exempt(limit_of(exemption))._replace(guarantee=guarantee)
+        if guarantee not in self._promised:
+            return Finding(DAMAGED_KEYS, "unchecked", "The node does not promise consistency.")
+        return Finding(DAMAGED_KEYS, "broken", "", guarantee=guarantee)
+
+    def _examine_answer(self, answer: OperationEnded) -> Violation:
+        violation = _violation_by(answer)
+        run = self._evidence(answer.key)
+        violation = with_excuse(violation, run, self._blame._excuses_for(violation, run))
+        if follows_assignment(self._record):
+            return exempt_outdated_answer(violation, run)
+        return violation
+
+    def _examine_silence(self, read: OperationEnded) -> Finding:
+        for entry in reversed(self._record.unanswered):
+            if entry.operation.transaction == read.transaction and entry.limit:
+                return _exempt(entry.limit)
+        # Faults that can make the copies of a key differ or vanish can also prevent a quorum.
+        if exemption := self._examine_answer(read).excuse_name:
+            return _exempt(limit_of(exemption))
+        run = self._evidence(read.key)
+        if self._may_have_lost_hidden_copies(run):
+            return _exempt(Limit("lost-replicas", "the key's first replicas had all stopped"))
+        if self._monitor.standing("progress") == "violated":
+            return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
+        return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
+
+    def _may_have_lost_hidden_copies(self, run: Evidence) -> bool:
+        """Return whether the replicas of a write have all stopped, and no copy was ever seen."""
+        if any(type(event) is CopyStored for event in run.events):
+            return False
+        presence = run.disturbances.presence
+        writes = (op for op in run.events if type(op) is OperationStarted and op.writes)
+        return any(
+            not any(presence.remembers(peer, write.tick) for peer in write.replicas)
+            for write in writes
+            if write.replicas
+        )
+
+    def _evidence(self, key: str) -> Evidence:
+        indexes = merge(self._indexes[None], self._indexes[key])
+        return Evidence(self._scenario, [self._record.events[index] for index in indexes])
+
+
+def _exempt(limit: Limit) -> Finding:
+    return Finding(DAMAGED_KEYS, "beyond_limits", "", limit)
+
+
+def _violation_by(answer: OperationEnded) -> Violation:
+    subject = f"key {answer.key}" if answer.key else "the data"
+    return Violation(
+        "consistency",
+        answer.tick,
+        f"Peer {answer.coordinator} gave a wrong answer about {subject} at tick {answer.tick}.",
+        kind="wrong-answer",
+        key=answer.key,
+        peers=(answer.coordinator,),
+        transaction=answer.transaction,
+    )

@@ -1,0 +1,142 @@
+"""Give one episode of added faults its own answer, from the harm while it was open."""
+
+from collections.abc import Collection, Sequence
+from typing import NamedTuple
+
+from msgspec.structs import asdict, replace
+
+from ringscope.events import OperationStarted
+from ringscope.history.incidents import Incident
+from ringscope.phrasing import join_words, pluralize
+from ringscope.tolerance._answers import (
+    has_active_fault,
+    report_harm,
+    report_survival,
+    report_untested,
+)
+from ringscope.tolerance._attribution import Harm, attribute
+from ringscope.tolerance._episodes import Episode, list_incidents
+from ringscope.tolerance._harm import Period
+from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance._survival import Survival
+from ringscope.tolerance.record import count_before
+from ringscope.tolerance.report import FaultAnswer, ToleranceReport
+from ringscope.tolerance.wording import as_clause, name_faults
+
+
+class Restoration(NamedTuple):
+    """The `keys` that restarted peers have brought back, and a `headline` that says so."""
+
+    keys: Collection[str]
+    headline: str
+
+
+class EpisodeAnswer:
+    """The answer for `episode` after `tick` ticks. That of a closed episode does not change.
+
+    Attributes:
+        harms: All harm in the episode, the worst first.
+        restoration: The lost keys that a restart in the episode has brought back, or None.
+    """
+
+    def __init__(self, run: JudgedRun, episode: Episode, tick: int) -> None:
+        self.episode = episode
+        if episode.is_closed:
+            tick = episode.tick
+        self.incidents = list_incidents(run.record.faults_before(tick), episode.faults)
+        self._is_cut_short = tick >= run.scenario.ticks and not episode.is_closed
+        audit = None
+        if self.incidents and self._is_cut_short:
+            audit = run.audit(tick)
+        elif self.incidents and episode.is_settled:
+            audit = run.audit(episode.tick)
+        self.period = Period(run, episode.began, tick, audit)
+        self.harms = attribute(self.period, episode.faults) if self.incidents else []
+        self.restoration = _find_restoration(self.period, self.incidents)
+        self.report = self._with_restoration(self._report())
+        if audit and audit.keys.total:
+            self.report = replace(self.report, keys=audit.keys)
+
+    def publish(self) -> FaultAnswer:
+        """Return the answer in the form that the verdict has."""
+        fields = asdict(self.report)
+        del fields["faults"]
+        return FaultAnswer(
+            **fields,
+            lines=tuple(map(str, self.episode.faults)),
+            began=self.episode.began,
+            closed=self.episode.tick - 1 if self.episode.is_closed else None,
+        )
+
+    def _report(self) -> ToleranceReport:
+        if not self.incidents:
+            lines = join_words((fault.text for fault in self.episode.faults), 3)
+            return report_untested(f"{lines} had no effect.")
+        relevant = [harm for harm in self.harms if not _is_unrelated(harm)]
+        if relevant:
+            report = report_harm(self.period, relevant[0], self.incidents, is_added=True)
+            added = [harm for harm in relevant if harm.blame == "added"]
+            if added and added[0] is not relevant[0]:
+                return _with_remark(report, "Your fault has added harm", added[0])
+            return report
+        report = self._report_survival()
+        if self.harms:
+            return _with_remark(report, "As without your fault", self.harms[0])
+        return report
+
+    def _report_survival(self) -> ToleranceReport:
+        period = self.period
+        settled = None
+        if self.episode.is_settled and not self._is_cut_short:
+            settled = Period(period.run, period.since, self.episode.tick, period.audit)
+        survival = Survival(period, self.incidents, settled)
+        faults = f"your {name_faults(self.incidents)}"
+        return report_survival(period, survival, faults, is_active=has_active_fault(self.incidents))
+
+    def _with_restoration(self, report: ToleranceReport) -> ToleranceReport:
+        if self.restoration is None:
+            return report
+        report = replace(report, restored=len(self.restoration.keys))
+        is_only_cure = report.result == "beyond_limits" and report.blame == "other"
+        if report.result == "survived" or is_only_cure:
+            return replace(report, headline=self.restoration.headline)
+        return replace(report, evidence=f"{report.evidence} {self.restoration.headline}.")
+
+
+def _is_unrelated(harm: Harm) -> bool:
+    """Return whether `harm` has only hit single operations, as it does without the user's fault."""
+    finding = harm.finding
+    is_over = bool(finding.timeouts) or finding.kind in ("consistency", "progress")
+    return is_over and harm.blame == "other" and finding.result != "broken"
+
+
+def _with_remark(report: ToleranceReport, label: str, harm: Harm) -> ToleranceReport:
+    return replace(report, evidence=f"{report.evidence} {label}: {as_clause(harm.finding.text)}")
+
+
+def _find_restoration(period: Period, incidents: Sequence[Incident]) -> Restoration | None:
+    """Compare the audit of `period` with one just before its last series of restarts."""
+    restarts: list[Incident] = []
+    has_crashed_since = False
+    for incident in incidents:
+        if incident.kind == "crashed":
+            has_crashed_since = True
+        elif incident.kind == "returned":
+            restarts = [incident] if has_crashed_since else [*restarts, incident]
+            has_crashed_since = False
+    audit = period.audit
+    if not restarts or audit is None or audit.keys.unchecked:
+        return None
+    operations = period.run.record.operations
+    tick = restarts[0].began
+    later = operations[count_before(operations, tick) : count_before(operations, audit.tick)]
+    # A key that a client has created again is intact, but the restart has not brought it back.
+    writes = (op for op in later if type(op) is OperationStarted and op.writes)
+    created = {write.key for write in writes if write.kind not in ("update", "delete")}
+    before = period.run.audit(tick).damaged
+    keys = {key for key, state in before.items() if state in ("lost", "unanswered")}
+    keys -= created | audit.damaged.keys()
+    if not keys:
+        return None
+    headline = f"Your {name_faults(restarts)} brought {pluralize(len(keys), 'key')} back"
+    return Restoration(keys, headline)

@@ -1,0 +1,226 @@
+"""Collect the harm that a run shows in a period: violations, damaged keys and missing answers."""
+
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+
+from ringscope.history.properties import PropertySummary, assumptions
+from ringscope.phrasing import peer_set, verb
+from ringscope.tolerance._audit import Audit
+from ringscope.tolerance._episodes import STATE_PROPERTIES
+from ringscope.tolerance._finding import (
+    DAMAGED_KEYS,
+    HARM,
+    TEST_TIMEOUTS,
+    TIMEOUTS,
+    UNHELD_KEYS,
+    Finding,
+    limit_of,
+)
+from ringscope.tolerance._judged_run import JudgedRun
+from ringscope.tolerance.assignment import find_required_replicas, find_start_without_introducer
+from ringscope.tolerance.excuses.table import OUTSIDE, REASONS, RECOVERING_PROPERTIES
+from ringscope.tolerance.record import MAX_EVENTS, count_before
+from ringscope.tolerance.report import rank_of
+from ringscope.tolerance.unanswered import Limit, Unanswered
+from ringscope.tolerance.violation import Violation
+from ringscope.tolerance.wording import as_clause, describe_damage
+
+#: These exemptions only postpone the recovery: a fault can still end, and a group can form again.
+_TEMPORARY = ("active-fault", "no-member")
+
+
+class Period:
+    """The ticks of a run from `since` to just before `tick`.
+
+    Args:
+        since: The first tick of an episode, or None for the whole run.
+        audit: The latest audit of the period, or None if there is none yet.
+        properties: The state of the properties at the end of the period, if the caller has it.
+    """
+
+    def __init__(
+        self,
+        run: JudgedRun,
+        since: int | None,
+        tick: int,
+        audit: Audit | None,
+        properties: Sequence[PropertySummary] | None = None,
+    ) -> None:
+        self.run = run
+        self.since = since
+        self.tick = tick
+        self.audit = audit
+        self.properties = list(run.properties_at(tick) if properties is None else properties)
+        if replicas := find_required_replicas(run.record, tick):
+            self.properties.append(replicas)
+
+    @cached_property
+    def violations(self) -> list[Violation]:
+        """The violations in the whole run so far, with their exemptions, in order of time."""
+        violations = self.run.blame.violations(self.properties, self.tick)
+        return sorted(violations, key=lambda violation: violation.tick)
+
+    @cached_property
+    def exempt_names(self) -> set[str]:
+        """The violated properties for which the peers are not to blame, in the whole run so far."""
+        names = {violation.property for violation in self.violations if violation.excuse}
+        bugs = {violation.property for violation in self.violations if not violation.excuse}
+        for summary in self.properties:
+            # Such a property was violated for a while, but only as long as a fault explained it.
+            if summary.kept and self.run.blame.was_first_exempt(summary):
+                names.add(summary.name)
+            # Without a violation, a student's C++ only keeps spare copies, which harm nobody.
+            is_misplaced = summary.name == "replicas" and not summary.kept
+            if is_misplaced and self.run.record.is_complete(self.tick):
+                names.add(summary.name)
+        return names - bugs
+
+    @cached_property
+    def findings(self) -> list[Finding]:
+        """All harm, the worst first. A bug counts even if it has shown before the period."""
+        findings = [
+            *self._list_violations(),
+            *self._list_damage(),
+            *self._list_unexamined(),
+            *self._list_outside(),
+            *self._list_unheld_keys(),
+            *self._list_timeouts(),
+        ]
+        findings = [self._allow_for_introducer(finding) for finding in findings]
+        return sorted(findings, key=lambda finding: rank_of(finding.result))
+
+    def includes(self, tick: int) -> bool:
+        """Return whether `tick` is not before the period."""
+        return tick >= (self.since or 0)
+
+    def _list_violations(self) -> Iterator[Finding]:
+        yield from (Finding.of(found) for found in self.violations if not found.excuse)
+        exempt = [violation for violation in self.violations if violation.excuse]
+        if self.audit and self.since is not None:
+            # A property reports only its first wrong answer, which may be before this period.
+            exempt += [answer for answer in self.audit.wrong_answers if answer.excuse]
+        for violation in sorted(exempt, key=lambda found: found.key is None):
+            is_current = violation.property in STATE_PROPERTIES or self.includes(violation.tick)
+            is_harm = violation.property in HARM and violation.excuse_name not in _TEMPORARY
+            if is_current and is_harm:
+                yield Finding.of(violation)
+
+    def _list_damage(self) -> Iterator[Finding]:
+        if (audit := self.audit) is None:
+            return
+        if audit.error:
+            text = f"The code failed while a copy of the run read all keys. {audit.error.text}"
+            yield Finding("code", "broken", text, guarantee="code", tick=audit.tick - 1)
+        if (damage := audit.damage) is None:
+            return
+        if (outside := self._find_outside_limit()) and not damage.is_invented:
+            damage = damage._replace(result="beyond_limits", text="", limit=outside)
+        text = f"{describe_damage(audit.keys, damage.key)}. {damage.text}".rstrip()
+        yield damage._replace(text=text, tick=audit.tick - 1, cases=len(audit.damaged))
+
+    def _list_unexamined(self) -> Iterator[Finding]:
+        if self.run.record.is_complete(self.tick):
+            return
+        for summary in self.properties:
+            if not summary.kept:
+                text = (
+                    f"{summary.name} is violated, but the run is too large to find out whether the "
+                    f"faults explain it (over {MAX_EVENTS:,} events). Use fewer peers or keys."
+                )
+                yield Finding(summary.name, "unchecked", text, guarantee=summary.name)
+
+    def _find_outside_limit(self) -> Limit | None:
+        for summary in self.properties:
+            if summary.name == assumptions.NAME:
+                return Limit(OUTSIDE, as_clause(summary.text).rstrip("."))
+        return None
+
+    def _list_outside(self) -> Iterator[Finding]:
+        for summary in self.properties:
+            name = summary.name
+            if summary.kind == "outside" and name != assumptions.NAME:
+                text = f"the guarantee “{name}” does not hold."
+                limit = self._find_outside_limit()
+                yield Finding(name, "beyond_limits", text, limit, name, key=summary.key)
+
+    def _list_unheld_keys(self) -> Iterator[Finding]:
+        """Report keys that went down with their peers. That shows at once, before any audit."""
+        if self.audit and self.audit.tick == self.tick and self.audit.is_clean:
+            return
+        # A write that is on fewer disks may have been confirmed too early.
+        quorum = self.run.scenario.write_quorum
+        for summary in self.properties:
+            if summary.kind == "missing-write" and len(summary.peers) >= quorum:
+                crashed = f"{peer_set(summary.peers)} {verb(len(summary.peers), 'is', 'are')} down"
+                limit = Limit("lost-replicas", f"{REASONS['lost-replicas']} ({crashed})")
+                yield _unheld(summary.key, limit)._replace(guarantee=summary.name)
+        copies = self.run.record.copies_before(self.tick)
+        if copies.lost and copies.is_lost_in_crash:
+            yield _unheld(copies.lost, limit_of("lost-holders"))
+
+    def _list_timeouts(self) -> Iterator[Finding]:
+        record = self.run.record
+        first = count_before(record.unanswered, self.since or 0)
+        timeouts = record.unanswered[first : count_before(record.unanswered, self.tick)]
+        if self.since is None:
+            # An episode keeps these, to see whether its faults have increased their number.
+            timeouts = [entry for entry in timeouts if not entry.is_scripted]
+        by_kind: dict[str, list[Unanswered]] = {}
+        for entry in sorted(timeouts, key=_rank_as_example):
+            kind = TEST_TIMEOUTS if record.is_of_test(entry.operation) else TIMEOUTS
+            by_kind.setdefault(kind, []).append(entry)
+        for kind, entries in by_kind.items():
+            yield self._describe_timeouts(kind, entries)
+
+    def _describe_timeouts(self, kind: str, entries: Sequence[Unanswered]) -> Finding:
+        example = entries[0]
+        operation = example.operation
+        text = f"“{operation.asked}” through peer {operation.coordinator} got no answer"
+        text += f" at tick {example.tick}"
+        if len(entries) > 1:
+            text += f" (one of {len(entries):,} such operations)"
+        text += "." if example.limit else ", for no known reason."
+        if not example.limit and self.run.scenario.code and operation.replicas:
+            text += " This may be a bug, because a quorum of its replicas was reachable."
+            text += " If your code only answers later, raise OPERATION_TIMEOUT in the scenario."
+        return Finding(
+            kind,
+            "beyond_limits" if example.limit else "unchecked",
+            text,
+            example.limit,
+            tick=example.tick,
+            key=operation.key,
+            transaction=operation.transaction,
+            cases=len(entries),
+            timeouts=tuple(entries),
+        )
+
+    def _allow_for_introducer(self, finding: Finding) -> Finding:
+        """Do not call it a bug if a student's group does not form without its introducer."""
+        may_follow = finding.guarantee in (*RECOVERING_PROPERTIES, "progress")
+        if finding.result != "broken" or not may_follow:
+            return finding
+        start = find_start_without_introducer(self.run.record, self.tick)
+        if start is None or (finding.tick or 0) < start.began:
+            return finding
+        harm = finding.text if finding.kind == DAMAGED_KEYS else f"{finding.guarantee} is violated."
+        text = (
+            f"{harm} That may be no bug. The introducer was down when peer {start.peer} tried to "
+            "join, and the assignment does not require you to handle this."
+        )
+        return finding._replace(result="unchecked", text=text)
+
+
+def _unheld(key: str | None, limit: Limit) -> Finding:
+    return Finding(UNHELD_KEYS, "beyond_limits", f"no running peer has key {key}.", limit, key=key)
+
+
+def _rank_as_example(timeout: Unanswered) -> tuple[bool, ...]:
+    """Prefer a timeout that the user's faults explain, then an unplanned one with a reason."""
+    has_no_reason = timeout.limit is None
+    return (
+        not timeout.is_due_to_added,
+        timeout.is_scripted,
+        has_no_reason,
+        timeout.is_due_to_scenario,
+    )

@@ -1,0 +1,132 @@
+"""A recorded run that can be examined at any past tick, audited, and repeated without some faults.
+
+The repetition without the user's faults is called the *control*. It is a `JudgedRun`, too, so the
+same code finds the harm in both runs.
+"""
+
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Collection, Hashable, Sequence
+from contextlib import closing
+from functools import partial
+
+from ringscope.actions.action import Action
+from ringscope.history.properties import (
+    PropertyChange,
+    PropertySummary,
+    new_monitor,
+    summarize_properties,
+)
+from ringscope.scenario import Scenario
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.play import EventDispatcher
+from ringscope.tolerance._audit import Audit, run_audit
+from ringscope.tolerance._experiments import Experiments, Steps, advance
+from ringscope.tolerance._final_reads import lengthen
+from ringscope.tolerance.record import RunRecord, count_before
+from ringscope.tolerance.run_blame import RunBlame
+from ringscope.tolerance.unanswered import Limit, Unanswered
+
+#: Each control keeps the events of a whole run, so only the latest ones stay in memory.
+_MAX_KEPT_CONTROLS = 12
+_MIN_CONTROL_TICKS = 64
+
+
+class JudgedRun:
+    """The record of a run, with its properties, its audits and its controls.
+
+    Args:
+        without: The faults of the scenario that this run leaves out, if it is a control.
+
+    Attributes:
+        changes: The changes of the run's properties so far. If this is None, they are computed by
+            repeating the run.
+    """
+
+    def __init__(
+        self, record: RunRecord, experiments: Experiments, without: frozenset[Action] = frozenset()
+    ) -> None:
+        self.record = record
+        self.scenario = record.scenario
+        self.blame = RunBlame(record)
+        self.changes: Sequence[PropertyChange] | None = None
+        self._experiments = experiments
+        self._without = without
+        self._controls: dict[Hashable, None] = {}  # The last used name comes last.
+        self._changes_by_name: dict[str, list[PropertyChange]] = defaultdict(list)
+        self._first_violations: dict[str, PropertyChange] = {}
+        self._indexed_changes = 0
+
+    def list_changes(self, tick: int) -> Sequence[PropertyChange]:
+        """Return the changes of the properties in at least the first `tick` ticks."""
+        if self.changes is None:
+            return self.control((), tick).list_changes(tick)
+        return self.changes
+
+    def properties_at(self, tick: int) -> list[PropertySummary]:
+        """Return the state of the properties after `tick` ticks."""
+        if self.changes is None:
+            return self.control((), tick).properties_at(tick)
+        for change in self.changes[self._indexed_changes :]:
+            self._changes_by_name[change.name].append(change)
+            if change.standing == "violated":
+                self._first_violations.setdefault(change.name, change)
+        self._indexed_changes = len(self.changes)
+        relevant = []
+        for name, changes in self._changes_by_name.items():
+            first = self._first_violations.get(name)
+            if first and first.tick <= tick:
+                relevant.append(first)
+            if known := bisect_right(changes, tick, key=lambda change: change.tick):
+                relevant.append(changes[known - 1])
+        return summarize_properties(relevant)
+
+    def audit(self, tick: int, spare: Cluster | None = None) -> Audit:
+        """Return the state of the keys after `tick` ticks.
+
+        `spare` is a lengthened cluster at that tick that may be used up, which saves a replay.
+        """
+        start = partial(run_audit, self.record, tick, lambda: spare or self._new_copy())
+        return self._experiments.get(("audit", tick, self._without), start)
+
+    def measure_limit(self, timeout: Unanswered) -> Limit | None:
+        """Return why the built-in store's replicas did not reply, or None if that is not known."""
+        from ringscope.tolerance._silent_replicas import measure_limit
+
+        start = partial(measure_limit, timeout, self._new_copy)
+        return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
+
+    def control(self, faults: Collection[Action], tick: int) -> "JudgedRun":
+        """Return this run without `faults`, computed for at least `tick` ticks."""
+        # The page asks at every tick, so a control runs up to a quarter further than needed.
+        stride = max(_MIN_CONTROL_TICKS, 2 ** tick.bit_length() // 8)
+        until = min(tick + -tick % stride, self.scenario.ticks)
+        without = frozenset(faults)
+        name = "control", without, until, count_before(self.record.injected, until)
+        self._controls.pop(name, None)
+        self._controls[name] = None
+        if len(self._controls) > _MAX_KEPT_CONTROLS:
+            oldest = next(iter(self._controls))
+            del self._controls[oldest]
+            self._experiments.forget(oldest)
+        return self._experiments.get(name, partial(self._run_control, without, until))
+
+    def _run_control(self, without: frozenset[Action], until: int) -> "Steps[JudgedRun]":
+        record = RunRecord(self.scenario, is_course_test=self.record.is_course_test)
+        control = JudgedRun(record, self._experiments, without)
+        monitor, observers = new_monitor(self.scenario)
+        control.changes = monitor.changes
+        dispatcher = EventDispatcher([*observers, *record.observers])
+        with closing(self._new_cluster(self.scenario, without)) as cluster:
+            yield from advance(cluster, until, dispatcher.dispatch)
+        return control
+
+    def _new_copy(self) -> Cluster:
+        return self._new_cluster(lengthen(self.scenario), self._without)
+
+    def _new_cluster(self, scenario: Scenario, without: frozenset[Action]) -> Cluster:
+        injected = self.record.injected
+        kept = [action for action in injected if action not in without]
+        cluster = Cluster(scenario, seed=self.record.seed, actions=kept, trace=False)
+        cluster.cancel_actions(without.intersection(scenario.timeline))
+        return cluster

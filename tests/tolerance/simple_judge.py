@@ -1,0 +1,73 @@
+"""A small judge of a run's data, which shares no code with `ringscope.tolerance`.
+
+It appends real reads of all keys through all peers, and compares the answers with the writes.
+"""
+
+from collections import defaultdict
+from contextlib import closing
+from math import inf
+
+from ringscope.actions.operations import Read
+from ringscope.events import OperationEnded, OperationStarted
+from ringscope.faults.network import Heal
+from ringscope.scenario.course_driver import course_timeline
+from ringscope.simulation.cluster import Cluster
+
+ANSWERS = ("success", "failure")
+
+
+class Clients:
+    """What the clients get if the run has no actions from `tick` on, and then reads all keys."""
+
+    def __init__(self, scenario, clicks, tick):
+        self.started, self.ended = {}, {}
+        longer = scenario.with_(ticks=tick + 1000)
+        actions = [*course_timeline(scenario, scenario.seed), *scenario.timeline, *clicks]
+        with closing(Cluster(longer, actions=clicks, trace=False)) as self.cluster:
+            self.cluster.cancel_actions({action for action in actions if action.tick >= tick})
+            self.wait(tick + scenario.operation_timeout + 2)
+            self.own = dict(self.started)
+            self.cluster.inject(Heal(0))
+            self.wait(100)
+            keys = sorted({op.key for op in self.own.values() if op.writes})
+            for peer in self.cluster.live_members():
+                for key in keys:
+                    self.cluster.inject(Read(0, key, None, peer))
+                self.wait(scenario.operation_timeout + 2)
+
+    def wait(self, ticks):
+        until = self.cluster.tick + ticks
+        while self.cluster.tick < until:
+            for event in self.cluster.advance(until):
+                if isinstance(event, OperationStarted):
+                    self.started[event.transaction] = event
+                elif isinstance(event, OperationEnded) and event.outcome in ANSWERS:
+                    self.ended[event.transaction] = event
+
+    def allowed_values(self):
+        """For each key with a confirmed write, the values that no such write has replaced."""
+        writes = defaultdict(list)
+        for number, op in self.own.items():
+            end = self.ended.get(number)
+            if op.writes and (end is None or end.outcome == "success"):
+                value = None if op.kind == "delete" else op.value
+                writes[op.key].append((op.tick, end.tick if end else inf, value))
+        allowed = {}
+        for key, spans in writes.items():
+            if confirmed := [start for start, end, _ in spans if end < inf]:
+                allowed[key] = {value for _, end, value in spans if end >= max(confirmed)}
+        return allowed
+
+    def damaged_keys(self):
+        """The keys for which some peer gives a wrong answer, or no peer gives any."""
+        read = defaultdict(set)
+        for number, end in self.ended.items():
+            if number not in self.own:
+                read[end.key].add(end.value if end.outcome == "success" else None)
+        allowed = self.allowed_values()
+        return {key for key in allowed if len(read[key]) != 1 or read[key] - allowed[key]}
+
+    def results(self):
+        """What each of the run's own operations got, or None if it got no answer."""
+        ends = (self.ended.get(number) for number in self.own)
+        return [end and (end.key, end.outcome, end.value) for end in ends]

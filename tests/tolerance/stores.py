@@ -1,0 +1,57 @@
+"""Small stores with one known flaw each."""
+
+import ringscope as rs
+from ringscope.testcases import NODES_DIR
+
+#: Edits of the example `store`.
+WRONG_VALUE = '"copy", key=key, value=value', '"copy", key=key, value=max(self.store.values())'
+NO_REPAIR = "self.store.setdefault(key, value)", "pass"
+
+
+def edited_node(folder, name, old, new):
+    text = (NODES_DIR / f"{name}.py").read_text("utf-8")
+    assert old in text
+    (path := folder / "wrong.py").write_text(text.replace(old, new), "utf-8")
+    return path
+
+
+class Mirror(rs.Node):
+    """Each peer has all keys outside `store`. A peer that misses a write never catches up."""
+
+    def start(self):
+        self.data = {}
+
+    def create(self, client, key, value):
+        self.data[key] = value
+        self.send(self.peers, "set", key=key, value=value)
+        self.reply(client)
+
+    def read(self, client, key):
+        if key in self.data:
+            self.reply(client, self.data[key])
+        else:
+            self.refuse(client)
+
+    def on_set(self, sender, key, value):
+        self.data[key] = value
+
+
+class OneCopy(rs.Node):
+    """Only peer 1 has the keys, and the others ask it."""
+
+    def create(self, client, key, value):
+        self.send(1, "ask", client=client, key=key, value=value)
+
+    def read(self, client, key):
+        self.send(1, "ask", client=client, key=key, value=None)
+
+    def on_ask(self, sender, client, key, value):
+        if value is not None:
+            self.store[key] = value
+        self.send(sender, "answer", client=client, value=self.store.get(key))
+
+    def on_answer(self, sender, client, value):
+        if value is None:
+            self.refuse(client)
+        else:
+            self.reply(client, value)

@@ -1,0 +1,136 @@
+"""The audit finds damage that no client reads, wherever a store keeps its keys."""
+
+import pytest
+from tests.tolerance.conftest import report_on
+from tests.tolerance.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edited_node
+
+import ringscope as rs
+from ringscope.history.properties import judge_events
+from ringscope.runs.engine import RunEngine
+from ringscope.simulation.checkpoints import state_hash
+from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.blame import sort_violations
+from ringscope.tolerance.excuses.evidence import Evidence
+from ringscope.tolerance.excuses.table import excuses_of
+from ringscope.tolerance.report import KeyCounts
+
+TWO_KEYS = "MAX_NNB: 5\nTICKS: 160\nAT 10 CREATE jam red VIA 1\nAT 20 CREATE tea green VIA 2\n"
+AMNESIA = "AT 30 FAIL 1\nAT 40 RESTART 1"
+
+
+class Inventor(Mirror):
+    def read(self, client, key):
+        if key not in self.data and self.now < 100:
+            self.refuse(client)
+        else:
+            self.reply(client, self.data.get(key, "junk"))
+
+
+class Raiser(Mirror):
+    def read(self, client, key):
+        print("reading")
+        self.reply(client, self.data[key])
+
+
+class WriteOnly(rs.Node):
+    def create(self, client, key, value):
+        self.store[key] = value
+        self.reply(client)
+
+
+class Sluggish(Mirror):
+    """Handles one read at a time, and drops the others."""
+
+    def start(self):
+        super().start()
+        self.last_read = -1
+
+    def read(self, client, key):
+        if self.last_read < self.now:
+            self.last_read = self.now
+            super().read(client, key)
+
+
+@pytest.mark.parametrize(
+    ("node", "timeline", "result", "keys"),
+    [
+        (Mirror, "AT 30 FAIL 1", "survived", KeyCounts(intact=2)),
+        (Mirror, AMNESIA, "broken", KeyCounts(wrong=2)),  # Only peer 1 gives wrong answers.
+        (OneCopy, AMNESIA, "broken", KeyCounts(lost=2)),
+        (OneCopy, "AT 30 FAIL 1", "beyond_limits", KeyCounts(unanswered=2)),
+        (WriteOnly, "AT 30 FAIL 1\nAT 100 CREATE a b", "unchecked", KeyCounts(unchecked=3)),
+    ],
+)
+def test_keys_that_no_client_reads_are_counted(node, timeline, result, keys):
+    report = report_on(TWO_KEYS + timeline, node=node)
+    assert (report.result, report.keys) == (result, keys)
+
+
+def test_the_answer_claims_nothing_about_copies_that_it_has_not_seen():
+    assert "copies not checked" in report_on(TWO_KEYS, "AT 30 FAIL 1", node=Mirror).evidence
+
+
+def test_the_load_of_the_audit_is_not_mistaken_for_damage():
+    report = report_on("create", "AT 120 FAIL 1", node=Sluggish, ticks=200)
+    assert (report.result, report.keys) == ("survived", KeyCounts(intact=100))
+
+
+def test_an_exception_in_a_final_read_is_a_bug_and_the_copy_prints_nothing(capsys):
+    report = report_on(TWO_KEYS, AMNESIA, node=Raiser)
+    assert (report.result, report.guarantee) == ("broken", "code")
+    assert "reading" not in "".join(capsys.readouterr())
+
+
+def test_an_invented_value_is_a_bug_even_behind_an_exempt_answer():
+    crashes = f"{AMNESIA}\nAT 41 FAIL 2\nAT 50 READ jam VIA 1\n"
+    assert report_on(TWO_KEYS + crashes, node=Mirror).result == "beyond_limits"
+    assert report_on(TWO_KEYS + crashes, node=Inventor).result == "broken"
+    for node, bugs in (Mirror, []), (Inventor, [120]):
+        scenario = rs.load(f"{TWO_KEYS}{crashes}AT 120 READ jam VIA 1", node=node)
+        cluster = RunInputs.of(scenario).cluster()
+        events = [event for _ in range(scenario.ticks) for event in cluster.step()]
+        verdicts = judge_events(scenario, events)
+        counted, _ = sort_violations(Evidence(scenario, events), verdicts, excuses_of(scenario))
+        assert [violation.tick for violation in counted] == bugs
+
+
+def test_the_audit_does_not_change_the_run():
+    inputs = RunInputs.of(rs.load(TWO_KEYS, "AT 30 FAIL 1"))
+    audited, plain = RunEngine(inputs, ""), RunEngine(inputs, "")
+    for tick in range(1, 161):
+        audited.advance(tick)
+        plain.advance(tick)
+        grade = audited.grade(tick, False)
+    assert grade.tolerance.keys == KeyCounts(intact=2)
+    assert state_hash(audited.cluster) == state_hash(plain.cluster)
+    assert audited.history().operations == plain.history().operations
+
+
+@pytest.mark.slow
+def test_deleted_keys_that_return_are_harm():
+    report = report_on("delete", "AT 129 FAIL 7", node="store")
+    assert (report.result, report.keys) == ("beyond_limits", KeyCounts(intact=50, returned=50))
+
+
+@pytest.mark.slow
+def test_corrupt_copies_do_not_survive_while_a_quorum_hides_them(tmp_path):
+    node = edited_node(tmp_path, "store", *WRONG_VALUE)
+    report = report_on("create", "AT 200 FAIL 7\nAT 260 FAIL 8\nAT 320 FAIL 4", node=node)
+    assert [fault.result for fault in report.faults] == ["unchecked", "broken", "broken"]
+    assert report.faults[0].keys == KeyCounts(intact=100)
+
+
+@pytest.mark.slow
+def test_a_missing_copy_is_named_even_if_nothing_requires_it(tmp_path):
+    node = edited_node(tmp_path, "store", *NO_REPAIR)
+    text = "MAX_NNB: 10\nTICKS: 200\nAT 30 CREATE tea green\nAT 50 FAIL REPLICAS 1 tea"
+    assert "1 key lacks a copy" in report_on(text, node=node).evidence
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("tick", "keys"), [(15, KeyCounts(lost=1)), (90, KeyCounts(intact=1))])
+def test_a_counter_is_intact_only_with_every_confirmed_addition(tick, keys):
+    text = "MAX_NNB: 5\nTICKS: 200\nNODE: counter\nAT 5 CUT FROM 1 TO OTHERS UNTIL 20\n"
+    report = report_on(f"{text}AT 10 ADD 3 VIA 1\nAT {tick} FAIL 1")
+    assert report.keys == keys
+    assert report.result == ("beyond_limits" if keys.lost else "survived")
