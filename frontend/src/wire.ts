@@ -176,8 +176,8 @@ export interface Frame {
  *     tested_key: The key that the scenario uses most.
  *     of_lesson: Whether a lesson started and labelled the run.
  *     notes: Notes about parts of the scenario that have no effect.
- *     premises: The assumptions of the course's checks that a fault can make untrue. It is empty
- *         in lists of runs.
+ *     premises: The assumptions of the course's checks that an added action can make untrue. It
+ *         is empty in lists of runs.
  */
 export interface RunInfo {
   id: string;
@@ -229,6 +229,9 @@ export interface RunInfo {
  *         log.
  *     tolerance: Whether the peers have survived so far. It is null until the user adds a
  *         fault. At the end of the run, it then equals `verdict.tolerance`.
+ *     audit_progress: While a copy of the run checks the keys, its progress from 0 to 1, and else
+ *         null. `tolerance` is then that of an earlier tick, and `final` is false. This occurs
+ *         only in a socket's messages, because a request waits for the result.
  */
 export interface RunGrade {
   run: string;
@@ -240,6 +243,7 @@ export interface RunGrade {
   lacking_evidence: readonly string[];
   verdict: RunVerdict | null;
   tolerance: ToleranceReport | null;
+  audit_progress: number | null;
 }
 
 /**
@@ -554,6 +558,7 @@ export interface ExperimentProgress {
  *     nodes: The names of the graded nodes. It is empty if the built-in store is graded.
  *     verdict: The verdict on all reports together, or null until they are complete.
  *     summary: The verdict and the points, in words.
+ *     answers: The result as the shell shows it, or nothing until the reports are complete.
  */
 export interface Grading {
   job: string;
@@ -567,6 +572,7 @@ export interface Grading {
   nodes: readonly string[];
   verdict: "failed" | "passed" | "undecided" | null;
   summary: string;
+  answers: readonly ResultLine[];
 }
 
 /**
@@ -1208,6 +1214,8 @@ export interface TickEnded {
  *     request: For an operation of a `Workload`, its text, such as `write x 3`. The answer will be
  *         in `OperationEnded`, as JSON.
  *     reads: Whether this is a read-only operation of a `Workload`.
+ *     is_uncounted: Whether a user added the operation to a course test that has no operation of
+ *         this kind on this key. Its lines in dbg.log are then marked, and are not graded.
  */
 export interface OperationStarted {
   event: "OperationStarted";
@@ -1222,6 +1230,7 @@ export interface OperationStarted {
   operands?: readonly string[];
   request?: string;
   reads?: boolean;
+  is_uncounted?: boolean;
 }
 
 /**
@@ -1539,15 +1548,16 @@ export interface ActionInfo {
 }
 
 /**
- * An assumption of some of the course's checks, which a fault can make untrue.
+ * An assumption of some of the course's checks, which a fault or an operation can make untrue.
  *
  * Attributes:
  *     text: The assumption, such as "expects exactly one crash".
- *     verbs: The first words of the faults that can make it untrue, such as `FAIL`.
+ *     verbs: The first words of the lines that can make it untrue, such as `FAIL` or `READ`.
  *     checks: The ids of the checks.
  *     is_certain: Whether every such fault makes it untrue. Otherwise that depends on the peers
  *         and messages that the fault affects.
  *     outlasts_test: Whether a fault matters even after the check has passed.
+ *     keys: For operations, the keys on which they matter. If it is empty, any key may matter.
  */
 export interface Premise {
   text: string;
@@ -1555,6 +1565,7 @@ export interface Premise {
   checks: readonly string[];
   is_certain: boolean;
   outlasts_test: boolean;
+  keys: readonly string[];
 }
 
 /**
@@ -1579,6 +1590,8 @@ export interface Section {
  *     fault_tolerance: Whether the peers have survived the faults of the run.
  *     tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
  *         stored, if the run cannot be repeated.
+ *     answers: The result as the shell, the notebook and the page show it. After an added fault,
+ *         there is one answer for the faults and one for the course's points.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1587,6 +1600,7 @@ export interface RunVerdict {
   of_properties: "failed" | "passed" | "undecided";
   fault_tolerance: "beyond_limits" | "broken" | "survived" | "unchecked";
   tolerance: ToleranceReport | null;
+  answers: readonly ResultLine[];
 }
 
 /**
@@ -1602,6 +1616,10 @@ export interface RunVerdict {
  *     transaction: The operation concerned, if any.
  *     exempt: The names of the violated properties for which the peers are not to blame.
  *     is_recovering: Whether the result is "unchecked" because recovery is not over.
+ *     keys: The counts of the latest audit. It is null before the first audit, and without keys.
+ *     blame: Whether the user's faults have caused the harm: "added", "other", "uncertain" or "".
+ *     restored: How many lost or unanswered keys a restart has brought back.
+ *     faults: The answers for the faults that the user has added, in order of time.
  */
 export interface ToleranceReport {
   result: "beyond_limits" | "broken" | "survived" | "unchecked";
@@ -1614,6 +1632,10 @@ export interface ToleranceReport {
   transaction: number | null;
   exempt: readonly string[];
   is_recovering: boolean;
+  keys: KeyCounts | null;
+  blame: "" | "added" | "other" | "uncertain";
+  restored: number;
+  faults: readonly FaultAnswer[];
 }
 
 /**
@@ -1913,6 +1935,22 @@ export interface Report {
   unchecked: readonly string[];
   unchanged: readonly string[];
   tolerance: Readonly<Record<string, ToleranceReport>>;
+}
+
+/**
+ * One answer in the result of a run or a grading.
+ *
+ * Attributes:
+ *     label: What the answer is about. It is empty for a plain verdict, such as "Passed".
+ *     headline: The answer in a few words, without a full stop.
+ *     detail: The evidence or the reason. It may be empty.
+ *     parts: Further lines, such as the answer for each added fault.
+ */
+export interface ResultLine {
+  label: "" | "Course points" | "Faults" | "Guarantees";
+  headline: string;
+  detail: string;
+  parts: readonly string[];
 }
 
 /**
@@ -3946,6 +3984,55 @@ export interface Check {
   provisional: boolean | null;
   changed_premise: string;
   provisional_points: number;
+}
+
+/**
+ * How many of the written keys were in each state when a copy of the run read them all.
+ *
+ * Attributes:
+ *     intact: The reads gave the right answer. For a deleted key, that is a refusal.
+ *     lost: The store said that the key does not exist.
+ *     wrong: A read gave an old value, a value that nobody wrote, or another wrong answer.
+ *     returned: The key was back after a delete.
+ *     unanswered: No read got an answer.
+ *     unchecked: The key could not be read, or the right answer is not known.
+ */
+export interface KeyCounts {
+  intact: number;
+  lost: number;
+  wrong: number;
+  returned: number;
+  unanswered: number;
+  unchecked: number;
+}
+
+/**
+ * The answer for one added fault, or for several that overlap.
+ *
+ * The other fields have the same meaning as in `ToleranceReport`.
+ *
+ * Attributes:
+ *     lines: The faults, as `AT` lines.
+ *     began: The tick of the first fault.
+ *     closed: The tick in which the answer became final, or null if it has not.
+ */
+export interface FaultAnswer {
+  result: "beyond_limits" | "broken" | "survived" | "unchecked";
+  headline: string;
+  evidence: string;
+  limit: string;
+  guarantee: string;
+  tick: number | null;
+  key: string | null;
+  transaction: number | null;
+  exempt: readonly string[];
+  is_recovering: boolean;
+  keys: KeyCounts | null;
+  blame: "" | "added" | "other" | "uncertain";
+  restored: number;
+  lines: readonly string[];
+  began: number;
+  closed: number | null;
 }
 
 /**

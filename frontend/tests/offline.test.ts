@@ -19,6 +19,7 @@ const grade = (tick: number, total: number) => {
     lacking_evidence: [],
     verdict: null,
     tolerance: null,
+    audit_progress: null,
     note: "",
     mp1: own,
     mp2: own,

@@ -7,10 +7,11 @@ import { whyViolated } from "../src/run/questions";
 import type { RunGrade, RunInfo } from "../src/wire";
 import { operation } from "./fixtures";
 
+const answers = [{ label: "", headline: "Answer", detail: "" }];
 const graded = (passed: boolean | null) =>
   ({
     final: passed !== null,
-    verdict: passed === null ? null : { outcome: passed ? "passed" : "failed" },
+    verdict: passed === null ? null : { outcome: passed ? "passed" : "failed", answers },
     lacking_evidence: [],
     mp1: { total: 0, max: 0, checks: [] },
     mp2: {
@@ -34,7 +35,7 @@ const READS = [1, 2, 3].map((n) =>
 );
 const UNGRADED = {
   final: true,
-  verdict: { outcome: "passed" },
+  verdict: { outcome: "passed", answers },
   lacking_evidence: [],
   mp1: { total: 0, max: 0, checks: [] },
   mp2: { total: 0, max: 0, checks: [] },
@@ -42,8 +43,8 @@ const UNGRADED = {
 const row = (name: string, standing = "holds", before = false) =>
   ({ name, standing, before, changedAt: 5, key: null, unchanged: [] as readonly string[] }) as PropertyRow;
 function verdict(grade: RunGrade | null, expected: number[], rows = [row("consistency")]): string {
-  const { tone, text } = verdictOf(grade, READS, { expected: new Set(expected), wrong: new Set() }, rows);
-  return `${tone}: ${text}`;
+  const { tone, text, detail } = verdictOf(grade, READS, { expected: new Set(expected), wrong: new Set() }, rows);
+  return `${tone}: ${text} ${detail ?? ""}`.trimEnd();
 }
 
 it("a failure is expected only where the rubric asks for it", () => {
@@ -52,7 +53,7 @@ it("a failure is expected only where the rubric asks for it", () => {
 });
 
 const ending = (outcome: string, grade = UNGRADED) =>
-  ({ ...grade, verdict: { outcome, check: { title: "Build of mp2" } } }) as RunGrade;
+  ({ ...grade, verdict: { outcome, answers } }) as unknown as RunGrade;
 
 it("the verdict links to an explanation only if a property is violated", () => {
   const ask = (outcome: string, standing: string) =>
@@ -61,50 +62,44 @@ it("the verdict links to an explanation only if a property is violated", () => {
   expect(ask("passed", "holds")).toBeUndefined();
 });
 
-it("the headline begins with the server's verdict, and gives its reason", () => {
-  const violated = [row("consistency", "violated")];
-  expect(verdict(graded(true), [3])).toBe("good: Passed: 9 of 9 points.");
-  expect(verdict(graded(false), [])).toBe("bad: Failed 1 check: 0 of 9 points.");
-  expect(verdict(UNGRADED, [3])).toBe("good: Passed: all guarantees held.");
-  expect(verdict(ending("failed"), [3], violated)).toBe("bad: Failed: consistency was violated.");
-  expect(verdict(ending("failed", graded(true)), [3], violated)).toBe(
-    "bad: Failed: 9 of 9 points, but consistency was violated.",
-  );
-  expect(verdict(ending("failed", graded(true)), [3])).toBe(
-    "bad: Failed: 9 of 9 points, but the check “Build of mp2” has failed.",
-  );
-  expect(verdict(ending("undecided"), [], [row("replicas", "open")])).toBe(
-    "doubtful: Undecided: it is not known whether the guarantee “replicas” holds.",
-  );
-  const three = ["a", "b", "c"].map((name) => row(name, "violated"));
-  expect(verdict(ending("failed"), [], three)).toBe("bad: Failed: 3 guarantees were violated.");
+it("the headline is the server's answer, in the tone of the outcome", () => {
+  expect(verdict(graded(true), [3])).toBe("good: Answer.");
+  expect(verdict(graded(false), [])).toBe("bad: Answer.");
+  expect(verdict(UNGRADED, [3])).toBe("good: Answer.");
+  expect(verdict(ending("failed"), [3], [row("consistency", "violated")])).toBe("bad: Answer.");
+  expect(verdict(ending("failed", graded(true)), [3])).toBe("bad: Answer.");
+  expect(verdict(ending("undecided"), [], [row("replicas", "open")])).toBe("doubtful: Answer.");
+});
+
+it("a verdict that an older release has stored shows its summary", () => {
+  const stored = { ...UNGRADED, verdict: { outcome: "passed", summary: "Passed.", answers: [] } };
+  expect(verdict(stored as unknown as RunGrade, [3])).toBe("good: Passed.");
 });
 
 it("the tone of a passed run reflects its worst known problem", () => {
-  expect(verdict(graded(true), [])).toBe("doubtful: Passed: 9 of 9 points, but 1 operation got no answer.");
+  expect(verdict(graded(true), [])).toBe("doubtful: Answer. But 1 operation got no answer.");
   expect(verdict(graded(true), [3], [row("consistency", "violated")])).toBe(
-    "bad: Passed: 9 of 9 points, but consistency was violated.",
+    "bad: Answer. But consistency was violated.",
   );
   expect(verdict(UNGRADED, [3], [row("agreement", "holds", true)])).toBe(
-    "doubtful: Passed, but agreement was violated for a while.",
+    "doubtful: Answer. But agreement was violated for a while.",
   );
 });
 
 it("the verdict of a log replay shows only the points", () => {
-  expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: Passed: 9 of 9 points.");
+  expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: All checks have passed: 9 of 9 points.");
   expect(verdict({ ...UNGRADED, verdict: null }, [3], [])).toBe("good: Finished.");
 });
 
 it("the verdict is undecided for unchecked properties only if the server reports so", () => {
   const rows = [row("agreement"), { ...row("consistency", "open"), isUntested: true }];
-  expect(verdict(UNGRADED, [3], rows)).toBe("good: Passed: 1 guarantee held, 1 not checked.");
-  const lacking = { ...ending("undecided"), lacking_evidence: ["consistency"] };
-  expect(verdict(lacking, [3], rows)).toBe("doubtful: Undecided: consistency was not checked.");
+  expect(verdict(UNGRADED, [3], rows)).toBe("good: Answer.");
+  expect(verdict({ ...ending("undecided"), lacking_evidence: ["consistency"] }, [3], rows)).toBe("doubtful: Answer.");
 });
 
-it("an invariant that was never exercised does not fail the run, but the headline names it", () => {
+it("a pass is not green if an invariant was never exercised", () => {
   const rows = [row("code"), { ...row("invariant", "open"), isUntested: true, unchanged: ["Nobody lies."] }];
-  expect(verdict(UNGRADED, [3], rows)).toBe("doubtful: Passed, but “Nobody lies” was never exercised.");
+  expect(verdict(UNGRADED, [3], rows)).toBe("doubtful: Answer.");
 });
 
 it("operations lost with their coordinator do not affect the tone of a membership test", () => {
@@ -156,8 +151,5 @@ it("a branch keeps the grade of a run only if it contains all of it", () => {
 
 it("the verdict can start with the name of the graded code", () => {
   const judged = { expected: new Set([3]), wrong: new Set<number>() };
-  expect([true, false].map((passed) => verdictOf(graded(passed), READS, judged, [], "mp2/").text)).toEqual([
-    "mp2/ passed: 9 of 9 points.",
-    "mp2/ failed 1 check: 0 of 9 points.",
-  ]);
+  expect(verdictOf(graded(true), READS, judged, [], "mp2/").text).toBe("mp2/: Answer.");
 });

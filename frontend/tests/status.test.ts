@@ -4,7 +4,7 @@ import { headlines } from "../src/run/headline";
 import { lostPoints, propertiesAt } from "../src/run/history";
 import { describePoints } from "../src/run/results";
 import { type StatusInput, statusLines } from "../src/run/status";
-import { exemptIn, findHarmedKey } from "../src/run/survival";
+import { describeNewestFault, exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
 import type { Check, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
 import { violationMarks } from "../src/workbench/timeline/lanes";
@@ -16,7 +16,8 @@ const RED = check({ provisional: false, result_at: 49 });
 const GREY = { ...RED, changed_premise: "expects no crash" };
 const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport> = {}): ToleranceReport => ({
   ...{ result, headline: "Answer", evidence: "evidence.", limit: "", guarantee: "", exempt: [] },
-  ...{ tick: null, key: null, transaction: null, is_recovering: false, ...over },
+  ...{ tick: null, key: null, transaction: null, is_recovering: false },
+  ...{ keys: null, blame: "", restored: 0, faults: [], ...over },
 });
 const gradeOf = (checks: Check[], tolerance: ToleranceReport | null = null, over = {}) =>
   ({ tick: 51, mp1: { checks: [] }, mp2: { checks }, lacking_evidence: [], tolerance, ...over }) as unknown as RunGrade;
@@ -113,9 +114,22 @@ describe("after a user's fault", () => {
   });
 });
 
-it("a scenario with its own faults shows the answer with its verdict", () => {
-  const verdict = { outcome: "failed", tolerance: report("survived", { exempt: ["accuracy"] }) };
-  const grade = gradeOf([], null, { final: true, verdict });
-  const [first] = linesOf(grade, [change("accuracy", "violated")], { hasEnded: true, hasOwnFaults: true });
-  expect(first).toMatchObject({ detail: "Answer: evidence.", tone: "doubtful" });
+it("a scenario with its own faults leads with the answer that the server puts first", () => {
+  const lead = (outcome: string, label: string) => {
+    const verdict = { outcome, tolerance: report("survived"), answers: [{ label, headline: "Passed" }] };
+    return linesOf(gradeOf([], null, { final: true, verdict }), [], { hasEnded: true, hasOwnFaults: true })[0];
+  };
+  expect(lead("passed", "")).toMatchObject({ text: "Passed.", detail: "Answer: evidence." });
+  expect(lead("failed", "Faults")).toMatchObject({ label: "Faults", text: "Answer:" });
+});
+
+it("earlier harm does not hide the answer for the newest fault", () => {
+  const span = { lines: [], began: 10, closed: 40 };
+  const harm = { ...report("beyond_limits"), ...span };
+  const survival = { ...report("survived", { headline: "Second" }), ...span };
+  expect(describeNewestFault(report("beyond_limits", { faults: [harm] }))).toBeNull();
+  expect(describeNewestFault(report("beyond_limits", { faults: [harm, survival] }))).toMatchObject({
+    text: "Second",
+    tone: "good",
+  });
 });

@@ -58,7 +58,7 @@ def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page
 
     page.evaluate(DELIVER_THEM)
 
-    expect(status(page)).to_contain_text("Passed: 40 of 40 points.")
+    expect(status(page)).to_contain_text("Passed (40 of 40 points).")
 
 
 @pytest.mark.slow
@@ -70,7 +70,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
     page.get_by_role("button", name="Crash", exact=True).click()
     expect(status(page)).to_contain_text("Survived your crash of peer 9: removed by all")
     expect_text(page, "paused", exact=True)
-    expect(page.locator("[data-points]")).to_have_text("40 of 40 points")
+    expect(page.locator("[data-points]")).to_have_text("Course points: 40 of 40")
     assert findings(page) == []
 
     page.get_by_role("link", name="Ringscope").click()
@@ -90,7 +90,8 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
 
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-finished]")).to_be_visible()
-    expect(page.locator("[data-points]")).to_have_text("10 of 30 points 2 checks do not apply")
+    points = "Course points: 10 of 30, 2 checks do not apply"
+    expect(page.locator("[data-points]")).to_have_text(points)
     expect(status(page)).to_have_attribute("data-tone", "good")
     expect(page.locator("[data-tone=bad], [data-verdict=failed], .marks.flag")).to_have_count(0)
 
@@ -99,6 +100,29 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
         expect(page.get_by_role("group", name=f"Ring at tick {tick}")).to_be_visible()
         # The answer must arrive with the ring, so this does not wait.
         assert status(page).get_attribute("data-tolerance") == result
+
+
+@pytest.mark.slow
+def test_an_own_key_and_a_crash_cost_no_points_and_the_key_of_the_test_has_a_warning(page, post):
+    run = post("/runs", {"scenario": "read", "tick": 112, "paused": True, "speed": 30})
+    visit(page, f"/runs/{run['id']}")
+    field, warning = page.get_by_label("Operation to send"), page.locator("[data-premise]")
+    field.fill("read banut")
+    expect(warning).to_contain_text("expects no extra operation")
+    for line, event in ("create coffee black", "Create"), ("read coffee", "Read"):
+        field.fill(line)
+        expect(warning).to_have_count(0)
+        field.press("Enter")
+        events = page.get_by_role("region", name="Events")
+        expect(events).to_contain_text(f"{event} of coffee succeeds")
+        expect_text(page, "paused", exact=True)
+    page.locator('[data-peer="3"]').click()
+    page.get_by_role("button", name="Crash", exact=True).click()
+    expect(status(page)).to_contain_text("Survived your crash of peer 3")
+
+    page.get_by_role("button", name="Skip to the end").click()
+    expect(page.locator("[data-points]")).to_have_text("Course points: 40 of 40")
+    expect(status(page)).to_contain_text(re.compile("Faults: Survived.* 101 of 101 keys intact"))
 
 
 @pytest.mark.slow

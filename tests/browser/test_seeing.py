@@ -208,7 +208,7 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
 def test_skip_to_the_end_shows_the_verdict(page, post):
     visit(page, f"/runs/{post('/runs', {'scenario': 'read', 'tick': 110, 'speed': 0.1})['id']}")
     page.get_by_role("button", name="Skip to the end").click()
-    expect(status(page)).to_contain_text("Passed: 40 of 40 points.")
+    expect(status(page)).to_contain_text("Passed (40 of 40 points).")
     expect_tick(page, 699)
 
 

@@ -37,7 +37,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
         reduced_motion="reduce",
     )
     peer = page.locator('[data-peer="8"]')
-    expect(status(page)).to_contain_text("good: Passed: 40 of 40 points.")
+    expect(status(page)).to_contain_text("good: Passed (40 of 40 points).")
     expect(part(page, "events")).to_contain_text("Read of banut succeeds")
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
@@ -83,7 +83,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     page.locator("[data-form]").get_by_role("button", name="Inject").click()
     expect(peer).to_have_attribute("data-status", "alive")
     page.go_back()
-    expect(status(page)).to_contain_text("Passed: 40 of 40")
+    expect(status(page)).to_contain_text("Passed (40 of 40")
 
 
 def read_at(post: Post, tick: int) -> str:

@@ -15,7 +15,7 @@ from ringscope.cli.grade_report import Rate, by_check, full_marks, print_summary
 from ringscope.course.report import Check, Report, Section
 from ringscope.scenario import COURSE_SCENARIOS, load_scenario, shipped
 from ringscope.scenario.run_id import run_id
-from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.cluster import Cluster
 
 
 @pytest.mark.slow
@@ -58,7 +58,7 @@ def test_many_seeds_give_rates_and_the_worst_seed(
     result = invoke("grade", str(losing), "--seeds", "3-5")
     assert result.exit_code == 1
     assert "0/3 = 0.0% (0.0% to 56.1%)" in result.output
-    assert "0/3  failed  seeds that pass: 0/3 = 0.0% (0.0% to 56.1%); worst seed 3" in result.output
+    assert "seeds that pass: 0/3 = 0.0% (0.0% to 56.1%); worst seed 3" in result.output
     assert f"See it again: ringscope grade {losing} --seed 3" in result.output
 
 
@@ -71,12 +71,14 @@ def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -
 
 def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
     output = invoke("grade", str(losing)).output
-    scenario, tolerance, reason, *properties, verdict = output.splitlines()
-    assert tolerance.startswith("  Beyond the limits")
+    scenario, reason, *properties, faults, points, exit_code = output.splitlines()
     assert all(line.startswith("  losing.") for line in properties)
-    assert scenario.split()[1:3] == ["0/3", "failed"]
-    assert reason.startswith("  create.1 (0/3): Expected 20")
-    assert verdict == "Failed (0 of 3 points)."
+    assert scenario.split()[1:4] == ["0/3", "beyond", "limits"]
+    assert reason.startswith("  create.1 (0/3) does not apply")
+    assert output.count("Expected 20") == 1
+    assert faults.startswith("Faults: Beyond the limits")
+    assert points.startswith("Course points: 0 of 3")
+    assert exit_code.startswith("Exit code 1: ")
 
 
 def test_table_option_also_lists_passed_checks(invoke: Invoke, small: Path) -> None:
@@ -226,12 +228,12 @@ def test_worker_processes_are_used_only_for_many_runs() -> None:
 def test_ctrl_c_keeps_the_seeds_that_are_done(
     invoke: Invoke, small: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def until_ctrl_c(run: RunInputs, *arguments, cluster=RunInputs.cluster):
-        if run.seed == 3:
+    def until_ctrl_c(cluster: Cluster, until: int, advance=Cluster.advance):
+        if cluster.seed == 3:
             raise KeyboardInterrupt
-        return cluster(run, *arguments)
+        return advance(cluster, until)
 
-    monkeypatch.setattr(RunInputs, "cluster", until_ctrl_c)
+    monkeypatch.setattr(Cluster, "advance", until_ctrl_c)
     for command in ["grade"], ["run", "--properties"]:
         result = invoke(*command, str(small), "--seeds", "1-5")
         assert (result.exit_code, "2 seeds" in result.stdout) == (130, True)

@@ -310,7 +310,7 @@ def test_shell_and_notebook_report_unchecked_properties(tmp_path):
     assert "does not check code, consistency, progress" in repr(run)
     assert "AT 20 DROP MESSAGE read never took effect" in repr(rs.run(conf))
     grade = CliRunner().invoke(main, ["grade", str(conf)])
-    assert "never took effect" in grade.output.splitlines()[-1]
+    assert "never took effect" in grade.output.splitlines()[-2]
 
 
 @pytest.mark.parametrize("seeds", [[], ["--seeds", "1-2", "--jobs", "1"]])

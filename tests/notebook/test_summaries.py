@@ -26,7 +26,10 @@ def headline(result: object) -> str:
 
 def test_verdict_leads_with_survival_and_does_not_blame_correct_code(extra_crash):
     verdict = extra_crash.verdict
-    assert (verdict.outcome, headline(verdict)) == ("failed", verdict.tolerance.headline)
+    assert (verdict.outcome, headline(verdict)) == (
+        "failed",
+        f"Faults: {verdict.tolerance.headline}",
+    )
     for shown in repr(verdict), verdict._repr_html_():
         assert "expects exactly one crash" in shown
         assert "failed" not in shown.lower()
@@ -46,7 +49,7 @@ def test_summary_of_a_verdict_is_not_compared_or_encoded(extra_crash):
 def test_grade_shows_total_survival_and_whole_reasons(extra_crash):
     for grade in extra_crash.grade, rs.grade(extra_crash):
         assert headline(grade) == f"{grade.points.sum()} of 30 points, 2 checks do not apply"
-        for text in extra_crash.verdict.tolerance.text, *grade.query("points < max").reason:
+        for text in extra_crash.verdict.answers[0].text, *grade.query("points < max").reason:
             assert text in repr(grade)
             assert escape(text) in grade._repr_html_()
 

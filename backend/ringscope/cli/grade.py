@@ -310,6 +310,8 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
     value: dict[str, object] = {"seed": report.seed}
     for name, section in ("mp1", report.mp1), ("mp2", report.mp2):
         checks = [{field: getattr(check, field) for field in fields} for check in section.checks]
+        for entry, check in zip(checks, section.checks, strict=True):
+            entry["changed_premise"] = check.changed_premise
         value[name] = {"total": section.total, "max": section.max, "checks": checks}
     value["properties"] = [{f: getattr(check, f) for f in fields} for check in report.properties]
     return msgspec.json.encode(

@@ -9,11 +9,21 @@ from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
-from ringscope.cli.group import console_on
+from ringscope.cli.group import console_on, exit_code_of
 from ringscope.cli.parallel import progress
 from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
+from ringscope.course._result import describe_faults, describe_result, explain_outcome
 from ringscope.course.report import Check, Report, Section, wilson_interval
-from ringscope.course.verdict import HAND_IN, all_checks, headline_of, verdict_of, worst_of
+from ringscope.course.verdict import (
+    HAND_IN,
+    GradingVerdict,
+    all_checks,
+    find_worst_tolerance,
+    headline_of,
+    needs_two_answers,
+    verdict_of,
+    worst_of,
+)
 from ringscope.phrasing import escape_unprintable, join_words
 
 if TYPE_CHECKING:
@@ -22,10 +32,17 @@ if TYPE_CHECKING:
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
+    from ringscope.tolerance.report import ToleranceReport
 
 #: The maximum number of reasons to print per scenario. Later checks depend on earlier ones, so more
 #: reasons would be repetitive.
 _MAX_REASONS = 2
+_COLOURS = {
+    "passed": "green",
+    "survived": "green",
+    "beyond limits": "yellow",
+    "unchecked": "yellow",
+}
 
 
 @contextmanager
@@ -118,10 +135,15 @@ def print_scenarios(
             passed = sum(verdict_of([report]) == "passed" for report in scenario_reports)
             ending = f"seeds that pass: {Rate(passed, len(scenario_reports))}"
             ending += "" if result == "passed" else f"; worst seed {worst.seed}"
-        word = click.style(f"{result:6}", fg="green" if result == "passed" else "red")
+        faults = find_worst_tolerance(scenario_reports)
+        word: str = result
+        if faults and needs_two_answers(scenario_reports):
+            word = faults.tolerance.result.replace("_", " ")
+        word = click.style(f"{word:6}", fg=_COLOURS.get(word, "red"))
         click.echo(f"{escape_unprintable(scenario.name):{width}}  {points:>5}  {word}  {ending}")
-        if tolerance := worst.tolerance.get(scenario.name):
-            click.echo(f"  {escape_unprintable(tolerance.text)}")
+        # The last lines of the output have this answer if it is the only one, and matters.
+        if faults and (len(scenarios) > 1 or not needs_two_answers(scenario_reports)):
+            print_lines(describe_faults(faults.tolerance).text, indent="  ")
         for line in _describe_lost_checks(worst, has_advice, printed):
             click.echo(f"  {escape_unprintable(line)}")
 
@@ -140,7 +162,9 @@ def _of_scenario(scenario: "Scenario", report: Report, section: Section) -> Repo
         Section.of(()),
         properties,
         report.unchecked,
-        tolerance=report.tolerance,
+        tolerance={
+            name: found for name, found in report.tolerance.items() if name == scenario.name
+        },
     )
 
 
@@ -159,13 +183,14 @@ def _describe_lost_checks(report: Report, has_advice: bool, printed: set[str]) -
         printed.add(check.reason)
         shown += bool(check.max)
         points = f" ({check.points}/{check.max})" if check.max else ""
-        yield f"{check.id}{points}: {check.reason}"
+        premise = f" does not apply, as it {check.changed_premise}" if check.changed_premise else ""
+        yield f"{check.id}{points}{premise}: {check.reason}"
     if others:
         yield f"Points were also lost in {join_words(others)}."
 
 
 def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") -> None:
-    """Print the last line of `ringscope grade`, which says whether the runs passed.
+    """Print the last lines of `ringscope grade`, which say whether the runs passed.
 
     For C++, the line also says whether runs with the course's own driver confirmed the points.
     """
@@ -174,7 +199,29 @@ def print_verdict(reports: Sequence[Report], standings: "Sequence[Standing]") ->
         for standing in standings
         if (found := standing.confirmation) and found.summary
     ]
-    click.secho(escape_unprintable(" ".join([headline_of(reports), *summaries])), bold=True)
+    answers = describe_result(reports)
+    if not answers[0].label:  # The lines of the scenarios have given the reasons.
+        print_lines(" ".join([headline_of(reports), *summaries]), is_bold=True)
+        return
+    print_lines(" ".join(["\n".join(line.text for line in answers), *summaries]), is_bold=True)
+    worst = worst_of(reports)
+    lost = [c for c in all_checks(worst) if not c.passed and c.id not in worst.unchecked]
+    if faults := find_worst_tolerance(reports):
+        explain_exit_code(verdict_of(reports), faults.tolerance, lost)
+
+
+def explain_exit_code(
+    outcome: GradingVerdict, tolerance: "ToleranceReport", lost: Sequence[Check]
+) -> None:
+    """Say why the command exits as it does for `outcome`, if `tolerance` suggests otherwise."""
+    if reason := explain_outcome(outcome, tolerance, lost):
+        click.echo(f"Exit code {exit_code_of(outcome)}: {reason}.")
+
+
+def print_lines(text: str, *, indent: str = "", is_bold: bool = False) -> None:
+    """Print the lines of `text`, which may quote a user's keys and values."""
+    for line in text.split("\n"):
+        click.secho(indent + escape_unprintable(line), bold=is_bold or None)
 
 
 # --- the full tables ------------------------------------------------------------------------------

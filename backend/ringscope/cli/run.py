@@ -19,7 +19,7 @@ from ringscope.cli.grade import (
     print_standings,
     processes_for,
 )
-from ringscope.cli.grade_report import Rate
+from ringscope.cli.grade_report import Rate, explain_exit_code, print_lines
 from ringscope.cli.group import (
     FAILED,
     PASSED,
@@ -31,10 +31,12 @@ from ringscope.cli.group import (
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
+from ringscope.course.report import Check
 from ringscope.course.verdict import ONLY_CODE_CHECKED, GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
 from ringscope.parallel.map import map_parallel
 from ringscope.parallel.start import python_command
+from ringscope.tolerance.report import rank_of
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -157,10 +159,11 @@ def run(
             from ringscope.history import properties as checks
 
             monitor, judges = checks.new_monitor(scenario)
-        if properties:
+        if monitor and properties:
             from ringscope.course.run_verdict import RunJudge
 
             judges += (judge := RunJudge(inputs)).observers
+            judge.follow(monitor.changes)
         with late_progress(scenario.name, scenario.ticks) as advance:
             observers: list[EventObserver] = [TickCounter(advance), errors, seen, *judges]
             write_run(scenario, seed, folder, observers, recorded)
@@ -200,10 +203,8 @@ def run(
     elif judged:
         for result in judged:
             console_on(sys.stdout).print(_properties_table(result))
-            if result.verdict.tolerance:
-                click.echo(result.verdict.tolerance.text)
-            click.echo(result.verdict.summary)
-            _explain_exit_code([result])
+            _print_answers(result)
+        _explain_exit_code(judged)
     if has_errors:
         context.exit(FAILED)
     if judged:
@@ -234,14 +235,30 @@ def _worst_property_outcome(runs: Sequence[JudgedRun]) -> GradingVerdict:
     return worst_outcome(run.verdict.of_properties for run in runs)
 
 
-def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
-    """Print a note if the course's test and the checked properties give `runs` different verdicts.
+def _print_answers(run: JudgedRun) -> None:
+    answers = run.verdict.answers
+    # A plain verdict is the last line, as in `ringscope grade`.
+    for line in answers if answers[0].label else reversed(answers):
+        print_lines(line.text)
 
-    The note explains that the exit code ignores the points of the course's test.
-    """
+
+def _explain_exit_code(runs: Sequence[JudgedRun]) -> None:
+    """Print a note if the exit code of `runs` is not the one that their answers suggest."""
     overall = worst_outcome(run.verdict.outcome for run in runs)
     of_properties = _worst_property_outcome(runs)
-    if overall != of_properties:
+    deciding = (run for run in runs if run.verdict.of_properties == of_properties)
+    worst = min(deciding, key=lambda run: rank_of(run.verdict.fault_tolerance))
+    if worst.verdict.tolerance and worst.verdict.answers[0].label == "Faults":
+        if overall != of_properties == "passed":
+            click.echo(
+                "Exit code 0: only the properties count for it, not the faults or the points."
+            )
+            return
+        unproven = [prop for prop in worst.properties if not prop.passed]
+        tested = [prop for prop in unproven if not prop.is_unchecked]
+        lost = [Check(prop.name, "", 0, 0, prop.passed, prop.text) for prop in tested or unproven]
+        explain_exit_code(of_properties, worst.verdict.tolerance, lost)
+    elif overall != of_properties:
         click.echo(
             "With --properties, the exit code depends only on the verdict for the properties "
             f"({of_properties}). It does not depend on the overall verdict ({overall}), which "
@@ -263,7 +280,7 @@ def judge_seeds(
     scenarios = load(names)
     processes = processes_for(scenarios, seeds, jobs)
     announce(scenarios, processes)
-    outcomes = []
+    judged: list[JudgedRun] = []
     with open_executor(processes) as executor:
         for name, scenario in zip(names, scenarios, strict=True):
             runs: list[JudgedRun] = []
@@ -278,19 +295,19 @@ def judge_seeds(
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
                     _print_worst(name, runs)
-                    _explain_exit_code(runs)
-            outcomes.append(_worst_property_outcome(runs))
-    return worst_outcome(outcomes)
+            judged += runs
+    if not in_json:
+        _explain_exit_code(judged)
+    return _worst_property_outcome(judged)
 
 
 def judge_seed(scenario: "Scenario", seed: int) -> JudgedRun:
     """Run `scenario` with `seed`, and return the verdict and the status of each property."""
     from ringscope.course.run_verdict import RunJudge
-    from ringscope.history.properties import judge_run
     from ringscope.simulation.inputs import RunInputs
 
     judge = RunJudge(inputs := RunInputs.of(scenario, seed))
-    found = judge_run(scenario, seed, observers=judge.observers)
+    found = judge.play()
     return JudgedRun(scenario.name, seed, inputs.run_id, found, judge.verdict(found))
 
 

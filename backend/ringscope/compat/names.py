@@ -456,6 +456,9 @@ ALIASES = {
     },
     "ringscope.notebook.memory_warning": {"warn_of_memory": "warn_of_uninitialised_memory"},
     "ringscope.notebook.run": {"Moment": "RunSnapshot"},
+    "ringscope.notebook.summaries": {
+        "summarize_verdict": "compat.wrappers._summaries:summarize_verdict"
+    },
     "ringscope.phrasing": {"count(one)": "noun"},
     "ringscope.protocol.membership.gossip": {
         "has_removed": "protocol.membership.legacy:has_removed"

@@ -5,14 +5,21 @@ from collections.abc import Callable, Iterable, Sequence
 from contextlib import closing, suppress
 from dataclasses import fields
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from msgspec.structs import replace
 
-from ringscope.course.official import EMPTY, combine, course_test, grade_run
+from ringscope.course.official import (
+    EMPTY,
+    GRADED_PEERS,
+    combine,
+    course_test,
+    evaluate_rules,
+    grade_run,
+)
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, Report, Section
-from ringscope.course.run_verdict import counts_properties, run_report
+from ringscope.course.run_verdict import RunJudge, counts_properties, run_report
 from ringscope.course.verdict import unexercised_invariants
 from ringscope.exports.debug_log import DebugLog
 from ringscope.faults.fault import Fault
@@ -22,10 +29,6 @@ from ringscope.scenario.settings import ScenarioSettings
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventDispatcher, deferred_gc
 from ringscope.simulation.run_name import RunName
-from ringscope.tolerance.report import ToleranceReport
-
-if TYPE_CHECKING:
-    from ringscope.history.properties import PropertySummary
 
 
 def grade_seed(
@@ -159,32 +162,30 @@ def has_test(scenario: Scenario) -> bool:
 def _play_and_report(scenario: Scenario, seed: int, yield_now: Callable[[], object]) -> Report:
     run, errors = RunInputs.of(scenario, seed), NodeErrors()
     with deferred_gc():
-        log = DebugLog(store=scenario.crud_test is not None)
         if counts_properties(run):
-            properties, tolerance = _check_run(scenario, seed, log)
-        else:
-            properties, tolerance, observers = [], {}, EventDispatcher([log, errors])
-            with closing(run.cluster()) as cluster:
-                while not (cluster.finished or log.has_ended):
-                    observers.dispatch(cluster.advance(cluster.ticks))
-                    yield_now()
-        report = run_report(run, grade_run(scenario, log.lines), properties, errors)
-        return replace(report, tolerance=tolerance)
+            return _check_run(run)
+        log = DebugLog(store=scenario.crud_test is not None)
+        observers = EventDispatcher([log, errors])
+        with closing(run.cluster()) as cluster:
+            while not (cluster.finished or log.has_ended):
+                observers.dispatch(cluster.advance(cluster.ticks))
+                yield_now()
+        return run_report(run, grade_run(scenario, log.lines), [], errors)
 
 
-def _check_run(
-    scenario: Scenario, seed: int, log: DebugLog
-) -> "tuple[list[PropertySummary], dict[str, ToleranceReport]]":
-    """Run `scenario`, and return its properties and its entry for `Report.tolerance`, if any."""
-    from ringscope.history.properties import judge_run
-    from ringscope.tolerance.assessment import ToleranceJudge
+def _check_run(run: RunInputs) -> Report:
+    """Return the report on a run whose properties count."""
+    scenario = run.scenario
+    if not has_test(scenario) and not any(isinstance(line, Fault) for line in scenario.timeline):
+        from ringscope.history.properties import judge_run
 
-    logs = [log] if has_test(scenario) else []
-    if not any(isinstance(action, Fault) for action in scenario.timeline):
-        return judge_run(scenario, seed, observers=logs), {}
-    judge = ToleranceJudge(scenario, is_course_test=has_test(scenario))
-    properties = judge_run(scenario, seed, observers=[*logs, *judge.observers])
-    return properties, {scenario.name: judge.report(properties, scenario.ticks)}
+        return run_report(run, (EMPTY, EMPTY), judge_run(scenario, run.seed), NodeErrors())
+    judge = RunJudge(run)
+    if scenario.peers <= GRADED_PEERS or not has_test(scenario):
+        return judge.report(judge.play(), judge.results())
+    # The judge's own log has no joins and removals for such a large group.
+    log = DebugLog(store=scenario.crud_test is not None)
+    return judge.report(judge.play([log]), evaluate_rules(scenario, log.lines))
 
 
 def _with_scenario_name(section: Section, scenario: Scenario) -> Section:

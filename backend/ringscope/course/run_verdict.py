@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.course._result import ResultLine, describe_faults, describe_result
 from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.official import (
     EMPTY,
@@ -25,14 +26,16 @@ from ringscope.course.rubric import OfficialResult
 from ringscope.course.stopped_run import POINTS_SO_FAR, explain_stop
 from ringscope.course.verdict import HAND_IN, GradingVerdict, deciding_check, summary_of, verdict_of
 from ringscope.exports.debug_log import DebugLog
+from ringscope.faults.fault import Fault
 from ringscope.history.node_errors import NodeErrors
-from ringscope.phrasing import capitalize
+from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.play import EventObserver
 from ringscope.tolerance.report import FaultTolerance, ToleranceReport
 
 if TYPE_CHECKING:
-    from ringscope.history.properties import PropertySummary
+    from ringscope.course.live_checks import LiveChecks
+    from ringscope.history.properties import PropertyChange, PropertySummary
     from ringscope.nodes.cpp.review import Review
     from ringscope.summary import Summary
 
@@ -43,7 +46,7 @@ PROVISIONAL = (
 )
 
 
-class RunVerdict(msgspec.Struct, frozen=True, dict=True):
+class RunVerdict(msgspec.Struct, frozen=True):
     """The verdict on a finished run.
 
     Attributes:
@@ -54,6 +57,8 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
         fault_tolerance: Whether the peers have survived the faults of the run.
         tolerance: The evidence for `fault_tolerance`. It is null in a grade that an older release
             stored, if the run cannot be repeated.
+        answers: The result as the shell, the notebook and the page show it. After an added fault,
+            there is one answer for the faults and one for the course's points.
     """
 
     outcome: GradingVerdict
@@ -62,6 +67,7 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
     of_properties: GradingVerdict
     fault_tolerance: FaultTolerance = "unchecked"
     tolerance: ToleranceReport | None = None
+    answers: tuple[ResultLine, ...] = ()
 
     @classmethod
     def of(
@@ -78,13 +84,17 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
         """
         from ringscope.history.properties.evidence import lacking_evidence
 
-        report = run_report(run, points, properties, errors)
+        report = _with_tolerance(run, run_report(run, points, properties, errors), tolerance)
         lacking = lacking_evidence(run.scenario, properties)
         alone = _with_properties(Report(run.seed, EMPTY, EMPTY), run.name, properties, lacking)
         summary = summary_of([report])
+        answers = describe_result([report])
         is_cpp_test = run.scenario.capabilities.is_remote and course_test(run.scenario)
         if is_cpp_test and verdict_of([report]) == "passed":
             summary += f" {PROVISIONAL}"
+            answers = [_as_provisional(line) for line in answers]
+        if tolerance and not report.tolerance and _has_scripted_faults(run.scenario):
+            answers.append(describe_faults(tolerance))
         return cls(
             verdict_of([report]),
             summary,
@@ -92,6 +102,7 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
             verdict_of([alone]),
             tolerance.result if tolerance else "unchecked",
             tolerance,
+            tuple(answers),
         )
 
     def __repr__(self) -> str:
@@ -101,20 +112,35 @@ class RunVerdict(msgspec.Struct, frozen=True, dict=True):
     def _repr_html_(self) -> str:
         return self._summarize().as_html()
 
-    def _shown_as(self, summary: "Summary") -> "RunVerdict":
-        """Return a copy that is displayed as `summary`, which is not serialised or compared."""
-        shown = replace(self)
-        vars(shown)["_shown"] = summary
-        return shown
-
     def _summarize(self) -> "Summary":
         from ringscope.summary import Summary
 
-        shown: Summary | None = vars(self).get("_shown")
-        if self.tolerance is None:
-            return shown or Summary(self.summary)
-        evidence = capitalize(self.tolerance.evidence)
-        return shown or Summary(self.tolerance.headline, [evidence, self.summary])
+        if not self.answers:
+            return Summary(self.summary)
+        first, *others = self.answers
+        return Summary(first.title, [first.detail, *first.parts, *(line.text for line in others)])
+
+
+def _as_provisional(line: ResultLine) -> ResultLine:
+    if line.label == "Faults":
+        return line
+    return replace(line, parts=(PROVISIONAL,))
+
+
+def _has_scripted_faults(scenario: Scenario) -> bool:
+    has_crashes = scenario.crud_test in ("READ", "UPDATE") or scenario.single_failure is not None
+    return has_crashes or scenario.drop_messages
+
+
+def _with_tolerance(run: RunInputs, report: Report, tolerance: ToleranceReport | None) -> Report:
+    """Add `tolerance` to `report` if the run has faults of its own, or a pass would hide harm."""
+    if tolerance is None:
+        return report
+    has_faults = any(isinstance(action, Fault) for action in (*run.scenario.timeline, *run.actions))
+    is_harmed = tolerance.result in ("broken", "beyond_limits")
+    if has_faults or (is_harmed and verdict_of([report]) == "passed"):
+        return replace(report, tolerance={run.name: tolerance})
+    return report
 
 
 def counts_properties(run: RunInputs) -> bool:
@@ -197,13 +223,16 @@ def _with_properties(
 class RunJudge:
     """Collects the log and the node errors of a run, and computes the verdict from them.
 
+    Args:
+        is_live: Whether the run is shown tick by tick, and may get further actions.
+
     Attributes:
         observers: Pass these to the run, so that they receive its events.
         log: The run's dbg.log. It is filled only for a course test. For a large group, joins and
             removals are left out, because they would take gigabytes.
     """
 
-    def __init__(self, run: RunInputs) -> None:
+    def __init__(self, run: RunInputs, *, is_live: bool = False) -> None:
         from ringscope.tolerance.assessment import ToleranceJudge
 
         self._run, self._test, self.errors = run, course_test(run.scenario), NodeErrors()
@@ -216,6 +245,20 @@ class RunJudge:
         if self._test in MEMBERSHIP_TESTS and not is_small:
             self._counted = CountedLog(scenario.peers)
             self.observers.append(self._counted)
+        self._checks: LiveChecks | None = None
+        if is_live or (self._test and (scenario.timeline or run.lines)):
+            from ringscope.course import live_checks
+
+            self._checks = live_checks.LiveChecks(scenario, self.log)
+            self.observers += self._checks.observers
+
+    def follow(self, changes: "Sequence[PropertyChange]") -> None:
+        """Use the growing list of the run's property `changes`. Without it, the run is repeated."""
+        self._tolerance._run.changes = changes
+
+    def play(self, also: Sequence[EventObserver] = ()) -> "list[PropertySummary]":
+        """Compute the whole run with `observers` and `also`, and return its properties."""
+        return self._tolerance._play(self._run, [*self.observers, *also])
 
     def results(self) -> list[OfficialResult]:
         """Return the results of the course's rules. Call this only after the run has ended."""
@@ -236,6 +279,30 @@ class RunJudge:
 
     def verdict(self, properties: "Sequence[PropertySummary]") -> RunVerdict:
         """Return the verdict, given the run's property results. The run must have ended."""
-        points = sections_after(self._run.scenario, self.results(), None)
         tolerance = self.tolerance(properties, self._run.ticks)
+        points = self.points(self.results())
         return RunVerdict.of(self._run, points, properties, self.errors, tolerance)
+
+    def report(
+        self, properties: "Sequence[PropertySummary]", results: Sequence[OfficialResult]
+    ) -> Report:
+        """Return all checks of the finished run, and its answer on faults."""
+        report = run_report(self._run, self.points(results), properties, self.errors)
+        return _with_tolerance(self._run, report, self.tolerance(properties, self._run.ticks))
+
+    def points(self, results: Sequence[OfficialResult]) -> tuple[Section, Section]:
+        """Return the finished run's (MP1, MP2) sections, with each check's `changed_premise`."""
+        ticks = self._run.ticks
+        mp1, mp2 = sections_after(self._run.scenario, results, None)
+        if self._checks is None or (mp1.total, mp2.total) == (mp1.max, mp2.max):
+            return mp1, mp2
+        changes = self._tolerance._run.list_changes(ticks)
+        live_mp1, live_mp2 = self._checks.annotate((mp1, mp2), results, changes, ticks)
+        return _with_premises(mp1, live_mp1), _with_premises(mp2, live_mp2)
+
+
+def _with_premises(section: Section, annotated: Section) -> Section:
+    pairs = zip(section.checks, annotated.checks, strict=True)
+    return Section.of(
+        [replace(check, changed_premise=live.changed_premise) for check, live in pairs]
+    )

@@ -1,7 +1,6 @@
 """Grade the runs of `rs.grade`, and pick the worst run of each scenario for the summary."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -9,9 +8,8 @@ from msgspec.structs import replace
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Check
 from ringscope.course.verdict import GradingVerdict, all_checks, verdict_of, worst_outcome
-from ringscope.notebook.run import Run
 from ringscope.notebook.summaries import ScenarioGrade, summarize_grading
-from ringscope.scenario import Scenario, ScenarioError
+from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.summary import Summary
 from ringscope.tolerance.report import ToleranceReport
@@ -57,9 +55,6 @@ def _grade_by_worst_run(scenario: Scenario, runs: Sequence[GradedRun]) -> Scenar
     outcome = worst_outcome(outcomes)
     worst = min((run for run in runs if run.outcome == outcome), key=_rank)
     checks = [check for check in worst.checks if check.id not in worst.unchecked]
-    # Finding the premises would slow down every seed, so we repeat only the run that is shown.
-    with suppress(ScenarioError):  # A scenario cannot have a negative seed, but a grading can.
-        checks = Run(scenario.with_(seed=worst.seed))._with_premises(checks)
     return ScenarioGrade(scenario.name, outcomes, worst.seed, checks, worst.tolerance)
 
 

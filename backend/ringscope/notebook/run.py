@@ -15,9 +15,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any, NamedTuple, SupportsIndex, SupportsInt
 
 import msgspec
-from msgspec.structs import replace
 
-from ringscope.course.official import grade_run, sections_after
+from ringscope.course.official import grade_run
 from ringscope.course.report import Check
 from ringscope.course.run_verdict import RunJudge, RunVerdict
 from ringscope.events import (
@@ -69,7 +68,6 @@ from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 from ringscope.testcases import Named
 
 if TYPE_CHECKING:
-    from ringscope.course.live_checks import LiveChecks
     from ringscope.notebook.ring_svg import SvgPicture
     from ringscope.summary import Summary
     from ringscope.why.explanation import Explanation
@@ -191,6 +189,8 @@ def _with_lines(scenario: Scenario, lines: str, label: str) -> tuple[Scenario, t
         added.relocate_action_error(error)
         raise
     notes = tuple(map(added.relocate_note, extended.notes))
+    appended = scenario._appended | (set(extended.timeline) - set(scenario.timeline))
+    extended = extended._with_attributes(_appended=appended)
     return extended._with_versions(scenario._versions, chooses=False), notes
 
 
@@ -217,7 +217,6 @@ class _Played(NamedTuple):
 
     history: History
     judge: RunJudge
-    checks: LiveChecks
     attributes: list[tuple[object, ...]]
 
 
@@ -329,27 +328,8 @@ class Run:
 
         Its `fault_tolerance` is "survived", "beyond_limits", "broken" or "unchecked".
         """
-        from ringscope.notebook.summaries import summarize_verdict
-
-        verdict = self._played.judge.verdict(summarize_properties(self.history.properties))
-        may_be_changed = self.scenario.timeline and verdict.outcome == "failed"
-        checks = self._annotated_checks if may_be_changed else []
-        return verdict._shown_as(summarize_verdict(self.scenario, verdict, checks))
-
-    @cached_property
-    def _annotated_checks(self) -> list[Check]:
-        """The course's checks as the dashboard has them, with their `changed_premise`."""
-        results, changes = self._played.judge.results(), self.history.properties
-        sections = sections_after(self.scenario, results, None)
-        mp1, mp2 = self._played.checks.annotate(sections, results, changes, self.scenario.ticks)
-        return [*mp1.checks, *mp2.checks]
-
-    def _with_premises(self, checks: Sequence[Check]) -> list[Check]:
-        """Return this run's `checks` with their `changed_premise`. This may simulate the run."""
-        if not self.scenario.timeline or all(check.points == check.max for check in checks):
-            return [*checks]
-        premises = {check.id: check.changed_premise for check in self._annotated_checks}
-        return [replace(check, changed_premise=premises.get(check.id, "")) for check in checks]
+        with briefly(KeyboardInterrupt), deferred_gc():
+            return self._played.judge.verdict(summarize_properties(self.history.properties))
 
     @cached_property
     def _inputs(self) -> RunInputs:
@@ -365,7 +345,7 @@ class Run:
             engine.finish()
         check_played(self.scenario, self.scenario.seed)
         warn_of_uninitialised_memory(self.scenario)
-        return _Played(engine.history(), engine.judge, engine.checks, changes.rows)
+        return _Played(engine.history(), engine.judge, changes.rows)
 
     @property
     def _is_played(self) -> bool:
@@ -480,7 +460,10 @@ class Run:
         verdict = None
         if checks and (self.scenario.timeline or self.scenario.code):
             with suppress(ScenarioError):  # A run that cannot be repeated has only its points.
-                checks, verdict = self._with_premises(checks), self.verdict
+                verdict = self.verdict
+                judge = self._played.judge
+                mp1, mp2 = judge.points(judge.results())
+                checks = [*mp1.checks, *mp2.checks]
         return summarize_grade(self.scenario, checks, verdict)
 
     def _table(self, rows: Rows) -> Any:

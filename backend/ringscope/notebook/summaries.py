@@ -9,13 +9,13 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import NamedTuple
 
+from ringscope.course._result import count_lost_checks, describe_faults, explain_premises
 from ringscope.course.official import grading_note
 from ringscope.course.report import Check
 from ringscope.course.run_verdict import PROVISIONAL, RunVerdict
 from ringscope.course.verdict import HAND_IN, GradingVerdict
-from ringscope.faults.fault import Fault
 from ringscope.history.properties import PropertySummary
-from ringscope.phrasing import capitalize, join_words, pluralize, verb
+from ringscope.phrasing import pluralize, verb
 from ringscope.scenario import Scenario
 from ringscope.summary import Summary
 from ringscope.tolerance.report import ToleranceReport
@@ -41,24 +41,6 @@ class ScenarioGrade(NamedTuple):
     tolerance: ToleranceReport | None
 
 
-def summarize_verdict(scenario: Scenario, verdict: RunVerdict, checks: Sequence[Check]) -> Summary:
-    """Summarize `verdict`. `checks` are the course's checks, with their changed premises."""
-    tolerance, details = verdict.tolerance, [verdict.summary]
-    assert tolerance is not None
-    headline, _, reason = verdict.summary.partition(". ")
-    if any(check.changed_premise for check in checks):
-        failed = [check for check in checks if not (check.passed or check.changed_premise)]
-        details = [f"{_describe_total(checks)}. {_explain_premises(checks)}"]
-        details += map(_describe_loss, failed[:1])
-    elif verdict.check and verdict.check.reason.partition(". ")[0] in tolerance.evidence:
-        details = [f"{headline}."]  # The evidence already gives the reason.
-    # Without an added fault, "Survived" or "Not decided" must not hide the result of the test.
-    agrees = (verdict.outcome, tolerance.result) in (("passed", "survived"), ("failed", "broken"))
-    if agrees or _has_added_fault(scenario):
-        return Summary(tolerance.headline, [capitalize(tolerance.evidence), *details])
-    return Summary(headline.removesuffix("."), [reason, f"Fault tolerance: {tolerance.text}"])
-
-
 def summarize_grade(
     scenario: Scenario, checks: Sequence[Check], verdict: RunVerdict | None
 ) -> Summary:
@@ -66,11 +48,10 @@ def summarize_grade(
     if not checks:
         advice = "See run.verdict and run.properties for the result of this run."
         return Summary("No points to earn", [f"{grading_note(scenario)} {advice}"])
-    paragraphs = [_explain_premises(checks), grading_note(scenario)]
+    paragraphs = [explain_premises(checks), grading_note(scenario)]
     paragraphs += [PROVISIONAL] if scenario.capabilities.is_remote else []
-    tolerance = verdict and verdict.tolerance
-    if tolerance and (_has_added_fault(scenario) or tolerance.result == "broken"):
-        paragraphs.insert(0, tolerance.text)
+    if verdict and verdict.answers and verdict.answers[0].label == "Faults":
+        paragraphs.insert(0, verdict.answers[0].text)
     elif verdict and verdict.check and not verdict.check.max:  # For example, `make` has failed.
         paragraphs.insert(0, _describe_loss(verdict.check))
     rows = [
@@ -94,7 +75,7 @@ def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool =
     if not grades:
         return Summary("Nothing was graded", ["The argument seeds= has no seeds."])
     checks = [check for grade in grades for check in grade.checks]
-    paragraphs = [_explain_premises(checks)]
+    paragraphs = [explain_premises(checks)]
     if not any(check.max for check in checks):
         paragraphs.append("The course has no test here, so only the properties were checked.")
     if (seeds := len(grades[0].outcomes)) > 1:
@@ -112,7 +93,9 @@ def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
     lost = [check for check in grade.checks if not check.passed]
     results = sorted({*map(_result_of, lost)})
     result = ", ".join(results) or "passed"
-    reasons = [grade.tolerance.text] if grade.tolerance else []
+    if grade.tolerance and grade.tolerance.result == "broken":
+        result = "BROKEN"
+    reasons = [describe_faults(grade.tolerance).text] if grade.tolerance else []
     reasons += (_describe_loss(check) for check in lost if not check.id.endswith(HAND_IN))
     if lost and (seeds := len(grade.outcomes)) > 1:
         passed = grade.outcomes.count("passed")
@@ -143,36 +126,16 @@ def summarize_property_results(
     return Summary(", ".join(counts), (), ("Property", "Status", "Reason"), rows)
 
 
-def _has_added_fault(scenario: Scenario) -> bool:
-    return any(isinstance(action, Fault) for action in scenario.timeline)
-
-
 def _points_of(checks: Sequence[Check]) -> str:
     most = sum(check.max for check in checks)
     return f"{sum(check.points for check in checks)} of {most}" if most else ""
 
 
 def _describe_total(checks: Sequence[Check]) -> str:
-    points, results = _points_of(checks), Counter(map(_result_of, checks))
-    parts = [f"{points} points" if points else f"{pluralize(results['passed'], 'check')} passed"]
-    for result in _RESULTS[False], _RESULTS[None]:
-        if results[result]:
-            parts.append(f"{pluralize(results[result], 'check')} {result.lower()}")
-    if changed := sum(bool(check.changed_premise) for check in checks):
-        parts.append(f"{pluralize(changed, 'check')} {verb(changed, 'does', 'do')} not apply")
-    return ", ".join(parts)
-
-
-def _explain_premises(checks: Sequence[Check]) -> str:
-    changed = [check for check in checks if check.changed_premise]
-    if not changed:
-        return ""
-    premises = join_words(dict.fromkeys(check.changed_premise for check in changed))
-    lost = pluralize(sum(check.max - check.points for check in changed), "point")
-    return (
-        f"The course's test {premises}. Your added actions have changed that. To see whether the "
-        f"code earns the missing {lost}, grade it without your actions."
-    )
+    total = f"{pluralize(sum(check.passed is True for check in checks), 'check')} passed"
+    if points := _points_of(checks):
+        total = f"{points} points"
+    return ", ".join([total, *count_lost_checks(checks)])
 
 
 def _result_of(check: Check) -> str:

@@ -8,6 +8,7 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterable
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.course.official import (
@@ -47,6 +48,9 @@ class RunGrade(msgspec.Struct, frozen=True):
             log.
         tolerance: Whether the peers have survived so far. It is null until the user adds a
             fault. At the end of the run, it then equals `verdict.tolerance`.
+        audit_progress: While a copy of the run checks the keys, its progress from 0 to 1, and else
+            null. `tolerance` is then that of an earlier tick, and `final` is false. This occurs
+            only in a socket's messages, because a request waits for the result.
     """
 
     run: str
@@ -58,6 +62,7 @@ class RunGrade(msgspec.Struct, frozen=True):
     lacking_evidence: tuple[str, ...] = ()
     verdict: RunVerdict | None = None
     tolerance: ToleranceReport | None = None
+    audit_progress: float | None = None
 
 
 def is_graded_live(scenario: Scenario) -> bool:
@@ -80,16 +85,14 @@ class RunEngine:
     """
 
     def __init__(self, inputs: RunInputs, run: str, also: Iterable[EventObserver] = ()) -> None:
-        # Many commands import this module, but compute no run with it.
-        from ringscope.course.live_checks import LiveChecks
-
         self._inputs = inputs
         self._run = run
         self.cluster = inputs.cluster()
         self.cluster.hosting.reports_replies = True
         self.history_builder = HistoryBuilder(inputs.scenario.placement)
         self._keys = KeyHistoryBuilder(inputs.scenario)
-        self.judge = RunJudge(inputs)
+        self.judge = RunJudge(inputs, is_live=True)
+        self.judge.follow(self.history_builder.property_changes)
         self.log = self.judge.log
         is_small = is_graded_live(inputs.scenario)
         self._is_graded_last = not is_small and inputs.scenario.single_failure is not None
@@ -101,9 +104,10 @@ class RunEngine:
         observers: list[EventObserver] = [self.history_builder, self._keys, *also]
         observers += self.judge.observers
         self.node_failure: NodeFailed | None = None
-        self.checks = LiveChecks(inputs.scenario, self.log)
+        assert self.judge._checks is not None
+        self.checks = self.judge._checks
         self.handlers = dict.fromkeys((NodeFailed,), self.on_event)
-        self._observers = EventDispatcher([*observers, *self.checks.observers, self])
+        self._observers = EventDispatcher([*observers, self])
 
     def on_event(self, event: AnyEvent) -> None:
         """Record the first error of a node."""
@@ -168,22 +172,34 @@ class RunEngine:
         `injected` says whether a user added actions during the run. It affects only the grade's
         `note`.
         """
-        final = tick >= self.cluster.ticks
-        scenario = self.cluster.scenario
-        results = self._results_at_end(final) if self._is_graded_last else self._results_at(tick)
-        mp1, mp2 = sections_after(scenario, results, None if final else tick)
-        properties, lacking = self._properties_at(tick)
-        judge, verdict = self.judge, None
+        properties, _ = self._properties_at(tick)
+        judge = self.judge
         tolerance = judge.tolerance(properties, tick) if judge.has_added_fault(tick) else None
-        if final:
+        verdict = None
+        if tick >= self.cluster.ticks:
             at_end = tolerance or judge.tolerance(properties, tick)
-            verdict = RunVerdict.of(self._inputs, (mp1, mp2), properties, judge.errors, at_end)
+            points = judge.points(self._results_after(tick))
+            verdict = RunVerdict.of(self._inputs, points, properties, judge.errors, at_end)
+        grade = self._grade_checks(tick, injected)
+        return replace(grade, final=verdict is not None, verdict=verdict, tolerance=tolerance)
+
+    def _grade_checks(self, tick: int, injected: bool) -> RunGrade:
+        """Return the grade without the parts that may need an audit."""
+        scenario = self.cluster.scenario
+        results = self._results_after(tick)
+        mp1, mp2 = sections_after(scenario, results, None if tick >= scenario.ticks else tick)
+        _, lacking = self._properties_at(tick)
         changes = self.history_builder.property_changes
         mp1, mp2 = self.checks.annotate((mp1, mp2), results, changes, tick)
         note = grading_note(scenario)
         if injected:
             note = f"{note} {_INJECTED}".strip()
-        return RunGrade(self._run, tick, final, mp1, mp2, note, lacking, verdict, tolerance)
+        return RunGrade(self._run, tick, False, mp1, mp2, note, lacking)
+
+    def _results_after(self, tick: int) -> list[OfficialResult]:
+        if self._is_graded_last:
+            return self._results_at_end(tick >= self.cluster.ticks)
+        return self._results_at(tick)
 
     def _properties_at(self, tick: int) -> tuple[list[PropertySummary], tuple[str, ...]]:
         """Return the properties after `tick` ticks, and the names of those that lack evidence."""

@@ -42,6 +42,7 @@ from ringscope.why.explanation import Explanation
 from ringscope.why.operation import explain
 from ringscope.why.other_run import with_other_run
 from ringscope.why.programs import with_output
+from ringscope.yielding import yielding
 
 #: The directory that contains the built frontend.
 STATIC_DIR = Path(__file__).parents[1] / "server" / "static"
@@ -224,7 +225,8 @@ class _Recorder:
     def _record(self, tick: int) -> None:
         before, self._snapshot = self._snapshot, self.engine.cluster.snapshot(keys=self._key_views)
         self.pictures.append(difference(before, self._snapshot))
-        grade = self.engine.grade(tick, self._injected)
+        with yielding(self._rerun.yield_now):
+            grade = self.engine.grade(tick, self._injected)
         if replace(grade, tick=self.grades[-1].tick) != self.grades[-1]:
             self.grades.append(grade)
 

@@ -71,9 +71,10 @@ export function isPlayedOut({ tick, is_fault }: ActionInfo, model: RunModel, isG
   if (!live || !info) return false;
   if (!is_fault)
     return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
+  if (typeof grade?.audit_progress === "number") return false;
   if (grade && grade.tick <= live.tick && failureSince(tick, grade, isGraded) !== null) return true;
   if (isGraded && scoreOf(grade)?.open) return false;
   const patience = patienceOf(info);
-  if (grade?.tolerance?.is_recovering && live.tick < tick + MAX_PATIENCES * patience) return false;
+  if (grade?.tolerance?.faults.at(-1)?.is_recovering && live.tick < tick + MAX_PATIENCES * patience) return false;
   return settledAt(tick, properties, patience, live.tick) !== null;
 }

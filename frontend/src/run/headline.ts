@@ -50,6 +50,8 @@ export interface HeadlineInput {
 }
 
 export interface Headline {
+  /** What `text` is an answer to, if the page shows two answers. */
+  readonly label?: string;
   readonly text: string;
   /** A second line in smaller type, such as the evidence for `text`. */
   readonly detail?: string;

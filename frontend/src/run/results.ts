@@ -1,9 +1,9 @@
 /** Summarises a run's result in headlines: its points, the status of its properties, and its final verdict. */
-import type { Check, OperationView, RunGrade, RunVerdict } from "../wire";
+import type { Check, OperationView, RunGrade } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
-import { capitalize, joinWords, plural } from "./phrasing";
+import { joinWords, plural } from "./phrasing";
 import { whyViolated } from "./questions";
 import { type CheckState, checksOf, scoreOf, stateOf } from "./score";
 import { exemptIn } from "./survival";
@@ -68,21 +68,17 @@ export function failedChecks(grade: RunGrade | null, end: number | null = null):
   };
 }
 
-/** Return a clause such as "2 checks do not apply", or "" if all checks apply. */
-function describeInapplicable(grade: RunGrade | null): string {
-  const count = checksIn(grade, "inapplicable").length;
-  return count ? `${plural(count, "check")} ${count > 1 ? "do" : "does"} not apply` : "";
-}
-
-/** Return the course's points, with the reason for missing points as the `detail`. It is null without checks. */
+/**
+ * Return the answer that stands beside the answer on faults, or null if there is none.
+ *
+ * A finished run has it in its verdict. Until then, it is the sum of the checks that have a result.
+ */
 export function describePoints(grade: RunGrade | null): Headline | null {
+  const tone = checksIn(grade, "failed").length ? "bad" : "plain";
+  const answer = grade?.verdict?.answers.find(({ label }) => label === "Course points" || label === "Guarantees");
+  if (answer) return { label: answer.label, text: answer.headline, detail: answer.detail, tone };
   const score = scoreOf(grade);
-  if (!score) return null;
-  const text = `${score.won} of ${score.max} points${score.open ? " so far" : ""}`;
-  const failed = checksIn(grade, "failed").length;
-  return failed
-    ? { text, detail: `${plural(failed, "check")} failed`, tone: "bad" }
-    : { text, detail: describeInapplicable(grade), tone: "plain" };
+  return score && { label: "Course points", text: `${score.won} of ${score.max}${score.open ? " so far" : ""}`, tone };
 }
 
 /** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
@@ -153,21 +149,12 @@ function describeWorstFlaw(
   const hasMissed = rows.some(({ name, isUntested }) => name === "faults" && isUntested);
   return (
     describeUndecided(grade, rows) ??
-    (hasMissed ? { text: "a line of the scenario had no effect", tone: "doubtful" } : describeUnexercised(rows))
+    (hasMissed ? { text: "a line of the scenario had no effect", tone: "doubtful" } : null)
   );
 }
 
-/** Return a clause about invariants that only read values that never changed, or null if there are none. */
-function describeUnexercised(rows: readonly PropertyRow[]): Headline | null {
-  const invariants = rows.flatMap(({ unchanged }) => unchanged);
-  if (!invariants.length) return null;
-  const which =
-    invariants.length > 1 ? `${invariants.length} invariants were` : `“${invariants[0]!.replace(/\.$/, "")}” was`;
-  return { text: `${which} never exercised`, tone: "doubtful" };
-}
-
 /**
- * Return the headline for a finished run: the server's verdict, and the most serious problem, which sets the tone.
+ * Return the headline for a finished run. The server writes its words, and the worst problem sets its tone and links.
  *
  * @param subject The name of the tested code, to start the sentence with. It may be empty.
  */
@@ -179,41 +166,27 @@ export function verdictOf(
   subject = "",
 ): Headline {
   if (!grade?.final) return { text: "Finished. The grade is being computed.", tone: "plain" };
-  const withSubject = (words: string) => (subject ? `${subject} ${words}` : capitalize(words));
-  const [score, failed] = [scoreOf(grade), failedChecks(grade)];
-  const points = score && `${score.won} of ${score.max} points`;
-  const count = checksIn(grade, "failed").length;
-  if (failed) return { ...failed, text: withSubject(`failed ${plural(count, "check")}: ${points}.`) };
+  const failed = failedChecks(grade);
   // The replay of a log has only its points.
-  if (!grade.verdict) return { text: withSubject(points ? `passed: ${points}.` : "finished."), tone: "good" };
+  if (!grade.verdict) return failed ?? passedChecks(grade, subject) ?? { text: "Finished.", tone: "good" };
 
-  const { outcome, check } = grade.verdict;
-  const word = outcome === "undecided" && subject ? "is undecided" : outcome;
+  const { outcome, summary, answers } = grade.verdict;
+  const [answer] = answers;
+  // An older release has stored only the summary.
+  const text = [subject, answer?.label, answer ? `${answer.headline}.` : summary].filter(Boolean).join(": ");
   const violations = rows.filter(({ standing }) => standing === "violated");
   const blamed = describeViolations(violations.filter(({ name }) => !exemptIn(grade).includes(name)));
-  if (score?.inapplicable && !blamed)
-    return { text: withSubject(`finished: ${points}; ${describeInapplicable(grade)} to this run.`), tone: "plain" };
-  const violated: Headline | null =
-    blamed ?? (violations.length ? { ...describeViolations(violations)!, tone: "doubtful" } : null);
-  const reasons: Record<RunVerdict["outcome"], Headline | null> = {
-    failed: violated ?? { text: `the check “${check?.title}” has failed`, tone: "bad" },
-    undecided: describeUndecided(grade, rows) ?? {
-      text: `the check “${check?.title}” is not decided yet`,
-      tone: "doubtful",
-    },
-    passed: violated ?? describeWorstFlaw(grade, operations, judged, rows),
-  };
-  const worst = reasons[outcome];
-  if (worst) {
-    const connector = points ? `: ${points}, but` : outcome === "passed" ? ", but" : ":";
-    return { ...worst, text: withSubject(`${word}${connector} ${worst.text}.`) };
+  const exempt = describeViolations(violations);
+  const violated = blamed ?? (exempt && { ...exempt, tone: "doubtful" as const });
+  if (outcome === "passed") {
+    const flaw = violated ?? describeWorstFlaw(grade, operations, judged, rows);
+    if (flaw) return { ...flaw, text, detail: `But ${flaw.text}.` };
+    const isExercised = rows.every(({ unchanged }) => !unchanged.length);
+    return { text, detail: answer?.detail ?? "", tone: isExercised ? "good" : "doubtful" };
   }
-  const held = rows.filter(({ standing }) => standing === "holds").length;
-  const guarantees =
-    held === rows.length
-      ? "all guarantees held"
-      : `${plural(held, "guarantee")} held, ${rows.length - held} not checked`;
-  return { text: withSubject(`passed: ${points ?? guarantees}.`), tone: "good" };
+  const words = { text, detail: answer?.detail ?? "" };
+  if (outcome === "undecided") return { ...describeUndecided(grade, rows), ...words, tone: "doubtful" };
+  return { tone: scoreOf(grade)?.inapplicable ? "plain" : "bad", ...(failed ?? violated), ...words };
 }
 
 /**

@@ -190,6 +190,8 @@ export class Run extends Cursor {
   readonly grade: RunGrade | null = $derived.by(() => (this.isPastGrade ? this.keptGrade : this.shownGrade));
   /** Whether the system has survived the user's faults up to the cursor. It is null before the first such fault. */
   readonly tolerance = $derived(this.shownGrade?.tolerance ?? null);
+  /** The progress from 0 to 1 while the server checks the keys in a copy of the run, and else null. */
+  readonly auditProgress = $derived(this.shownGrade?.audit_progress ?? null);
   // A string compares by value, so a new grade with the same names does not update the dependents of `exempt`.
   private readonly exemptNames = $derived(exemptIn(this.shownGrade).join(" "));
   /** The names of the properties that are violated at the cursor, but for which the peers are not to blame. */

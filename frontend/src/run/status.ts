@@ -11,9 +11,9 @@
 import type { OperationView, RunGrade, Snapshot, ToleranceReport } from "../wire";
 import { type Headline, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
-import { describePoints, failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
+import { failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
 import { scoreOf } from "./score";
-import { describeSurvival, withSurvival } from "./survival";
+import { describeEachFault, describeSurvival, findLeadingReport, withSurvival } from "./survival";
 import { describeCurrentTest } from "./testHeadline";
 
 export interface StatusInput extends Judged {
@@ -37,12 +37,15 @@ export interface StatusInput extends Judged {
 /** Return the lines of the status bar, with the leading line first. */
 export function statusLines(input: StatusInput): readonly Headline[] {
   const { shown, operations, rows, headlines, grade, keptGrade, subject } = input;
-  if (grade?.tolerance) return linesAfterFault(grade.tolerance, input);
+  const leading = findLeadingReport(grade);
+  if (leading) return linesAfterFault(leading, input);
   // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
   if (input.hasEnded && (!keptGrade || scoreOf(grade)?.won === scoreOf(keptGrade)?.won)) {
     const found = verdictOf(grade, operations, input, rows, subject);
-    const points = input.hasObstacle && found.tone !== "bad" && grade?.final && describePoints(grade);
-    const verdict: Headline = points ? { text: `Finished: ${points.text}, not confirmed.`, tone: "doubtful" } : found;
+    const score = input.hasObstacle && found.tone !== "bad" && grade?.final && scoreOf(grade);
+    const verdict: Headline = score
+      ? { text: `Finished: ${score.won} of ${score.max} points, not confirmed.`, tone: "doubtful" }
+      : found;
     const report = grade?.verdict?.tolerance;
     const [first, ...rest] = withVerdict(verdict, headlines);
     return [report && input.hasOwnFaults ? withSurvival(first!, report) : first!, ...rest];
@@ -60,8 +63,9 @@ export function statusLines(input: StatusInput): readonly Headline[] {
 function linesAfterFault(report: ToleranceReport, { rows, headlines, grade, keptGrade }: StatusInput): Headline[] {
   const answer = describeSurvival(report, rows, headlines);
   const failed = failedChecks(keptGrade ?? grade, keptGrade?.tick);
-  if (!failed) return [answer, ...headlines];
+  const faults = describeEachFault(report);
+  if (!failed) return [answer, ...faults, ...headlines];
   // A green bar would hide a check that has failed through the code's own fault.
   const tone = answer.tone === "good" ? "plain" : answer.tone;
-  return [{ why: failed.why!, ...answer, tone }, failed, ...headlines];
+  return [{ why: failed.why!, ...answer, tone }, ...faults, failed, ...headlines];
 }

@@ -150,7 +150,18 @@ export function gradeOfReplay(sets: readonly LogSetGrade[], run: string, tick: n
     const section: Section = { total: found?.total ?? 0, max: found?.max ?? 0, checks: found?.checks ?? [] };
     const none: Section = { total: 0, max: 0, checks: [] };
     const [mp1, mp2] = set.kind === "mp1" ? [section, none] : [none, section];
-    return { run, tick, final: true, mp1, mp2, note: "", lacking_evidence: [], verdict: null, tolerance: null };
+    return {
+      run,
+      tick,
+      final: true,
+      mp1,
+      mp2,
+      note: "",
+      lacking_evidence: [],
+      verdict: null,
+      tolerance: null,
+      audit_progress: null,
+    };
   }
   return null;
 }

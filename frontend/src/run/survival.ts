@@ -44,6 +44,7 @@ export function describeSurvival(
   const isNew = progress && !(progress.cures && progress.covers?.includes(guarantee));
   const why = findQuestion(report, rows);
   return {
+    label: "Faults",
     text: `${headline}:`,
     detail: isNew ? `${evidence} ${progress.text}` : evidence,
     tone: TONES[result],
@@ -56,14 +57,32 @@ export function describeSurvival(
   };
 }
 
+/** Return the answer on faults if it leads the result: after a user's fault, or if it disagrees with the checks. */
+export function findLeadingReport(grade: RunGrade | null): ToleranceReport | null {
+  const verdict = grade?.verdict;
+  return grade?.tolerance ?? (verdict?.answers[0]?.label === "Faults" ? verdict.tolerance : null);
+}
+
+/** Return the answer for each of the user's faults, the newest first, unless `report` says the same. */
+export function describeEachFault(report: ToleranceReport): Headline[] {
+  const others = report.faults.filter(({ headline }) => headline !== report.headline);
+  return others.toReversed().map(({ result, headline, evidence, tick, key, began }) => ({
+    text: `${headline}:`,
+    detail: evidence,
+    tone: TONES[result],
+    tick: tick ?? began,
+    key,
+  }));
+}
+
+/** Return the answer for the user's newest fault, or null if the answer for the whole run implies it. */
+export function describeNewestFault(report: ToleranceReport | null): Headline | null {
+  const newest = report?.faults.at(-1);
+  if (!report || !newest || newest.headline === report.headline || report.result === "survived") return null;
+  return { text: newest.headline, detail: newest.evidence, tone: TONES[newest.result] };
+}
+
 /** Return the verdict of a scenario that has its own faults, with `report` as its second line. */
 export function withSurvival(verdict: Headline, { result, headline, evidence }: ToleranceReport): Headline {
-  // "Passed" must not be green above a line that reports harm.
-  const isWorse = result === "broken" || (result === "beyond_limits" && verdict.tone !== "bad");
-  return {
-    ...verdict,
-    detail: `${headline}: ${evidence}`,
-    tone: isWorse ? TONES[result] : verdict.tone,
-    tolerance: result,
-  };
+  return { ...verdict, detail: `${headline}: ${evidence}`, tolerance: result };
 }

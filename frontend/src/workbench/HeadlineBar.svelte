@@ -12,6 +12,7 @@
   import { plural } from "../run/phrasing";
   import { describePoints, withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
+  import { describeNewestFault } from "../run/survival";
   import Icon from "../ui/Icon.svelte";
   import Sentence from "../ui/Sentence.svelte";
   import Verdict from "../ui/Verdict.svelte";
@@ -38,7 +39,8 @@
   const first = $derived(lines[0]!);
   const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed || run.tolerance !== null));
   /** The course's points. Without a user's fault, the headline itself is about the course's tests. */
-  const points = $derived(run.tolerance && describePoints(run.grade));
+  const points = $derived(lines.some(({ label }) => label) && describePoints(run.grade));
+  const newestFault = $derived(describeNewestFault(run.tolerance));
   const canUndo = $derived(
     run.isSimulated &&
       !run.pendingActions.length &&
@@ -103,9 +105,15 @@
 >
   <div class="first" class:detailed={first.detail} class:error={first.covers?.includes("code")}>
     {@render sign(first)}
-    <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
+    <div class="answer">
+      {#if first.label}<span class="label small">{first.label}:</span>{/if}
+      <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
+    </div>
     {#if first.detail}<p class="detail small" title={first.detail}><Sentence text={first.detail} /></p>{/if}
     <div class="line buttons">
+      {#if run.auditProgress !== null}
+        <span class="small" data-audit>Checking keys: {Math.floor(100 * run.auditProgress)} %</span>
+      {/if}
       {@render question(first)}
       {#if canUndo}
         <button class="link" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
@@ -115,12 +123,18 @@
       {/if}
     </div>
     {#if points}
-      <p class="points small" data-points={points.tone}>
+      <p class="points small" data-points={points.tone} title={points.detail}>
+        <span class="label">{points.label}:</span>
         <strong>{points.text}</strong>
-        {#if points.detail}<span>{points.detail}</span>{/if}
       </p>
     {/if}
   </div>
+  {#if newestFault}
+    <p class="line newest small" data-newest-fault={newestFault.tone} title={newestFault.detail}>
+      {@render sign(newestFault)}
+      <span class="text">{newestFault.text}</span>
+    </p>
+  {/if}
   {#if run.pendingActions.length}
     <div class="line planned">
       <span class="text">
@@ -215,8 +229,21 @@
     line-height: 1.15;
     overflow-wrap: anywhere;
   }
-  .first .text {
+  .answer {
+    display: flex;
     grid-area: text;
+    gap: 0.375rem;
+    align-items: baseline;
+  }
+  .label,
+  .newest :global(.sign) {
+    flex: none;
+  }
+  .newest {
+    max-width: 13rem;
+    font-weight: 600;
+  }
+  .first .text {
     font-size: 1rem;
     font-weight: 600;
   }
@@ -240,7 +267,7 @@
   .points {
     display: flex;
     grid-area: points;
-    gap: 0 0.625rem;
+    gap: 0 0.375rem;
     line-height: 1;
   }
   [data-points="bad"] {
@@ -292,7 +319,9 @@
     display: grid;
     gap: 0.5rem;
     max-width: min(48rem, 100% - 2rem);
+    max-height: 70vh;
     padding: 0.75rem;
+    overflow-y: auto;
   }
   @media (max-width: 760px) {
     .status {
@@ -314,6 +343,9 @@
       flex-direction: column;
       gap: 0;
       align-items: end;
+    }
+    .newest {
+      max-width: none;
     }
     /* Evidence is long, so it gets the whole width. */
     [data-tolerance] .first {

@@ -20,13 +20,14 @@
     return !moved ? "" : tick === null ? "Back at the newest tick." : `Looking at tick ${tick}.`;
   }
 
-  let lastResult = "";
+  let lastHeadlines: readonly string[] = [];
 
   function describeNewResult(): string {
-    const report = run.tolerance?.is_recovering ? null : run.tolerance;
-    const isNew = report && report.headline !== lastResult;
-    lastResult = report?.headline ?? "";
-    return isNew ? `${report.headline}: ${report.evidence}` : "";
+    const answers = run.tolerance ? [...run.tolerance.faults.slice(-1), run.tolerance] : [];
+    const decided = answers.filter(({ is_recovering }) => !is_recovering);
+    const report = decided.find(({ headline }) => !lastHeadlines.includes(headline));
+    lastHeadlines = decided.map(({ headline }) => headline);
+    return report ? `${report.headline}: ${report.evidence}` : "";
   }
 
   $effect(() => {

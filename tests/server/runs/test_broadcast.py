@@ -285,7 +285,8 @@ def test_a_running_run_sends_a_changed_grade_at_most_once_a_second(
     setup.broadcast.watch("ann", "run")
     for tick, (seconds, points) in enumerate([(5, 0), (5.9, 1), (6, 1), (8, 1), (9, 2)]):
         time.seconds, session.tick = seconds, tick
-        session.grade = Mock(return_value=replace(grade, tick=tick, mp1=Section(points, 2, ())))
+        changed = replace(grade, tick=tick, mp1=Section(points, 2, ()))
+        session.grade_so_far = Mock(return_value=changed)
         setup.broadcast.run_changed(session)
         setup.broadcast.send_frame("run")
     assert [grade.tick for grade in setup.sender.grades("ann")] == [0, 2, 4]
@@ -302,7 +303,7 @@ def test_grade_keeps_up_with_a_slow_run_unless_it_is_expensive(
         time.seconds += cost
         return replace(grade, tick=session.tick, mp1=Section(session.tick, 9, ()))
 
-    session.grade = Mock(side_effect=compute_grade)
+    session.grade_so_far = Mock(side_effect=compute_grade)
     setup.broadcast.watch("ann", "run")
     for tick in range(4):
         time.seconds, session.tick = tick / 8, tick

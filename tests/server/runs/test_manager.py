@@ -467,14 +467,17 @@ def test_a_grade_stored_without_a_verdict_gets_one(open_runs: Open) -> None:
     assert (grade.note, grade.verdict.outcome) == ("old", session.grade().verdict.outcome)
 
 
-def test_a_verdict_stored_without_fault_tolerance_gets_it(open_runs: Open) -> None:
+@pytest.mark.parametrize("outcome", ["passed", "failed"])
+def test_a_verdict_stored_without_an_audit_gets_it_and_keeps_its_outcome(
+    open_runs: Open, outcome: str
+) -> None:
     runs, replace = open_runs(), msgspec.structs.replace
     text = "MAX_NNB: 4\nTICKS: 60\nAT 20 FAIL 3\n"
     grade = runs.start(new_run(RunInputs("crash", text, 1), tick=60)).grade()
-    old = replace(grade.verdict, summary="old", fault_tolerance="unchecked", tolerance=None)
+    old = replace(grade.verdict, outcome=outcome, fault_tolerance="unchecked", answers=())
     runs._storage.save_grade(replace(grade, verdict=old))
     verdict = open_runs().grade(grade.run).verdict
-    assert (verdict.summary, verdict.fault_tolerance) == ("old", "survived")
+    assert (verdict.outcome, verdict.fault_tolerance) == (outcome, "survived")
 
 
 def test_a_full_database_refuses_new_runs_but_lets_a_run_finish(

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.course._result import describe_result
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
@@ -205,7 +206,10 @@ def _states(
     decided = decide(grading.reports)
     summary = " ".join(filter(None, (summary_of(decided.reports), *decided.summaries)))
     verdict = verdict_of(decided.reports)
-    yield replace(grading, reports=tuple(decided.reports), verdict=verdict, summary=summary)
+    answers = describe_result(decided.reports)
+    yield replace(
+        grading, reports=tuple(decided.reports), verdict=verdict, summary=summary, answers=answers
+    )
 
 
 def _common_seed_range(scenarios: Sequence[Scenario]) -> tuple[int, int]:

@@ -215,14 +215,16 @@ class Broadcaster:
             return
         viewers.graded_at = now
         last = viewers.grade
-        if last is None or last.tick != run.tick:
-            grade = viewers.grade = run.grade()
+        if last is None or last.tick != run.tick or last.audit_progress is not None:
+            grade = run.grade() if isinstance(run, ReplayedLog) else run.grade_so_far()
+            viewers.grade = grade
             if last is None or replace(last, tick=grade.tick, note=grade.note) != grade:
                 self._send_all(run.id, "grade", lambda: grade)
             viewers.grading_seconds = self._runtime.now() - now
 
     def _grade_pause(self, run: ViewableRun, viewers: _Viewers) -> float:
-        if isinstance(run, ReplayedLog) or not run.speed:
+        awaits_audit = viewers.grade is not None and viewers.grade.audit_progress is not None
+        if isinstance(run, ReplayedLog) or not (run.speed or awaits_audit):
             return _GRADE_SECONDS
         pause = _GRADE_PAUSE_FACTOR * viewers.grading_seconds * len(self._viewers)
         return min(max(pause, _MIN_GRADE_SECONDS), _GRADE_SECONDS)

@@ -7,6 +7,7 @@ context belongs to one run. It is in the server process or, for a large run, in 
 from collections.abc import Iterator, Sequence
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.history.properties.key_histories import KeyHistories
 from ringscope.history.run_history import History
@@ -16,6 +17,7 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.runs.frames import EncodedFrames, FrameBuilder
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
+from ringscope.tolerance.report import ToleranceReport
 
 _json = msgspec.json.Encoder().encode
 
@@ -27,6 +29,28 @@ class _LiveEngine(RunEngine):
         super().__init__(inputs, run)
         self.report_prints()
         self.frames = FrameBuilder(run, self.cluster, self.history_builder)
+        self.experiments = self.judge._tolerance._experiments
+        self._last_answer = ToleranceReport(
+            "unchecked", "Not decided yet", "your fault is being checked.", is_recovering=True
+        )
+
+    def grade_so_far(self, tick: int, injected: bool) -> RunGrade:
+        """Return the grade at once. If it needs an audit, only schedule that audit."""
+        from ringscope.tolerance._experiments import NotReadyError
+
+        tick = min(tick, self.cluster.tick)  # A session counts the ticks of a batch in advance.
+        try:
+            with self.experiments.deferred():
+                grade = self.grade(tick, injected)
+        except NotReadyError:
+            return replace(
+                self._grade_checks(tick, injected),
+                tolerance=self._last_answer if self.judge.has_added_fault(tick) else None,
+                audit_progress=round(self.experiments.progress, 2),
+            )
+        if grade.tolerance and tick == self.cluster.tick:
+            self._last_answer = grade.tolerance
+        return grade
 
 
 @task()
@@ -126,6 +150,23 @@ def consistency(context: TaskContext, tick: int, key: str | None) -> Iterator[Ke
 def grade(context: TaskContext, tick: int, injected: bool) -> Iterator[RunGrade]:
     """Yield the grade after `tick` ticks. `injected` is true if the run has injected actions."""
     yield _engine(context).grade(tick, injected)
+
+
+@task()
+def grade_so_far(context: TaskContext, tick: int, injected: bool) -> Iterator[RunGrade]:
+    """Yield the grade like `grade`, but with `audit_progress` if `continue_audits` is needed."""
+    yield _engine(context).grade_so_far(tick, injected)
+
+
+@task()
+def continue_audits(context: TaskContext, seconds: float) -> Iterator[bool]:
+    """Work on the scheduled audits for about `seconds`, and yield whether work may remain."""
+    experiments = _engine(context).experiments
+    began = context.now()
+    has_worked = experiments.step()
+    while has_worked and context.now() - began < seconds:
+        has_worked = experiments.step()
+    yield has_worked
 
 
 def _engine(context: TaskContext) -> _LiveEngine:

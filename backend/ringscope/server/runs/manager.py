@@ -153,9 +153,9 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
-            if stored and stored.verdict and stored.verdict.tolerance:
+            if stored and stored.verdict and stored.verdict.answers:
                 return stored
-            # An older release stored this grade without a verdict, or without its fault tolerance.
+            # An older release stored this grade without a verdict, or without an audit.
             # Computing them can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
@@ -322,11 +322,16 @@ class RunManager:
             return
         self.on_progress(session)
         self._storage.save_summary(session.stored)
-        if session.state == "finished":
-            with suppress(StorageFullError):  # The grade can be computed again later.
-                self._storage.save_grade(session.grade())
         if self.publisher:
             self.publisher.run_changed(session)
+        if session.state == "finished":
+            self._save_grade(session)
+
+    def _save_grade(self, session: Session) -> None:
+        with suppress(StorageFullError, ProblemError):  # The grade can be computed again later.
+            grade = session.grade()
+            if self._sessions.get(session.id) is session:  # It may be deleted during the audit.
+                self._storage.save_grade(grade)
 
     def on_action(self, session: Session, number: int, line: str) -> None:
         """Store an injected action before it takes effect."""
@@ -457,6 +462,9 @@ def _unknown(run: str) -> ProblemError:
 def _completed(stored: RunGrade, computed: RunGrade) -> RunGrade:
     """Return the grade that an older release has `stored`, with the fields that it lacks."""
     verdict = computed.verdict
+    is_repeated = (stored.mp1.total, stored.mp2.total) == (computed.mp1.total, computed.mp2.total)
+    if stored.verdict and verdict and is_repeated and stored.verdict.outcome == verdict.outcome:
+        return replace(stored, verdict=verdict, tolerance=computed.tolerance)
     if stored.verdict and verdict:
         verdict = replace(
             stored.verdict, fault_tolerance=verdict.fault_tolerance, tolerance=verdict.tolerance

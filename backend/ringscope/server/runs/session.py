@@ -30,7 +30,7 @@ from ringscope.server.jobs.task import Task, TaskContext
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import MAX_STEP, ServerLimits, is_large
-from ringscope.server.problems import conflict, invalid
+from ringscope.server.problems import ProblemError, conflict, invalid
 from ringscope.server.runs import engine, explanations, tasks
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.pacer import Pacer
@@ -113,6 +113,7 @@ class Session:
         self._pending_lines = list(self.inputs.lines[len(applied.lines) :])
         self._hold_lines_until = stored.tick if self._pending_lines else 0
         self._has_background_task = False
+        self._is_auditing = False
         self._quiet_ticks = 0  # Ticks since the last notable event (mark).
         # Every step, pause and resume increments this. A step in progress stops when it changes.
         self._control_generation = 0
@@ -184,8 +185,35 @@ class Session:
         return self._run_live(engine.consistency(self._check_tick(tick), key))
 
     def grade(self, tick: int | None = None) -> RunGrade:
-        """Return the grade after `tick` ticks, or the current grade if `tick` is None."""
-        return self._run_live(engine.grade(self._check_tick(tick), bool(self.inputs.lines)))
+        """Return the grade after `tick` ticks, or the current grade if `tick` is None.
+
+        If the grade needs an audit, this waits for it, while other requests and the run continue.
+        """
+        task = engine.grade_so_far(self._check_tick(tick), bool(self.inputs.lines))
+        seconds = _TASK_SECONDS if self.large else SLICE_SECONDS
+        while (grade := self._run_live(task)).audit_progress is not None:
+            while self._run_live(engine.continue_audits(seconds)):
+                self._runtime.yield_now()
+        return grade
+
+    def grade_so_far(self) -> RunGrade:
+        """Return the current grade at once. If it needs an audit, start that in the background."""
+        grade = self._run_live(engine.grade_so_far(self.tick, bool(self.inputs.lines)))
+        if grade.audit_progress is not None and not self._is_auditing:
+            self._is_auditing = True
+            self._runtime.spawn(self._audit_in_background)
+        return grade
+
+    def _audit_in_background(self) -> None:
+        try:
+            self.grade()
+        except ProblemError:
+            pass  # The run is closed or broken, which its viewers see in its state.
+        except Exception:
+            _log.exception("the audit of run %s failed", self.id)
+            self._mark_broken("the server had an internal error; see the server's log for details")
+            return  # `_is_auditing` stays set, because the audit would only fail again.
+        self._is_auditing = False
 
     def draw(self, whole: bool = False) -> EncodedFrames:
         """Return an update for the dashboard with the changes since the last call.

@@ -19,6 +19,7 @@ from ringscope.server.wire.runs import Frame
 from ringscope.simulation.checkpoints import state_hash
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import Rerun
+from ringscope.yielding import yielding
 
 #: How many ticks are computed before other requests get a chance to run.
 _TICKS_AT_ONCE = 4
@@ -72,7 +73,9 @@ def outcome_at(
 ) -> Iterator[tuple[History, RunGrade]]:
     """Run `tick` ticks and yield the history and the grade. The run does not have to be stored."""
     with _engine_at_tick(inputs, tick, context) as engine:
-        yield engine.history(), engine.grade(tick, bool(inputs.lines))
+        with yielding(context.yield_now):
+            grade = engine.grade(tick, bool(inputs.lines))
+        yield engine.history(), grade
 
 
 @contextmanager

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 import msgspec
 
+from ringscope.course._result import ResultLine
 from ringscope.course.report import Report
 from ringscope.course.verdict import GradingVerdict
 from ringscope.server.wire.common import GradingState
@@ -19,6 +20,7 @@ class Grading(msgspec.Struct, frozen=True):
         nodes: The names of the graded nodes. It is empty if the built-in store is graded.
         verdict: The verdict on all reports together, or null until they are complete.
         summary: The verdict and the points, in words.
+        answers: The result as the shell shows it, or nothing until the reports are complete.
     """
 
     job: str
@@ -32,3 +34,4 @@ class Grading(msgspec.Struct, frozen=True):
     nodes: Sequence[str] = ()
     verdict: GradingVerdict | None = None
     summary: str = ""
+    answers: Sequence[ResultLine] = ()
