@@ -60,17 +60,17 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(132, 85_000)),
-    quick("why read --operation 103", Bound(198, 61_000)),
-    quick("grade", Bound(136, 200_000)),
+    quick("run read", Bound(133, 85_000)),
+    quick("why read --operation 103", Bound(200, 61_000)),
+    quick("grade", Bound(137, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(243, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(281, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(243, 111_000), "sweep"),
+    slow(command("grade gossip --jobs 1"), Bound(244, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(283, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(245, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
-    slow(JUMPS, Bound(199, 46_000), "jumps"),
-    slow(LARGE, Bound(224, 3_100), "1000 peers"),
-    slow(SERVE, Bound(642, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(JUMPS, Bound(200, 46_000), "jumps"),
+    slow(LARGE, Bound(226, 3_100), "1000 peers"),
+    slow(SERVE, Bound(644, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

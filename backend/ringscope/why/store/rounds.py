@@ -20,9 +20,9 @@ from ringscope.history.waits import Wait
 from ringscope.protocol.store.coordinator import PendingOperation
 from ringscope.protocol.store.messages import QueryRequest, Reply, WriteRequest, declining
 from ringscope.scenario.rules import COUNTED_DECLINES, ROSTER
+from ringscope.simulation._silence import explain_silence
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.rerun import ComputedTick
-from ringscope.tolerance._silent_replicas import explain_silence
 from ringscope.why.facts.store import NoReplyReason
 
 #: The request that a coordinator sends to all replicas, and repeats until a quorum has replied.
