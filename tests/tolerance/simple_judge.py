@@ -65,7 +65,10 @@ class Clients:
             if number not in self.own:
                 read[end.key].add(end.value if end.outcome == "success" else None)
         allowed = self.allowed_values()
-        return {key for key in allowed if len(read[key]) != 1 or read[key] - allowed[key]}
+        damaged = {key for key in allowed if len(read[key]) != 1 or read[key] - allowed[key]}
+        # A key without a confirmed write may be absent, but it cannot have any other value.
+        sent = {(op.key, op.value) for op in self.own.values() if op.writes}
+        return damaged | {key for key in read for v in read[key] if v and (key, v) not in sent}
 
     def results(self):
         """What each of the run's own operations got, or None if it got no answer."""

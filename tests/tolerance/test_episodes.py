@@ -88,8 +88,17 @@ def test_the_loss_in_a_test_does_not_hide_the_timeout_of_an_added_operation():
 
 @pytest.mark.slow
 def test_the_loss_in_a_test_does_not_hide_the_timeouts_that_a_fault_adds():
-    report = report_on("msgdropsinglefailure", "AT 99 PARTITION HALVES UNTIL 112")
+    test = "MAX_NNB: 10\nCRUD_TEST: CREATE\nDROP_MSG: 1\nMSG_DROP_PROB: 0.1\nTICKS: 400\n"
+    report = report_on(test, "AT 99 PARTITION HALVES UNTIL 112")
     assert (report.result, report.blame) == ("beyond_limits", "added")
+
+
+@pytest.mark.slow
+def test_a_harmless_fault_is_not_blamed_for_the_clients_of_a_peer_that_the_test_crashes():
+    # Half as many peers coordinate the creates, so the test's crash hits twice as many of them.
+    leaves = "\n".join(f"AT 90 LEAVE {peer}" for peer in range(6, 11))
+    for seed in range(4):
+        assert outline(report_on("singlefailure", leaves, seed=seed)) == [(90, "survived", "")]
 
 
 @pytest.mark.slow

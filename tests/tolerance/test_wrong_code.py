@@ -91,6 +91,7 @@ def test_wrong_cpp_detector_is_broken(tmp_path):
         ("singlefailure", "AT 1 FAIL 1", "unchecked", ""),  # Nobody answers the join requests.
         ("singlefailure", "AT 3 FAIL 1", "unchecked", ""),
         ("singlefailure", "AT 150 FAIL 1\nAT 200 JOIN 11", "unchecked", ""),
+        ("create", "AT 150 FAIL 1\nAT 250 RESTART 1 KEEP", "unchecked", ""),  # It starts a group.
     ],
 )
 def test_correct_cpp_is_held_only_to_the_assignment(name, timeline, result, limit):

@@ -178,4 +178,4 @@ def test_a_saved_run_is_not_computed_again_for_each_operation():
     inputs, ticks = RunInputs("backup", scenario.text, 1, rules=scenario.rules), []
     saved = save_run(inputs, run_info(inputs, "id", 60, "finished"), lambda: ticks.append(1))
     assert len(saved.why) == 24
-    assert len(ticks) < 12 * 60
+    assert len(ticks) < 12 * 60 + 150  # The audit of the keys takes about 110 steps.

@@ -52,6 +52,8 @@ def summarize_grade(
     paragraphs += [PROVISIONAL] if scenario.capabilities.is_remote else []
     if verdict and verdict.answers and verdict.answers[0].label == "Faults":
         paragraphs.insert(0, verdict.answers[0].text)
+    elif verdict and verdict.tolerance and verdict.fault_tolerance == "broken":
+        paragraphs.insert(0, describe_faults(verdict.tolerance).text)
     elif verdict and verdict.check and not verdict.check.max:  # For example, `make` has failed.
         paragraphs.insert(0, _describe_loss(verdict.check))
     rows = [

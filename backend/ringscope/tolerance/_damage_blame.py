@@ -16,7 +16,7 @@ from ringscope.tolerance._finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.tolerance._key_states import CheckedKey
 from ringscope.tolerance.assignment import exempt_outdated_answer, follows_assignment
 from ringscope.tolerance.excuses.evidence import Evidence
-from ringscope.tolerance.excuses.table import with_excuse
+from ringscope.tolerance.excuses.table import LOST_STATE, with_excuse
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.report import rank_of
 from ringscope.tolerance.run_blame import RunBlame
@@ -103,6 +103,9 @@ class DamageBlame:
         violation = _violation_by(answer)
         run = self._evidence(answer.key)
         violation = with_excuse(violation, run, self._blame._excuses_for(violation, run))
+        if violation.excuse_name == LOST_STATE and answer.outcome == "failure":
+            # If the key's holders have crashed, that is the more exact reason.
+            violation = with_excuse(violation, run, ["lost-holders"])
         if follows_assignment(self._record):
             return exempt_outdated_answer(violation, run)
         return violation

@@ -25,9 +25,9 @@ from ringscope.tolerance.record import RunRecord, count_before
 
 #: The course's test starts as many operations in one tick, so a solution can handle this load.
 _READS_PER_TICK = 100
-#: A key is read through this many peers before it counts as unanswered.
+#: A key is read through at least this many peers before it counts as unanswered.
 _TRIES = 3
-#: If the answer may depend on the peer, a key is read through up to this many peers.
+#: If there is no answer, or it may depend on the peer, a key is read through up to this many peers.
 _MAX_COORDINATORS = 10
 #: Such repeated reads end after this many in total.
 _MAX_EXTRA_READS = 2_000
@@ -112,10 +112,12 @@ class FinalReads:
         extra_reads = 0
         for attempt in range(1, min(peers, _MAX_COORDINATORS)):
             repeated = [key for key in doubtful if key in self._answered]
-            keys = repeated[: _MAX_EXTRA_READS - extra_reads]
+            unanswered = self._list_unanswered()
+            optional = repeated if attempt < _TRIES else unanswered + repeated
+            keys = optional[: _MAX_EXTRA_READS - extra_reads]
             extra_reads += len(keys)
             if attempt < _TRIES:
-                keys += self._list_unanswered()
+                keys += unanswered
             yield from self._read(keys, attempt)
 
     def _may_depend_on_peer(self, key: str, peers: int) -> bool:

@@ -17,7 +17,11 @@ from ringscope.tolerance._finding import (
     limit_of,
 )
 from ringscope.tolerance._judged_run import JudgedRun
-from ringscope.tolerance.assignment import find_required_replicas, find_start_without_introducer
+from ringscope.tolerance.assignment import (
+    INTRODUCER,
+    find_required_replicas,
+    find_start_without_introducer,
+)
 from ringscope.tolerance.excuses.table import OUTSIDE, REASONS, RECOVERING_PROPERTIES
 from ringscope.tolerance.record import MAX_EVENTS, count_before
 from ringscope.tolerance.report import rank_of
@@ -165,6 +169,7 @@ class Period:
         if self.since is None:
             # An episode keeps these, to see whether its faults have increased their number.
             timeouts = [entry for entry in timeouts if not entry.is_scripted]
+        timeouts = [entry for entry in timeouts if not _is_lost_in_test_crash(entry)]
         by_kind: dict[str, list[Unanswered]] = {}
         for entry in sorted(timeouts, key=_rank_as_example):
             kind = TEST_TIMEOUTS if record.is_of_test(entry.operation) else TIMEOUTS
@@ -204,15 +209,27 @@ class Period:
         if start is None or (finding.tick or 0) < start.began:
             return finding
         harm = finding.text if finding.kind == DAMAGED_KEYS else f"{finding.guarantee} is violated."
+        cause = f"was down when peer {start.peer} tried to join"
+        if start.peer == INTRODUCER:
+            cause = "has restarted"
         text = (
-            f"{harm} That may be no bug. The introducer was down when peer {start.peer} tried to "
-            "join, and the assignment does not require you to handle this."
+            f"{harm} That may be no bug. The introducer {cause}, and the assignment does not "
+            "require you to handle this."
         )
         return finding._replace(result="unchecked", text=text)
 
 
 def _unheld(key: str | None, limit: Limit) -> Finding:
     return Finding(UNHELD_KEYS, "beyond_limits", f"no running peer has key {key}.", limit, key=key)
+
+
+def _is_lost_in_test_crash(timeout: Unanswered) -> bool:
+    """Return whether the test crashed the coordinator of its own operation.
+
+    The number of such operations is random, so it says nothing about the user's faults.
+    """
+    is_coordinator_down = timeout.limit is not None and timeout.limit.name == "coordinator-down"
+    return is_coordinator_down and timeout.is_scripted and not timeout.is_due_to_added
 
 
 def _rank_as_example(timeout: Unanswered) -> tuple[bool, ...]:

@@ -19,7 +19,7 @@ from ringscope.tolerance.excuses.table import CPP_EXCUSES, excuses_of, with_excu
 from ringscope.tolerance.record import RunRecord
 from ringscope.tolerance.violation import Violation
 
-_INTRODUCER = 1
+INTRODUCER = 1
 #: The ticks that a join request needs to reach the introducer.
 _REQUEST_TICKS = 1
 
@@ -39,15 +39,18 @@ def follows_assignment(record: RunRecord) -> bool:
 def find_start_without_introducer(record: RunRecord, tick: int) -> Incident | None:
     """Return the first start before `tick` of a student's peer whose introducer was down, or None.
 
-    In the assignment, peers join only through the introducer, so such a peer need not get in.
+    In the assignment, peers join only through the introducer, so such a peer need not get in. A
+    restart of the introducer counts too, because the course's code then starts a new group.
     """
     if record.scenario.membership != "NODE" or not follows_assignment(record):
         return None
     incidents = record.faults_before(tick).incidents
     for start in incidents.all:
-        if start.kind in STARTS and start.peer != _INTRODUCER:
+        if start.kind in STARTS and start.peer == INTRODUCER and start.action is not None:
+            return start
+        if start.kind in STARTS and start.peer != INTRODUCER:
             arrival = start.began + _REQUEST_TICKS
-            absence = incidents.last(_INTRODUCER, arrival, *ABSENCES)
+            absence = incidents.last(INTRODUCER, arrival, *ABSENCES)
             if absence and absence.is_active(arrival, arrival):
                 return start
     return None

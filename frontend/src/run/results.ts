@@ -78,7 +78,11 @@ export function describePoints(grade: RunGrade | null): Headline | null {
   const answer = grade?.verdict?.answers.find(({ label }) => label === "Course points" || label === "Guarantees");
   if (answer) return { label: answer.label, text: answer.headline, detail: answer.detail, tone };
   const score = scoreOf(grade);
-  return score && { label: "Course points", text: `${score.won} of ${score.max}${score.open ? " so far" : ""}`, tone };
+  if (!score) return null;
+  const clauses = [`${score.won} of ${score.max}${score.open ? " so far" : ""}`];
+  const count = checksIn(grade, "inapplicable").length;
+  if (count) clauses.push(`${plural(count, "check")} ${count > 1 ? "do" : "does"} not apply`);
+  return { label: "Course points", text: clauses.join(", "), tone };
 }
 
 /** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
