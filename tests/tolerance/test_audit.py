@@ -13,6 +13,7 @@ from ringscope.tolerance.blame import sort_violations
 from ringscope.tolerance.excuses.evidence import Evidence
 from ringscope.tolerance.excuses.table import excuses_of
 from ringscope.tolerance.report import KeyCounts
+from ringscope.tolerance.wording import describe_damage
 
 TWO_KEYS = "MAX_NNB: 5\nTICKS: 160\nAT 10 CREATE jam red VIA 1\nAT 20 CREATE tea green VIA 2\n"
 AMNESIA = "AT 30 FAIL 1\nAT 40 RESTART 1"
@@ -134,3 +135,32 @@ def test_a_counter_is_intact_only_with_every_confirmed_addition(tick, keys):
     report = report_on(f"{text}AT 10 ADD 3 VIA 1\nAT {tick} FAIL 1")
     assert report.keys == keys
     assert report.result == ("beyond_limits" if keys.lost else "survived")
+
+
+class Deaf(Mirror):
+    """Peer 3 stops answering once peer 1 has restarted."""
+
+    def start(self):
+        super().start()
+        self.is_deaf = False
+        if self.now:
+            self.send(3, "hello")
+
+    def on_hello(self, sender):
+        self.is_deaf = self.now > 20
+
+    def read(self, client, key):
+        if not self.is_deaf:
+            super().read(client, key)
+
+
+def test_a_store_has_not_survived_if_one_peer_no_longer_answers():
+    early = "MAX_NNB: 5\nTICKS: 200\nAT 30 FAIL 1\nAT 35 RESTART 1\nAT 100 CREATE jam red VIA 2"
+    assert report_on(early, node=Mirror).result == "survived"
+    report = report_on(early, node=Deaf)
+    assert (report.result, report.keys) == ("unchecked", KeyCounts(intact=1))
+
+
+def test_the_example_key_is_named_beside_its_own_state():
+    text = describe_damage(KeyCounts(lost=1, returned=2, intact=3), "tea", "lost")
+    assert text.startswith("1 of 6 keys is lost (see key tea), 2 are back")

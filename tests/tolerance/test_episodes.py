@@ -118,3 +118,10 @@ def test_a_judge_that_only_observes_the_run_gives_the_same_answer():
     judge = RunJudge(RunInputs.of(scenario))
     verdict = judge.verdict(judge_run(scenario, observers=judge.observers))
     assert verdict.tolerance == report_on(scenario) == rs.run(scenario).verdict.tolerance
+
+
+@pytest.mark.slow
+def test_the_planned_timeout_is_no_harm_if_the_user_crashes_one_of_the_replicas():
+    # At tick 225, the test crashes replicas so that its read gets no answer. Peer 8 is a replica.
+    report = report_on("read", "AT 224 FAIL 8")
+    assert (report.result, outline(report)) == ("survived", [(224, "survived", "")])

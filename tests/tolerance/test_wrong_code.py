@@ -117,6 +117,19 @@ def test_cpp_that_keeps_its_keys_elsewhere_has_not_survived_their_loss(tmp_path)
     seen = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=SOLUTION)
     assert (report.result, report.keys.unanswered) == ("beyond_limits", seen.keys.lost)
     assert report_on("create", "AT 150 FAIL 3", node=node).result == "survived"
+    # The crashes of the test are no reason to lose a key.
+    source.write_text(source.read_text().replace("findNodes(pair.first)", "vector<Node>()"))
+    report = report_on("read", node=node)
+    assert (report.result, report.keys.unanswered > 0) == ("unchecked", True)
+
+
+@needs_cpp
+def test_a_removal_is_a_bug_unless_a_fault_has_already_divided_the_group(tmp_path):
+    hasty = "> (par->getcurrtime() == 400 ? 1 : TREMOVE)"
+    node = edited(tmp_path / "hasty", "MP1Node.cpp", "> TREMOVE", hasty)
+    assert report_on("create", "AT 200 FAIL 3", node=node, keys=5).result == "broken"
+    report = report_on("create", SPLIT, node=node, keys=5)
+    assert (report.result, report.limit) == ("beyond_limits", "removed-for-good")
 
 
 @needs_cpp

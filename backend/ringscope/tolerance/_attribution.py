@@ -18,11 +18,17 @@ _CHANCE_DEVIATIONS = 2
 
 
 class Harm(NamedTuple):
-    """A finding, with its cause. The control has `cases_without` cases of the same kind."""
+    """A finding, with its cause.
+
+    Attributes:
+        cases_without: The number of cases of the same kind in the control.
+        is_planned: Whether these are timeouts that the course's test has anyway, and so no harm.
+    """
 
     finding: Finding
     blame: Blame = ""
     cases_without: int = 0
+    is_planned: bool = False
 
 
 def rank_harm(harm: Harm) -> tuple[int, bool]:
@@ -31,22 +37,17 @@ def rank_harm(harm: Harm) -> tuple[int, bool]:
 
 
 def attribute(period: Period, faults: Sequence[Fault]) -> list[Harm]:
-    """Return the harm in `period`, the worst first, and say whether `faults` have caused it.
-
-    The timeouts that the course's test plans are left out, unless `faults` have added to them.
-    """
+    """Return the harm in `period`, the worst first, and say whether `faults` have caused it."""
     run = period.run
     # Code that was stopped for taking too long would take as long in the control.
     if not period.findings or run.record.was_stopped(period.tick):
-        return [Harm(finding) for finding in period.findings if not finding.is_planned]
+        return [Harm(finding, is_planned=finding.is_planned) for finding in period.findings]
     control = run.control(faults, period.tick)
     audit = None
     if period.audit and (period.audit.damage or period.audit.wrong_answers or period.audit.error):
         audit = control.audit(period.audit.tick)
     baseline = Period(control, period.since, period.tick, audit)
-    harms = [_compare(finding, baseline) for finding in period.findings]
-    unplanned = (harm for harm in harms if harm.blame == "added" or not harm.finding.is_planned)
-    return sorted(unplanned, key=rank_harm)
+    return sorted((_compare(finding, baseline) for finding in period.findings), key=rank_harm)
 
 
 def _compare(finding: Finding, baseline: Period) -> Harm:
@@ -56,10 +57,13 @@ def _compare(finding: Finding, baseline: Period) -> Harm:
     cases_without = max((other.cases for other in alike), default=0)
     excess = finding.cases - cases_without
     if excess <= 0:
-        return Harm(finding, "other", cases_without)
+        # If the user has crashed one of the test's victims first, the test alone no longer explains
+        # its timeout. The control shows that it is still the planned one.
+        is_planned = finding.is_planned or all(other.is_planned for other in alike)
+        return Harm(finding, "other", cases_without, is_planned)
     is_small = excess <= _CHANCE_DEVIATIONS * sqrt(finding.cases + cases_without)
     if is_small and _may_be_chance(finding, baseline, cases_without):
-        return Harm(finding, "uncertain", cases_without)
+        return Harm(finding, "uncertain", cases_without, finding.is_planned)
     return Harm(finding, "added", cases_without)
 
 

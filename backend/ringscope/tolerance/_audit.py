@@ -115,7 +115,7 @@ def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario)
         tick,
         KeyCounts(**Counter[str](checked.state for checked in keys)),
         {checked.key: checked.state for checked in damaged},
-        doubt=_describe_corrupt_copy(differing, histories),
+        doubt=_describe_corrupt_copy(differing, histories) or _describe_ignored(final.ignored),
         shows_copies=bool(final.copies),
         differing=len(differing),
     )
@@ -142,6 +142,16 @@ def _list_wrong_answers(
     if answers and all(prop.name != "consistency" for prop in properties_of(scenario)):
         return []
     return sorted(answers, key=lambda answer: answer.tick)
+
+
+def _describe_ignored(read: OperationEnded | None) -> str:
+    if read is None:
+        return ""
+    subject = f"key {read.key}" if read.key else "the data"
+    return (
+        f"after the time to recover, peer {read.coordinator} does not answer a read of {subject}, "
+        "although other peers do. This may be a bug."
+    )
 
 
 def _describe_corrupt_copy(

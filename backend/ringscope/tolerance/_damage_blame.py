@@ -8,6 +8,7 @@ from collections.abc import Sequence
 from heapq import merge
 
 from ringscope.events import AnyEvent, CopyStored, OperationEnded, OperationStarted, TickEnded
+from ringscope.history.incidents import ABSENCES
 from ringscope.history.properties import new_monitor, properties_of
 from ringscope.scenario import Scenario
 from ringscope.simulation.play import EventDispatcher
@@ -34,6 +35,7 @@ class DamageBlame:
     """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first."""
 
     def __init__(self, real: RunRecord, scenario: Scenario) -> None:
+        self._real = real
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._blame = RunBlame(self._record)
@@ -65,11 +67,20 @@ class DamageBlame:
         findings = []
         ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
         for checked in ordered[: self._most_keys]:
-            findings.append(self._examine(checked)._replace(key=checked.key))
+            findings.append(_with_key(self._examine(checked), checked))
             if findings[-1].result == "broken":
                 break
             yield 1.0
-        return min(findings, key=lambda finding: rank_of(finding.result))
+        worst = min(findings, key=lambda finding: rank_of(finding.result))
+        if worst.limit is None:
+            return worst
+        # The reason of one key must not be given for keys that have another.
+        limits = {
+            finding.limit.name: finding.limit for finding in reversed(findings) if finding.limit
+        }
+        others = [limit.clause for name, limit in limits.items() if name != worst.limit.name]
+        clause = ", or because ".join([worst.limit.clause, *others])
+        return worst._replace(limit=Limit(worst.limit.name, clause))
 
     def examine_answers(self, answers: Sequence[OperationEnded]) -> Steps[list[Violation]]:
         """Return a violation for the latest of the wrong `answers`, with its exemption, if any."""
@@ -125,8 +136,15 @@ class DamageBlame:
         return Finding(DAMAGED_KEYS, "unchecked", "The reason is not known. This may be a bug.")
 
     def _may_have_lost_hidden_copies(self, run: Evidence) -> bool:
-        """Return whether the replicas of a write have all stopped, and no copy was ever seen."""
+        """Return whether the replicas of a write have all stopped, and no copy was ever seen.
+
+        A store has to survive the crashes of the course's test, so these alone explain nothing.
+        """
         if any(type(event) is CopyStored for event in run.events):
+            return False
+        incidents = self._real.faults_before(self._scenario.ticks).incidents.all
+        stops = (incident for incident in incidents if incident.kind in ABSENCES)
+        if all(self._real.is_scripted(stop.action) for stop in stops):
             return False
         presence = run.disturbances.presence
         writes = (op for op in run.events if type(op) is OperationStarted and op.writes)
@@ -139,6 +157,14 @@ class DamageBlame:
     def _evidence(self, key: str) -> Evidence:
         indexes = merge(self._indexes[None], self._indexes[key])
         return Evidence(self._scenario, [self._record.events[index] for index in indexes])
+
+
+def _with_key(finding: Finding, checked: CheckedKey) -> Finding:
+    read = checked.read
+    if checked.state == "wrong" and read and read.outcome == "failure":
+        remark = f"Peer {read.coordinator} does not find this key, although other peers do."
+        finding = finding._replace(text=f"{remark} {finding.text}".rstrip())
+    return finding._replace(key=checked.key)
 
 
 def _exempt(limit: Limit) -> Finding:

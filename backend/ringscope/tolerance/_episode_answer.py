@@ -36,6 +36,7 @@ class EpisodeAnswer:
 
     Attributes:
         harms: All harm in the episode, the worst first.
+        planned: The transactions in the episode whose timeout the course's test has anyway.
         restoration: The lost keys that a restart in the episode has brought back, or None.
     """
 
@@ -51,7 +52,14 @@ class EpisodeAnswer:
         elif self.incidents and episode.is_settled:
             audit = run.audit(episode.tick)
         self.period = Period(run, episode.began, tick, audit)
-        self.harms = attribute(self.period, episode.faults) if self.incidents else []
+        harms = attribute(self.period, episode.faults) if self.incidents else []
+        self.harms = [harm for harm in harms if not harm.is_planned]
+        self.planned = {
+            timeout.operation.transaction
+            for harm in harms
+            if harm.is_planned
+            for timeout in harm.finding.timeouts
+        }
         self.restoration = _find_restoration(self.period, self.incidents)
         self.report = self._with_restoration(self._report())
         if audit and audit.keys.total:

@@ -7,6 +7,7 @@ The reads must not happen in the real run, because a read can repair the key tha
 3. Look at the copies of each key, as far as the peers show them.
 4. Read each key. Repeat the read through other peers if it gets no answer, or if the answer may
    depend on the peer.
+5. Repeat a few reads that only some peers have answered, to see whether a peer stays silent.
 """
 
 from collections import defaultdict
@@ -32,7 +33,7 @@ _MAX_COORDINATORS = 10
 #: Such repeated reads end after this many in total.
 _MAX_EXTRA_READS = 2_000
 #: In a user's store with at most this many keys, it is cheap to repeat the reads of all keys.
-_FEW_KEYS = 10
+_FEW_KEYS = 30
 #: The ticks that a copy gets for its reads and for delayed messages, besides the time to recover.
 _SPARE_TICKS = 5_000
 
@@ -58,12 +59,15 @@ class FinalReads:
         events: The events of the copy, from the tick in which it departs from the real run.
         copies: For each key, its value on each peer that shows one, just before the reads.
         reads: For each key, the ends of its reads. A key has none if no peer could be asked.
+        ignored: A read that a peer has twice left without an answer although another peer has
+            answered it, or None.
     """
 
     def __init__(self, cluster: Cluster, record: RunRecord, keys: Sequence[str]) -> None:
         self.events: list[AnyEvent] = []
         self.copies: dict[str, dict[int, str]] = defaultdict(dict)
         self.reads: dict[str, list[OperationEnded]] = {key: [] for key in keys}
+        self.ignored: OperationEnded | None = None
         self._cluster = cluster
         self._scenario = cluster.scenario
         self._pending: set[int] = set()
@@ -84,6 +88,7 @@ class FinalReads:
         yield from as_part(self._read(list(self.reads), attempt=0), 0.0, 0.9)
         yield from as_part(self._read_through_other_peers(), 0.9, 0.9)
         yield from as_part(self._read_one_by_one(), 1.0, 1.0)
+        yield from as_part(self._ask_silent_peers_again(), 1.0, 1.0)
 
     def _recover(self) -> Steps[None]:
         cluster = self._cluster
@@ -108,7 +113,9 @@ class FinalReads:
 
     def _read_through_other_peers(self) -> Steps[None]:
         peers = len(self._cluster.unpaused_members())
-        doubtful = [key for key in self.reads if self._may_depend_on_peer(key, peers)]
+        doubtful = list(self.reads)
+        if not self._has_different_rings():
+            doubtful = [key for key in doubtful if self._may_depend_on_peer(key, peers)]
         extra_reads = 0
         for attempt in range(1, min(peers, _MAX_COORDINATORS)):
             repeated = [key for key in doubtful if key in self._answered]
@@ -119,6 +126,13 @@ class FinalReads:
             if attempt < _TRIES:
                 keys += unanswered
             yield from self._read(keys, attempt)
+
+    def _has_different_rings(self) -> bool:
+        """Return whether the members of a user's store would ask different replicas for a key."""
+        if not self._scenario.code:
+            return False
+        rings = (self._cluster.group.ring(peer - 1) for peer in self._cluster.unpaused_members())
+        return len({frozenset(ring.listed) for ring in rings if ring}) > 1
 
     def _may_depend_on_peer(self, key: str, peers: int) -> bool:
         """Return whether to ask more peers for `key`. One is enough if its replicas are equal."""
@@ -145,6 +159,26 @@ class FinalReads:
             if misses == _TRIES:
                 return
 
+    def _ask_silent_peers_again(self) -> Steps[None]:
+        reads = (read for key in sorted(self._answered) for read in self.reads[key])
+        timeouts = [read for read in reads if read.outcome == "timeout"]
+        for timeout in timeouts[:_TRIES]:
+            if read := find_read(self._scenario, timeout.key, timeout.coordinator):
+                earlier = len(self.reads[timeout.key])
+                self._cluster.inject(read)
+                yield from self._await_answers()
+                if any(end.outcome == "timeout" for end in self.reads[timeout.key][earlier:]):
+                    self.ignored = timeout
+                    return
+
+    def _await_answers(self) -> Steps[None]:
+        """Compute the next tick, and further ticks until all reads have ended."""
+        while not self._cluster.finished:
+            self._on_events(self._cluster.step())
+            yield 1.0
+            if not self._pending:
+                return
+
     def _list_unanswered(self) -> list[str]:
         return [key for key in self.reads if key not in self._answered]
 
@@ -161,9 +195,8 @@ class FinalReads:
                     cluster.inject(read)
             self._on_events(cluster.step())
             yield first / len(keys)
-        while self._pending and not cluster.finished:
-            self._on_events(cluster.step())
-            yield 1.0
+        if self._pending:
+            yield from self._await_answers()
 
     def _advance(self, until: int) -> Steps[None]:
         return advance(self._cluster, until, self._on_events)

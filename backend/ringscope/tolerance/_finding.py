@@ -8,6 +8,7 @@ from ringscope.tolerance.unanswered import Limit, Unanswered
 from ringscope.tolerance.violation import Violation
 
 #: The kinds of findings that are not named after a property.
+AUDIT_ERROR = "audit-error"
 DAMAGED_KEYS = "damaged-keys"
 UNHELD_KEYS = "unheld-keys"
 TIMEOUTS = "timeouts"

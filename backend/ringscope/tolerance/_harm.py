@@ -1,6 +1,6 @@
 """Collect the harm that a run shows in a period: violations, damaged keys and missing answers."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 
 from ringscope.history.properties import PropertySummary, assumptions
@@ -8,7 +8,7 @@ from ringscope.phrasing import peer_set, verb
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import STATE_PROPERTIES
 from ringscope.tolerance._finding import (
-    DAMAGED_KEYS,
+    AUDIT_ERROR,
     HARM,
     TEST_TIMEOUTS,
     TIMEOUTS,
@@ -40,6 +40,7 @@ class Period:
         since: The first tick of an episode, or None for the whole run.
         audit: The latest audit of the period, or None if there is none yet.
         properties: The state of the properties at the end of the period, if the caller has it.
+        planned: The transactions of the course's test that also time out without the user's faults.
     """
 
     def __init__(
@@ -49,7 +50,9 @@ class Period:
         tick: int,
         audit: Audit | None,
         properties: Sequence[PropertySummary] | None = None,
+        planned: Container[int] = (),
     ) -> None:
+        self._planned = planned
         self.run = run
         self.since = since
         self.tick = tick
@@ -90,7 +93,7 @@ class Period:
             *self._list_unheld_keys(),
             *self._list_timeouts(),
         ]
-        findings = [self._allow_for_introducer(finding) for finding in findings]
+        findings = [self._allow_for_assignment(finding) for finding in findings]
         return sorted(findings, key=lambda finding: rank_of(finding.result))
 
     def includes(self, tick: int) -> bool:
@@ -114,12 +117,13 @@ class Period:
             return
         if audit.error:
             text = f"The code failed while a copy of the run read all keys. {audit.error.text}"
-            yield Finding("code", "broken", text, guarantee="code", tick=audit.tick - 1)
+            yield Finding(AUDIT_ERROR, "broken", text, guarantee="code", tick=audit.tick - 1)
         if (damage := audit.damage) is None:
             return
         if (outside := self._find_outside_limit()) and not damage.is_invented:
             damage = damage._replace(result="beyond_limits", text="", limit=outside)
-        text = f"{describe_damage(audit.keys, damage.key)}. {damage.text}".rstrip()
+        counts = describe_damage(audit.keys, damage.key, audit.damaged.get(damage.key or "", ""))
+        text = f"{counts}. {damage.text}".rstrip()
         yield damage._replace(text=text, tick=audit.tick - 1, cases=len(audit.damaged))
 
     def _list_unexamined(self) -> Iterator[Finding]:
@@ -169,6 +173,9 @@ class Period:
         if self.since is None:
             # An episode keeps these, to see whether its faults have increased their number.
             timeouts = [entry for entry in timeouts if not entry.is_scripted]
+            timeouts = [
+                entry for entry in timeouts if entry.operation.transaction not in self._planned
+            ]
         timeouts = [entry for entry in timeouts if not _is_lost_in_test_crash(entry)]
         by_kind: dict[str, list[Unanswered]] = {}
         for entry in sorted(timeouts, key=_rank_as_example):
@@ -200,23 +207,42 @@ class Period:
             timeouts=tuple(entries),
         )
 
-    def _allow_for_introducer(self, finding: Finding) -> Finding:
-        """Do not call it a bug if a student's group does not form without its introducer."""
-        may_follow = finding.guarantee in (*RECOVERING_PROPERTIES, "progress")
-        if finding.result != "broken" or not may_follow:
+    def _allow_for_assignment(self, finding: Finding) -> Finding:
+        """Do not call it a bug if it follows a situation that the assignment does not have."""
+        if finding.result != "broken":
             return finding
-        start = find_start_without_introducer(self.run.record, self.tick)
-        if start is None or (finding.tick or 0) < start.began:
+        situation = self._find_missing_introducer(finding) or self._find_divided_group(finding)
+        if situation is None:
             return finding
-        harm = finding.text if finding.kind == DAMAGED_KEYS else f"{finding.guarantee} is violated."
-        cause = f"was down when peer {start.peer} tried to join"
-        if start.peer == INTRODUCER:
-            cause = "has restarted"
+        harm = finding.text
+        if finding.kind in (*RECOVERING_PROPERTIES, "progress"):
+            harm = f"{finding.guarantee} is violated."
         text = (
-            f"{harm} That may be no bug. The introducer {cause}, and the assignment does not "
-            "require you to handle this."
+            f"{harm} That may be no bug. {situation}, and the assignment does not require you to "
+            "handle this."
         )
         return finding._replace(result="unchecked", text=text)
+
+    def _find_missing_introducer(self, finding: Finding) -> str | None:
+        needs_group = finding.guarantee in (*RECOVERING_PROPERTIES, "progress")
+        if not (needs_group or finding.kind == AUDIT_ERROR):
+            return None
+        start = find_start_without_introducer(self.run.record, self.tick)
+        if start is None or (finding.tick or 0) < start.began:
+            return None
+        if start.peer == INTRODUCER:
+            return "The introducer has restarted"
+        return f"The introducer was down when peer {start.peer} tried to join"
+
+    def _find_divided_group(self, finding: Finding) -> str | None:
+        if finding.kind not in ("accuracy", AUDIT_ERROR):
+            return None
+        exempt = [violation for violation in self.violations if violation.excuse]
+        is_divided = any(violation.excuse_name == "removed-for-good" for violation in exempt)
+        removals = (violation.tick for violation in exempt if violation.property == "accuracy")
+        if is_divided and any(tick < (finding.tick or 0) for tick in removals):
+            return "A fault had made peers remove live peers for good"
+        return None
 
 
 def _unheld(key: str | None, limit: Limit) -> Finding:

@@ -3,7 +3,7 @@
 The evidence is not enough in these cases:
 
 - A split, cut or pause is still active, or the peers still have time to recover.
-- The audit could not check some keys, or has seen a corrupt copy.
+- The audit could not check some keys, or has seen a corrupt copy or a peer that does not answer.
 - The run has not checked the guarantees that show a recovery.
 - A live peer was removed during a fault that did not cut it off for `T_CLEANUP` ticks, such as
   message loss. The detector may be too hasty, or only unlucky.

@@ -65,7 +65,8 @@ class ToleranceJudge:
         has_faults = bool(list_incidents(self._record.faults_before(tick)))
         needs_audit = has_faults and (tick >= self._run.scenario.ticks or not answers)
         audit = self._run.audit(tick) if needs_audit else None
-        period = Period(self._run, None, tick, audit, properties)
+        planned = {transaction for answer in answers for transaction in answer.planned}
+        period = Period(self._run, None, tick, audit, properties, planned)
         report = _WholeRun(period, answers).report() if answers else _report_own_faults(period)
         counts = [answer.report.keys for answer in answers if answer.report.keys]
         if audit and audit.keys.total:

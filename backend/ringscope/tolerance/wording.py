@@ -27,6 +27,15 @@ _HOLDING = {
     "eventually": "liveness conditions hold",
     "detection": "crashes detected in time",
 }
+#: The words for one key and for several keys, by the field of `KeyCounts`.
+_KEY_STATES = {
+    "lost": ("is lost", "are lost"),
+    "wrong": ("is wrong", "are wrong"),
+    "returned": ("is back after a delete", "are back after a delete"),
+    "unanswered": ("gets no answer", "get no answer"),
+    "unchecked": ("is not checked", "are not checked"),
+    "intact": ("is intact", "are intact"),
+}
 #: A longer list of faults does not fit in a headline, so it is replaced by their number.
 _MAX_FAULT_CHARACTERS = 40
 
@@ -69,26 +78,18 @@ def name_faults(incidents: Sequence[Incident]) -> str:
     return text
 
 
-def describe_damage(keys: KeyCounts, example: str | None = None) -> str:
+def describe_damage(keys: KeyCounts, example: str | None = None, state: str = "") -> str:
     """Return a clause such as "13 of 100 keys are lost, 2 are wrong and 85 are intact".
 
-    `example` is a damaged key to name.
+    `example` is a damaged key to name, and `state` is the field of `keys` that counts it.
     """
-    states = (
-        (keys.lost, "is lost", "are lost"),
-        (keys.wrong, "is wrong", "are wrong"),
-        (keys.returned, "is back after a delete", "are back after a delete"),
-        (keys.unanswered, "gets no answer", "get no answer"),
-        (keys.unchecked, "is not checked", "are not checked"),
-        (keys.intact, "is intact", "are intact"),
-    )
     clauses: list[str] = []
-    for count, singular, plural in states:
-        if count:
+    for name, (singular, plural) in _KEY_STATES.items():
+        if count := getattr(keys, name):
             total = "" if clauses else f" of {pluralize(keys.total, 'key')}"
             clauses.append(f"{count:,}{total} {verb(count, singular, plural)}")
-    if example:
-        clauses[-2 if keys.intact else -1] += f" (see key {example})"
+            if example and name == state:
+                clauses[-1] += f" (see key {example})"
     return join_words(clauses)
 
 
