@@ -133,6 +133,18 @@ def test_a_removal_is_a_bug_unless_a_fault_has_already_divided_the_group(tmp_pat
 
 
 @needs_cpp
+def test_the_removal_of_a_restarted_peer_belongs_to_its_restart_and_may_be_no_bug(tmp_path):
+    hasty = "> TREMOVE || (list[i].id == 3 && member->addr.id() == 2 && par->getcurrtime() == 230)"
+    node = edited(tmp_path / "hasty", "MP1Node.cpp", "> TREMOVE", hasty)
+    for peer, result in (3, "unchecked"), (4, "broken"):
+        report = report_on(
+            "create", f"AT 200 FAIL {peer}\nAT 201 RESTART {peer}", node=node, keys=1
+        )
+        [answer] = report.faults
+        assert (answer.result, answer.guarantee, answer.tick) == (result, "accuracy", 230)
+
+
+@needs_cpp
 def test_a_crash_of_the_introducer_after_the_last_join_hides_no_bug(tmp_path):
     wrong = edited(tmp_path / "wrong", "MP1Node.cpp", "> TREMOVE", "> TREMOVE && list[i].id != 1")
     assert report_on("singlefailure", "AT 4 FAIL 1", node=wrong).result == "broken"

@@ -62,6 +62,8 @@ def _name_cause(harm: Harm, incidents: Sequence[Incident], *, is_added: bool) ->
 
 
 def _explain(finding: Finding, *, is_users_code: bool) -> str:
+    if finding.result == "broken" and finding.guarantee == "code":
+        return f"this is a bug under any faults. {capitalize(finding.text)}"
     if finding.result == "broken":
         return f"this is a bug, because the faults do not explain it. {capitalize(finding.text)}"
     if finding.limit is None:

@@ -146,6 +146,9 @@ class EpisodeTracker:
             patience = max(scenario.operation_timeout, scenario.t_fail)
         due = [incident.began + patience for incident in incidents]
         for incident in incidents:
+            if incident.kind == "returned" and scenario.membership == "NODE":
+                # If the others ignore the new heartbeats, that shows only after their timeout.
+                due.append(incident.began + recovery_limits(scenario).members)
             if incident.kind not in ("fault", "leaving"):
                 continue
             if incident.ended is None:

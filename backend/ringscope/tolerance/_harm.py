@@ -21,6 +21,7 @@ from ringscope.tolerance.assignment import (
     INTRODUCER,
     find_required_replicas,
     find_start_without_introducer,
+    follows_assignment,
 )
 from ringscope.tolerance.excuses.table import OUTSIDE, REASONS, RECOVERING_PROPERTIES
 from ringscope.tolerance.record import MAX_EVENTS, count_before
@@ -31,6 +32,8 @@ from ringscope.tolerance.wording import as_clause, describe_damage
 
 #: These exemptions only postpone the recovery: a fault can still end, and a group can form again.
 _TEMPORARY = ("active-fault", "no-member")
+#: With these exemptions, the member lists of a student's peers may stay wrong for good.
+_DIVIDING = ("removed-for-good", "left-or-returned")
 
 
 class Period:
@@ -211,7 +214,11 @@ class Period:
         """Do not call it a bug if it follows a situation that the assignment does not have."""
         if finding.result != "broken":
             return finding
-        situation = self._find_missing_introducer(finding) or self._find_divided_group(finding)
+        situation = (
+            self._find_missing_introducer(finding)
+            or self._find_divided_group(finding)
+            or self._find_restarted_member(finding)
+        )
         if situation is None:
             return finding
         harm = finding.text
@@ -238,10 +245,27 @@ class Period:
         if finding.kind not in ("accuracy", AUDIT_ERROR):
             return None
         exempt = [violation for violation in self.violations if violation.excuse]
-        is_divided = any(violation.excuse_name == "removed-for-good" for violation in exempt)
+        is_divided = any(
+            violation.property == "completeness" and violation.excuse_name in _DIVIDING
+            for violation in exempt
+        )
         removals = (violation.tick for violation in exempt if violation.property == "accuracy")
-        if is_divided and any(tick < (finding.tick or 0) for tick in removals):
+        is_later = finding.kind == AUDIT_ERROR or any(t < (finding.tick or 0) for t in removals)
+        if is_divided and is_later:
             return "A fault had made peers remove live peers for good"
+        return None
+
+    def _find_restarted_member(self, finding: Finding) -> str | None:
+        # A restarted peer counts its heartbeats from zero, so the others may ignore them.
+        record = self.run.record
+        if finding.kind != "accuracy" or not follows_assignment(record):
+            return None
+        incidents = record.faults_before(self.tick).incidents
+        for removal in self.violations:
+            if Finding.of(removal) == finding:
+                _, member = removal.peers
+                if incidents.last(member, removal.tick, "returned"):
+                    return f"Peer {member} had restarted"
         return None
 
 
