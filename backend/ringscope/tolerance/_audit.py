@@ -128,7 +128,7 @@ def _evaluate(record: RunRecord, tick: int, final: FinalReads, longer: Scenario)
         return audit._replace(damage=damage if damaged else None)
     from ringscope.tolerance._damage_blame import DamageBlame  # Most audits are clean.
 
-    blame = DamageBlame(record, longer)
+    blame = DamageBlame(record, tick, longer)
     yield from blame.load([*record.events[: count_before(record.events, tick)], *final.events])
     if damaged:
         audit = audit._replace(damage=(yield from blame.find_worst(damaged)))

@@ -32,10 +32,15 @@ _EVENTS_PER_STEP = 500
 
 
 class DamageBlame:
-    """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first."""
+    """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first.
 
-    def __init__(self, real: RunRecord, scenario: Scenario) -> None:
-        self._real = real
+    The copy departs from that run after `tick` ticks.
+    """
+
+    def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
+        incidents = real.faults_before(tick).incidents.all
+        stops = (incident for incident in incidents if incident.kind in ABSENCES)
+        self._has_only_test_crashes = all(real.is_scripted(stop.action) for stop in stops)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._blame = RunBlame(self._record)
@@ -140,11 +145,7 @@ class DamageBlame:
 
         A store has to survive the crashes of the course's test, so these alone explain nothing.
         """
-        if any(type(event) is CopyStored for event in run.events):
-            return False
-        incidents = self._real.faults_before(self._scenario.ticks).incidents.all
-        stops = (incident for incident in incidents if incident.kind in ABSENCES)
-        if all(self._real.is_scripted(stop.action) for stop in stops):
+        if self._has_only_test_crashes or any(type(event) is CopyStored for event in run.events):
             return False
         presence = run.disturbances.presence
         writes = (op for op in run.events if type(op) is OperationStarted and op.writes)
