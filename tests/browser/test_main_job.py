@@ -154,7 +154,7 @@ def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at
     page.keyboard.press("End")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
     assert status(page).bounding_box() == before
-    for text in status(page).locator(".text, .detail").all():
+    for text in status(page).locator(".text, .detail, .points").all():
         assert text.evaluate("text => text.scrollHeight - text.clientHeight") <= 2
 
 

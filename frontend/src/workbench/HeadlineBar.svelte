@@ -123,7 +123,7 @@
       {/if}
     </div>
     {#if points}
-      <p class="points small" data-points={points.tone} title={points.detail}>
+      <p class="points small" data-points={points.tone} title="{points.text}. {points.detail ?? ''}">
         <span class="label">{points.label}:</span>
         <strong>{points.text}</strong>
       </p>
@@ -265,10 +265,11 @@
     font-size: var(--small);
   }
   .points {
-    display: flex;
     grid-area: points;
-    gap: 0 0.375rem;
+    /* A long list of checks must not push the answer on faults out of the bar. */
+    max-width: 24rem;
     line-height: 1;
+    text-align: right;
   }
   [data-points="bad"] {
     color: var(--failed);
@@ -277,6 +278,7 @@
   /* Errors are shown in full, because the user needs all of the text to fix the code. */
   @media (min-width: 761px) {
     .first:not(.error) :is(.text, .detail),
+    .points,
     .planned .text {
       display: -webkit-box;
       overflow: hidden;
@@ -287,7 +289,8 @@
     .detailed .text {
       --lines: 1;
     }
-    .detail {
+    .detail,
+    .points {
       --lines: 2;
     }
     .planned {
@@ -299,8 +302,7 @@
       font-size: var(--body);
     }
     .points {
-      flex-direction: column;
-      text-align: right;
+      max-width: 12.5rem;
     }
   }
   button {
