@@ -151,12 +151,12 @@ def test_a_cancelled_job_makes_room_for_another(one_job: FlaskClient) -> None:
     started = one_job.post("/api/grade?seeds=1-900")
     assert started.status_code == 202
     job = started.json["job"]  # type: ignore[index]
-    assert one_job.post("/api/grade").status_code == 429
+    queued = one_job.post("/api/grade", json={"scenarios": [conf("x")]})
+    assert queued.status_code == 202
     assert one_job.delete(f"/api/grade/{job}").status_code == 204
     assert ended(one_job, job).state == "cancelled"
     assert one_job.delete(f"/api/grade/{job}").status_code == 204
-    next_job = one_job.post("/api/grade", json={"scenarios": [conf("x")]})
-    assert ended(one_job, next_job.json["job"]).state == "done"  # type: ignore[index]
+    assert ended(one_job, queued.json["job"]).state == "done"  # type: ignore[index]
 
 
 def test_grading_is_marked_as_failed_after_its_server_was_killed(

@@ -115,7 +115,8 @@ class GradingJobs(Jobs[Grading]):
     def start(self, files: Sequence[tuple[str, str]], seeds: str | None) -> Grading:
         """Start a grading in the background, and return its initial state.
 
-        Raises `ProblemError` if the request is invalid or exceeds the server's limits.
+        The job, not this call, waits for the compilation and for a free worker process. Raises
+        `ProblemError` if the request is invalid or exceeds the server's limits.
 
         Args:
             files: The scenarios as (name, text) pairs. If empty, the course's seven are graded.
@@ -135,7 +136,7 @@ class GradingJobs(Jobs[Grading]):
                 f"at most {self._limits.grade_cells}; use `ringscope grade` for larger gradings",
                 "too-large",
             )
-        worker = self._workers.start("gradings")
+        worker = self._workers.reserve("gradings")
         names = [scenario.name for scenario in scenarios]
         nodes = [*dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code)]
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
@@ -154,8 +155,8 @@ class GradingJobs(Jobs[Grading]):
             folders = {reference: str(found.path) for reference, found in saved.items() if found}
             return worker.run(confirm_reports(texts, reports, folders))
 
-        states = _states(grading, worker.results(grade_seeds(texts, first, last)), decide)
-        return self._launch(grading, states, worker.close)
+        results = self._workers.results_in_turn(worker, grade_seeds(texts, first, last))
+        return self._launch(grading, _states(grading, results, decide), worker.close)
 
     def check_count(self, scenarios: int) -> None:
         """Raise `ProblemError` if this number of scenarios is too large for one grading."""

@@ -106,7 +106,7 @@ class HuntJobs(Jobs[Hunt]):
             promise = read_promise(promise, scenario)
         except ScenarioError as error:
             raise invalid(error.reason) from None
-        worker = self._workers.start("hunts", for_guest=for_guest)
+        worker = self._workers.reserve("hunts", for_guest=for_guest)
         declared, kept = scenario.capabilities.assumptions, scenario.assumptions.declared
         assumptions = [
             Assumption(key, declared.describe(key), key not in kept) for key in declared.declared
@@ -116,7 +116,7 @@ class HuntJobs(Jobs[Hunt]):
         hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node, lacking=lacking)
         seconds = min(seconds, self._limits.hunt_seconds)
         task = hunt_failures(hunt, text, seed, faults, promise, seconds)
-        return self._launch(hunt, worker.results(task), worker.close)
+        return self._launch(hunt, self._workers.results_in_turn(worker, task), worker.close)
 
     def find(self, job: str) -> Hunt:
         """Return the current state of a search. Raises `ProblemError` if it does not exist.

@@ -90,7 +90,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             folder = Path(tempfile.mkdtemp(prefix=self._prefix))
             cleanup.callback(remove, folder)
             folder.chmod(0o711)
-            worker = self._workers.start("programs", for_guest=bool(owner))
+            worker = self._workers.reserve("programs", for_guest=bool(owner))
             cleanup.callback(worker.close)
             saved = {
                 field: save_files(uploads, Path(tempfile.mkdtemp(dir=folder)))
@@ -101,11 +101,15 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             upload = ProgramUpload(
                 job, now(), str(folder), saved, rules, max_programs, self._secrets, can_add_class
             )
-            results = worker.results(grade_programs(upload, limits))
-            first = next(results)
-            assert isinstance(first, GradedSoFar)
+            results = self._workers.results_in_turn(worker, grade_programs(upload, limits))
+            grading = ProgramGrading(job, "running", 0, 0)
+            # The first result shows that the upload is valid. During the compilation it would come
+            # too late for the request, so an invalid upload then makes the job fail instead.
+            if self._workers.compilation.progress is None:
+                first = next(results)
+                assert isinstance(first, GradedSoFar)
+                grading = replace(grading, total=first.total)
             release = cleanup.pop_all().close
-        grading = ProgramGrading(job, "running", 0, first.total)
         states = self._states(grading, results, owner, [*saved["file"]], caller)
         return self._launch(grading, states, release)
 
@@ -140,7 +144,7 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
         graded = []
         for result in results:
             if isinstance(result, GradedSoFar):
-                yield replace(grading, done=result.done)
+                yield replace(grading, done=result.done, total=result.total)
             else:
                 graded.append(result)
         self._logs.store(graded, owner, names, caller)

@@ -12,6 +12,8 @@ _GRACE_SECONDS = 10.0
 #: How long the grading process is kept between two saves of a student, in seconds. Starting a new
 #: process would delay the advice by a second.
 _SECONDS_BETWEEN_SAVES = 1800.0
+#: How many gradings may wait for a free process. Each of them keeps its scenarios in memory.
+_MAX_QUEUED_GRADINGS = 20
 
 
 class TaskKind(NamedTuple):
@@ -28,6 +30,7 @@ class TaskKind(NamedTuple):
             same run.
         takes_spare: Whether it may use the spare process that the pool has started in advance.
         lingers: How many seconds longer than usual an idle process is kept.
+        max_queued: How many jobs may wait in the background for a free process.
     """
 
     does: str
@@ -39,6 +42,7 @@ class TaskKind(NamedTuple):
     caches: bool = False
     takes_spare: bool = True
     lingers: float = 0.0
+    max_queued: int = 0
 
 
 def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
@@ -57,7 +61,9 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
             "wrote the log", limits.transcripts, "{} logs of large runs are already being written"
         ),
         "gradings": TaskKind(
-            "graded", limits.jobs, "{} gradings are already running", seconds=limits.grade_seconds
+            "graded", limits.jobs,
+            f"{{}} gradings are already running and {_MAX_QUEUED_GRADINGS} are waiting",
+            seconds=limits.grade_seconds, max_queued=_MAX_QUEUED_GRADINGS,
         ),
         "hunts": TaskKind(
             "searched", limits.hunts,

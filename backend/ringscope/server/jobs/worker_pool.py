@@ -1,7 +1,7 @@
 """Run small tasks in the server process, and all other tasks in worker processes."""
 
 from collections import Counter
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Iterator
 from contextlib import suppress
 from typing import TypeVar
 
@@ -31,6 +31,7 @@ class WorkerPool:
         self._runtime = runtime
         self._kinds = task_kinds(limits)
         self._workers: list[Worker] = []
+        self._reserved: set[Worker] = set()  # These workers still wait for their turn.
         self._spare: ChildProcess | None = None
         self._prepared = 0.0
         self._local = TaskContext(runtime.now, _MAX_CACHED)
@@ -87,6 +88,47 @@ class WorkerPool:
         """
         self.compilation.wait(wanted)  # Otherwise each process would compile for itself.
         kind = self._kinds[kind_name]
+        return self._acquire(kind, kind.max_processes, topic, wanted, for_guest=for_guest)
+
+    def reserve(self, kind_name: str, *, for_guest: bool = False) -> Worker:
+        """Return a worker for a job, without waiting for the compilation. The caller must close it.
+
+        Its first task must be run with `results_in_turn`. The limits are those of `start`, except
+        that up to `TaskKind.max_queued` more workers can be reserved.
+        """
+        kind = self._kinds[kind_name]
+        worker = self._acquire(kind, kind.max_processes + kind.max_queued, for_guest=for_guest)
+        self._reserved = {reserved for reserved in self._reserved if not reserved.closed}
+        self._reserved.add(worker)
+        return worker
+
+    def results_in_turn(self, worker: Worker, task: Task[T]) -> Iterator[T]:
+        """Wait until a reserved worker may start, then run `task` in it and yield the results.
+
+        The worker waits for the compilation, and for a free process. Raises `WorkerDiedError` if it
+        is closed in the meantime.
+        """
+        self._runtime.wait_while(lambda: not (worker.closed or self._is_turn_of(worker)))
+        self._reserved.discard(worker)
+        yield from worker.results(task)
+
+    def _is_turn_of(self, worker: Worker) -> bool:
+        if self.compilation.progress is not None:
+            return False
+        if not worker.kind.max_queued:
+            return True
+        oldest_first = [other for other in self._open() if other.kind is worker.kind]
+        return worker in oldest_first[: worker.kind.max_processes]
+
+    def _acquire(
+        self,
+        kind: TaskKind,
+        max_busy: int,
+        topic: str = "",
+        wanted: Callable[[], bool] = always_wanted,
+        *,
+        for_guest: bool,
+    ) -> Worker:
         deadline = self._runtime.now() + kind.wait
         while True:
             self._workers = self._open()
@@ -95,7 +137,7 @@ class WorkerPool:
             chosen = [worker for worker in same_kind if kind.caches and worker.topic == topic != ""]
             busy = [worker for worker in same_kind if worker.users]
             may_exceed = bool(busy) and not for_guest and all(worker.of_guest for worker in busy)
-            if not chosen and (len(busy) < kind.max_processes or may_exceed):
+            if not chosen and (len(busy) < max_busy or may_exceed):
                 for worker in idle[: max(0, len(same_kind) + 1 - kind.max_processes)]:
                     worker.close()
                 chosen = [self._new_worker(kind, topic)]
@@ -152,7 +194,8 @@ class WorkerPool:
 
     def active_counts(self) -> dict[str, int]:
         """Return the number of busy worker processes for each kind of task."""
-        busy = Counter(id(worker.kind) for worker in self._open() if worker.users)
+        started = [worker for worker in self._open() if worker not in self._reserved]
+        busy = Counter(id(worker.kind) for worker in started if worker.users)
         return {name: busy[id(kind)] for name, kind in self._kinds.items()}
 
     def close(self) -> None:
