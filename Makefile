@@ -1,8 +1,7 @@
 # Ringscope.  `make run` plays a scenario at http://127.0.0.1:5000; `make test` runs the tests.
 # `make notebook` opens the tour in JupyterLab.
 # All begin with `make setup`, which does nothing when nothing has changed.
-# What has to work without make, on Windows, is in make.py. PLAY, PORT, HOST and PYTEST reach it
-# through the environment.
+# What has to work without make, on Windows, is in make.py.
 
 BIN := .venv/bin
 # Once the environment is there, python3 may be too old without harm.
@@ -11,12 +10,17 @@ PYTHON ?= $(if $(and $(wildcard .venv/installed),$(realpath $(BIN)/python)),$(BI
 export PATH := $(CURDIR)/$(BIN):$(PATH)
 unexport PYTHONDONTWRITEBYTECODE
 
+# Only settings on the command line are passed on. In the environment, these names are meant for
+# other programs: conda's compilers set HOST, and hosting services set PORT.
+GIVEN := $(foreach name,PLAY PORT HOST PYTEST,$(if $(findstring command,$(origin $(name))),$(name)))
+SETTINGS := $(foreach name,$(GIVEN),'$(name)=$(subst ','\'',$($(name)))')
+
 IN_MAKE_PY := run notebook setup test test-slow test-all release coverage test-types test-page
 STEPS := .venv/installed .venv/compiled .venv/test-installed
 .PHONY: $(IN_MAKE_PY) $(STEPS) quick types manual pictures notebooks docs site site-page lock clean
 
 $(IN_MAKE_PY) $(STEPS):
-	@$(PYTHON) make.py $(@F)
+	@$(PYTHON) make.py $(@F) $(SETTINGS)
 
 quick: test
 

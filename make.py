@@ -44,9 +44,15 @@ PAGE = ROOT / "backend/ringscope/server/static/index.html"
 SAVED_PAGE = PAGE.parent / "offline/page.js"
 #: Each environment gets pip as an ordinary package, which is much faster than `ensurepip`.
 PIP = "pip==26.3.1"
+#: These variables would make pip install somewhere else, or something other than the pinned
+#: packages. Its other variables, such as those for a mirror or a proxy, still apply.
+IGNORED_PIP_VARIABLES = (
+    "PIP_USER", "PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "PIP_PYTHON", "PIP_REQUIRE_VIRTUALENV",
+    "PIP_REQUIRE_HASHES", "PIP_CONSTRAINT", "PIP_REQUIREMENT", "PIP_EDITABLE", "PIP_DRY_RUN",
+)  # fmt: skip
 
-#: The default settings. As in make, an argument NAME=value or an environment variable overrides
-#: one.
+#: The default settings. An argument NAME=value overrides one. An environment variable does not,
+#: because other programs use the same names.
 SETTINGS = {"PLAY": "read", "PORT": "", "HOST": "127.0.0.1", "PYTEST": ""}
 #: The pytest markers of each lane, or group of tests. Every test is in exactly one lane.
 LANES = {"quick": "not slow and not release", "slow": "slow and not release", "release": "release"}
@@ -227,11 +233,14 @@ def pip_command(environment: Path) -> "list[object]":
     return [python, "-m", "pip"]
 
 
-def pip_install(environment: Path, *words: object, **options: Any) -> None:
+def pip_install(environment: Path, *words: object, **variables: str) -> None:
     """Run `pip install` for a virtual environment, with `words` as further arguments.
 
-    uv does this instead if it is installed.
+    uv does this instead if it is installed. `variables` are added to the environment variables.
     """
+    for name, value in os.environ.items():
+        if name.upper() not in IGNORED_PIP_VARIABLES:
+            variables.setdefault(name, value)
     # RECORD and INSTALLER are written last. A package that was interrupted before that would
     # otherwise count as installed.
     for notes in folder_of(environment, "purelib").glob("*.dist-info"):
@@ -240,13 +249,15 @@ def pip_install(environment: Path, *words: object, **options: Any) -> None:
     uv = find_uv()
     if uv:
         command = uv, "pip", "install", "--quiet", "--python", environment
-        if attempt(*command, *words, **options)[0] == 0:
+        if attempt(*command, *words, env=variables)[0] == 0:
             return
         if not stopping.is_set():  # For example, uv ignores a mirror in pip's configuration.
             print("uv has failed, so pip is used instead ...", flush=True)
     pip = [*pip_command(environment), "--disable-pip-version-check", "--quiet"]
+    # These options override `user`, `target` and `prefix` in pip's configuration files.
+    location = "--no-user", "--target=", "--prefix", environment
     # Few of the modules are ever imported, and compiling all takes longer than the installation.
-    call(*pip, "install", "--no-compile", *words, **options)
+    call(*pip, "install", *location, "--no-compile", *words, env=variables)
 
 
 def install_pins(environment: Path, pins: str) -> None:
@@ -273,8 +284,8 @@ def create(environment: Path) -> None:
 def install_checkout(environment: Path, pins: str) -> None:
     """Install the packages in `pins`, and link to this checkout."""
     install_pins(environment, pins)
-    only_link = {**os.environ, "RINGSCOPE_PURE": "1", "RINGSCOPE_SKIP_PAGE": "1"}
-    pip_install(environment, "--no-deps", PIP, "--editable", ".", env=only_link)
+    only_link = {"RINGSCOPE_PURE": "1", "RINGSCOPE_SKIP_PAGE": "1"}
+    pip_install(environment, "--no-deps", PIP, "--editable", ".", **only_link)
     # The .pth file is UTF-8, but older Pythons on Windows read it in the local code page. A
     # relative path avoids the problem, because it contains only ASCII.
     for link in [*folder_of(environment, "purelib").glob("*ringscope.pth")]:
@@ -572,7 +583,6 @@ TARGETS = {
 def main(words: "list[str]") -> None:
     """Run the targets in the command-line arguments `words`, which may also set NAME=value."""
     check_python()
-    SETTINGS.update({name: os.environ[name] for name in SETTINGS if os.environ.get(name)})
     targets = []
     for word in words:
         name, equals, value = word.partition("=")

@@ -197,6 +197,33 @@ def test_makefile_and_make_py_take_the_same_settings(checkout, program):
     assert words[-3:] == ["a or b", "tests/requirements.txt", r"tests\why"]
 
 
+@pytest.mark.slow
+@with_sh
+@pytest.mark.parametrize(
+    "program", [(sys.executable, "make.py"), ("make", "-s", f"PYTHON={sys.executable}")]
+)
+def test_settings_in_the_environment_are_left_to_other_programs(checkout, program):
+    others = {"HOST": "x86_64-conda-linux-gnu", "PORT": "3000", "PLAY": "1", "PYTEST": "py.test"}
+    served = checkout.make("run", program=program, **others)
+    assert served.calls == ["ringscope serve --host 127.0.0.1 --demo read"]
+    served = checkout.make("run", "HOST=::1", program=program, **others)
+    assert served.calls == ["ringscope serve --host ::1 --demo read"]
+    assert "py.test" not in checkout.make("test", program=program, **others).calls[-1]
+
+
+@pytest.mark.slow
+@with_sh
+def test_pip_installs_into_the_environment_whatever_the_users_settings_are(checkout):
+    checkout.write("requirements.txt", "")
+    checkout.write(".venv/bin/python", TOOL + "env | grep ^PIP_")
+    elsewhere = dict.fromkeys(["PIP_USER", "PIP_TARGET", "PIP_PREFIX", "PIP_ROOT"], "1")
+    done = checkout.make("installed", PIP_RETRIES="9", **elsewhere)
+    assert {line for line in done.stdout.split() if "PIP_" in line} == {"PIP_RETRIES=9"}
+    installs = [call for call in done.calls if " install " in call]
+    location = f"--no-user --target= --prefix {checkout.folder / '.venv'}"
+    assert [location in call for call in installs] == [True, True]
+
+
 @with_sh
 def test_make_test_without_a_browser_runs_the_other_tests_and_then_fails(checkout):
     done = checkout.make("test", FAILING="python -X utf8 tests/browser/chromium.py")
