@@ -25,6 +25,7 @@ from urllib.parse import urlsplit
 
 from ringscope.benchmarks.browser import Viewer, ask, start_run, started
 from ringscope.benchmarks.measure import Bench
+from ringscope.parallel.start import _package_folders
 
 T = TypeVar("T")
 
@@ -125,7 +126,10 @@ def misused(address: str, idle: int, hasty: int = _FLOOD_THREADS) -> Iterator[IO
         The child's output, which has a line for each time that its Socket.IO client was
         disconnected.
     """
-    program = f"from ringscope.benchmarks import abuse; abuse.misuse({address!r}, {idle}, {hasty})"
+    program = (
+        f"import sys; sys.path += {_package_folders()!r}; from ringscope.benchmarks import abuse; "
+        f"abuse.misuse({address!r}, {idle}, {hasty})"
+    )
     process = subprocess.Popen([sys.executable, "-P", "-c", program], stdout=subprocess.PIPE)
     assert process.stdout is not None
     try:

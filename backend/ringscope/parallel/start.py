@@ -5,19 +5,49 @@ import gc
 import os
 import sys
 from importlib import import_module
+from pathlib import Path
 
 #: Importing this module loads nearly everything that a run needs.
 ENGINE = "ringscope.simulation.inputs"
 MAX_JOBS = 256
+_CHILD_SCRIPT = Path(__file__).absolute().with_name("_child.py")
 
 
 def python_command(module: str, *arguments: str) -> list[str]:
     """Return the command line that runs `module` with the current Python interpreter.
 
-    It includes `-P`, so that a `random.py` in the working folder cannot shadow the standard
-    library.
+    The child finds Ringscope and other installed packages where this process does, for example
+    after `sys.path.append`. The command includes `-P`, so that a `random.py` in the working folder
+    cannot shadow the standard library.
     """
-    return [sys.executable, "-P", "-m", module, *arguments]
+    return [sys.executable, "-P", str(_CHILD_SCRIPT), *_package_folders(), "-m", module, *arguments]
+
+
+def _package_folders() -> list[str]:
+    """Return the folders of `sys.path` that hold Ringscope or installed packages, in its order.
+
+    Other folders, such as that of a script or a node, may have modules with any name. So may the
+    working folder, which is only included if Ringscope itself is there.
+    """
+    home = str(_CHILD_SCRIPT.parents[2])
+    folders = []
+    for entry in sys.path:
+        # The finder of a relative entry keeps its folder if the working folder changes.
+        folder = os.path.abspath(getattr(sys.path_importer_cache.get(entry), "path", entry))
+        if folder == home or _is_installation_folder(folder):
+            folders.append(folder)
+    if home not in folders:
+        folders.insert(0, home)
+    return folders
+
+
+def _is_installation_folder(folder: str) -> bool:
+    try:
+        if os.path.samefile(folder, os.curdir):
+            return False
+        return any(name.endswith(".dist-info") for name in os.listdir(folder))
+    except OSError:
+        return False
 
 
 def usable_cores() -> int:

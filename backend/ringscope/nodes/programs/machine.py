@@ -21,6 +21,7 @@ from ringscope.nodes.loading.sources import NodeSources
 from ringscope.nodes.programs.guest.journal import FORMAT
 from ringscope.nodes.programs.settings import Settings
 from ringscope.nodes.programs.tape import TapeFile
+from ringscope.parallel.start import _package_folders
 from ringscope.system import missing_posix
 
 GUEST = Path(__file__).with_name("guest")
@@ -32,6 +33,8 @@ _HASH_SEEDS = 4
 _START = """
 import sys
 from importlib.util import find_spec, module_from_spec, spec_from_file_location
+if not find_spec("greenlet"):
+    sys.path += {folders!r}
 if sys.version_info < (3, 11) or not find_spec("greenlet"):
     sys.exit(3)
 sys.path[:] = filter(None, sys.path)
@@ -110,7 +113,10 @@ class Machine:
             ours, theirs = socket.socketpair()
             scripts = [join(self.folder, script) for script in self._settings.scripts]
             arguments = theirs.fileno(), str(self._root), PATIENCE, self._roots, scripts
-            start = _START.format(init=str(GUEST / "__init__.py"), arguments=arguments)
+            # Our packages may not fit another Python.
+            folders = _package_folders() if self._settings.python == sys.executable else []
+            init = str(GUEST / "__init__.py")
+            start = _START.format(init=init, folders=folders, arguments=arguments)
             # On macOS, a forked process must not ask the system for proxies.
             variables = {"PYTHONHASHSEED": str(seed), "PYTHONUTF8": "1", "no_proxy": "*"}
             variables |= {"TZ": "UTC", "USER": "peer"}
