@@ -85,6 +85,34 @@ _MODULES = {
     "workloads": "workloads",
 }
 
+__all__ = [
+    "Assumptions",
+    "Cell",
+    "Cluster",
+    "Look",
+    "Measure",
+    "Node",
+    "Program",
+    "RingLayout",
+    "Run",
+    "Scenario",
+    "ScenarioError",
+    "Workload",
+    "events",
+    "grade",
+    "hunt",
+    "judge_run",
+    "load",
+    "measures",
+    "parse_action",
+    "plots",
+    "ring",
+    "run",
+    "serve",
+    "sweep",
+    "workloads",
+]
+
 
 def __getattr__(name: str) -> Any:
     if name in _MODULES:
