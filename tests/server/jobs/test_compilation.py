@@ -6,6 +6,8 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
+from types import SimpleNamespace
+from urllib.parse import urlsplit
 
 import psutil
 import pytest
@@ -15,6 +17,7 @@ from tests.waiting import PATIENCE, wait_until
 
 import ringscope
 from ringscope.kernel import extension
+from ringscope.notebook.serving.process import _report_compilation
 from ringscope.system.files import lock_folder
 from ringscope.testcases import TESTCASES_DIR
 
@@ -79,6 +82,14 @@ def test_a_small_run_starts_at_once_and_a_large_one_after_compiling(server, new_
     assert results(*runs[0]) == results(*runs[1])
     assert not is_compiling(new_server)
     assert "could not" not in new_server.log.read_text()
+
+
+def test_jobs_and_notebooks_are_told_at_once_that_they_must_wait(server, new_server, capsys):
+    assert call(new_server, "/grade?wait=0.1", scenario="create").status_code == 202
+    assert call(new_server, "/hunts", scenario="create").status_code == 202
+    for host in server, new_server:
+        _report_compilation(SimpleNamespace(port=urlsplit(host.url).port))
+        assert ("compiling" in capsys.readouterr().err) == (host is new_server)
 
 
 def test_the_server_continues_uncompiled_if_the_compiler_dies(new_server):

@@ -1,11 +1,13 @@
 """A job exists at once, and waits in the background for the compilation and for its turn."""
 
 from collections.abc import Iterator
+from io import BytesIO
 from pathlib import Path
 
 import pytest
 from flask.testing import FlaskClient
 from tests.server.conftest import VirtualTime, application
+from tests.server.jobs.test_log_gradings import correct_log, upload
 from tests.waiting import wait_until
 
 from ringscope.server.jobs.compilation import CompileProgress
@@ -56,6 +58,21 @@ def test_job_can_be_started_and_cancelled_during_the_compilation(
     assert compiling.delete(answer.headers["Location"]).status_code == 204
     assert compiling.get(answer.headers["Location"]).json["state"] == "cancelled"
     assert workers_of(compiling)._open() == []
+
+
+@pytest.mark.slow
+def test_logs_are_graded_during_the_compilation(compiling: FlaskClient) -> None:
+    assert upload(compiling, ("dbg.log", correct_log("create"))).status_code == 200
+
+
+@pytest.mark.slow
+def test_invalid_upload_of_programs_fails_as_a_job_during_the_compilation(
+    compiling: FlaskClient,
+) -> None:
+    answer = compiling.post("/api/grade-program", data={"file": (BytesIO(b"?"), "notes.txt")})
+    assert (answer.status_code, answer.json["total"]) == (202, 0)
+    workers_of(compiling).compilation.progress = None
+    assert ended(compiling, answer.headers["Location"])["state"] == "failed"
 
 
 def test_queued_gradings_start_in_the_order_of_their_requests(time: VirtualTime) -> None:

@@ -11,6 +11,7 @@ from tempfile import TemporaryFile
 from urllib.parse import urlsplit
 
 from ringscope.notebook.errors import brief, briefly
+from ringscope.notebook.serving.client import Client
 from ringscope.parallel.start import python_command
 from ringscope.server.web.auth import parse_site
 from ringscope.system.processes import kill_group, start_connected
@@ -82,13 +83,25 @@ def get_server(hub: str | None, port: int | None, public_url: str | None) -> Ser
     running = _server if _server and _server.is_running() else None
     with briefly(ValueError):
         port, public_url = _choose_address(hub, port, public_url, running)
-    if running and (running.port, running.public_url) == (port, public_url):
-        return running
-    with briefly(KeyboardInterrupt):
-        if running:
-            running.stop()
-        _server = ServerProcess(port, public_url)
-    return _server
+    if running is None or (running.port, running.public_url) != (port, public_url):
+        with briefly(KeyboardInterrupt):
+            if running:
+                running.stop()
+            running = _server = ServerProcess(port, public_url)
+    _report_compilation(running)
+    return running
+
+
+def _report_compilation(server: ServerProcess) -> None:
+    """Explain why the cell may have to wait. The user cannot see the server's own messages."""
+    if progress := Client(server.port).get("/api/health").get("compiling"):
+        print(
+            "Ringscope is compiling its simulation, which happens once and takes a minute or two. "
+            f"Small runs start at once. A run with more than {progress['max_peers']} peers, or "
+            "with a node in C++, waits until the simulation is compiled.",
+            file=sys.stderr,
+            flush=True,
+        )
 
 
 def _choose_address(

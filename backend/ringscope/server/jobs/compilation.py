@@ -1,15 +1,16 @@
 """Compile the simulation in a worker process, so that a new server can answer in the meantime.
 
 1. `Compilation.start` makes the server's kernels run as plain Python, which gives the same results.
-2. Small runs start at once. Larger runs, and all tasks for worker processes, call `wait`.
+2. Small runs start at once. Larger runs, and worker processes that simulate, call `wait`.
 3. When the worker has finished, the server loads the machine code, and open runs continue with it.
 
 The static site replaces `ringscope.kernel`, so this module imports it only inside functions.
 
-A small run has up to 20 peers. C++, searches and grading jobs always wait. `make run` also builds
-the page for saved runs in the background, and an export as HTML waits for it. After Ctrl-C, the
-next start repeats the unfinished steps. Two kinds of runs need extra kernels, which are always
-compiled on first use: runs of 32,000 ticks or more, and runs with a user's membership protocol.
+A small run has up to 20 peers. C++ always waits. Searches and grading jobs wait in the background,
+and uploaded logs are graded at once. `make run` also builds the page for saved runs in the
+background, and an export as HTML waits for it. After Ctrl-C, the next start repeats the unfinished
+steps. Two kinds of runs need extra kernels, which are always compiled on first use: runs of 32,000
+ticks or more, and runs with a user's membership protocol.
 """
 
 import logging

@@ -31,6 +31,7 @@ class TaskKind(NamedTuple):
         takes_spare: Whether it may use the spare process that the pool has started in advance.
         lingers: How many seconds longer than usual an idle process is kept.
         max_queued: How many jobs may wait in the background for a free process.
+        needs_machine_code: Whether its tasks simulate, and so must wait for the compilation.
     """
 
     does: str
@@ -43,6 +44,7 @@ class TaskKind(NamedTuple):
     takes_spare: bool = True
     lingers: float = 0.0
     max_queued: int = 0
+    needs_machine_code: bool = True
 
 
 def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
@@ -92,5 +94,6 @@ def task_kinds(limits: ServerLimits) -> dict[str, TaskKind]:
         "logs": TaskKind(
             "graded the upload", limits.log_jobs, "{} uploads of logs are already being graded",
             wait=limits.log_wait, seconds=limits.log_seconds + _GRACE_SECONDS,
+            needs_machine_code=False,
         ),
     }  # fmt: skip

@@ -86,8 +86,9 @@ class WorkerPool:
         `for_guest` is true for a client without the token. If such clients occupy all workers, a
         client with the token gets one extra.
         """
-        self.compilation.wait(wanted)  # Otherwise each process would compile for itself.
         kind = self._kinds[kind_name]
+        if kind.needs_machine_code:
+            self.compilation.wait(wanted)  # Otherwise each process would compile for itself.
         return self._acquire(kind, kind.max_processes, topic, wanted, for_guest=for_guest)
 
     def reserve(self, kind_name: str, *, for_guest: bool = False) -> Worker:
