@@ -39,7 +39,7 @@ class Upload(NamedTuple):
         media: The accepted media types of the body.
         files: The name of the form field that holds the main files.
         many: Whether that field may hold more than one file.
-        texts: The names of the form fields that hold text.
+        texts: The arguments that may be given as text fields of the form.
         optional: The names of additional form fields that may hold files.
     """
 
@@ -95,6 +95,10 @@ def _unsupported(detail: str) -> ProblemError:
     return ProblemError(415, "Unsupported Media Type", detail)
 
 
+def _list_fields(fields: tuple[str, ...]) -> str:
+    return ", ".join(f"`{field}`" for field in fields)
+
+
 def _files_in_form(
     request: Request, files: str, *texts: str, optional: tuple[str, ...] = ()
 ) -> list[FileStorage]:
@@ -112,8 +116,7 @@ def _files_in_form(
     fields = {str(name) for name in (*request.files, *request.form)}  # the name may be None
     unknown = sorted(fields - {files, *texts, *optional})
     if unknown:
-        others = " and ".join(f"`{field}`" for field in (*texts, *optional))
-        beside = f"; you may also send {others}"
+        beside = f"; you may also send {_list_fields((*texts, *optional))}"
         raise bad_request(
             f"there is no field {unknown[0][:40]!r}; send each file in a field named `{files}`"
             + (beside if texts else "")
@@ -271,44 +274,39 @@ ANY_FILE = Upload(_read_any_file, (), ("multipart/form-data",), many=False)
 
 #: The form fields in which staff can upload the class roster and grade corrections.
 _TABLES = "roster", "corrections"
+_LOG_OPTIONS = "conf", "rubric", "edition", "kind", "column", "attempt"
 
 
 def _read_logs(request: Request, limits: ServerLimits) -> dict[str, Any]:
     """Return the command arguments from a form that contains logs or zip archives of logs."""
     request.max_content_length = limits.log_upload
-    request.max_form_parts = limits.log_files + 4
+    request.max_form_parts = limits.log_files + len(_TABLES) + len(_LOG_OPTIONS)
     if request.mimetype != "multipart/form-data":
         raise _unsupported(
             "Send logs or zip files of logs as multipart/form-data, each in a field named `log`."
         )
     logs = [
         (file.filename or "", file.save)
-        for file in _files_in_form(request, "log", "conf", "rubric", optional=_TABLES)
+        for file in _files_in_form(request, "log", *_LOG_OPTIONS, optional=_TABLES)
     ]
     tables = {
         name: [(f.filename or "", f.save) for f in request.files.getlist(name)] for name in _TABLES
     }
-    for field, texts in request.form.lists():
-        if len(texts) > 1:
-            raise bad_request(f"the field `{field}` is given {len(texts)} times")
-    rubric = request.form.get("rubric", "both")
+    rubric = request.values.get("rubric", "both")
     if rubric not in get_args(Rubric):
         raise bad_request(f"the rubric must be one of {', '.join(RUBRICS)}, not {rubric[:40]!r}")
-    chosen = {"rubric": rubric} if "rubric" in request.form else {}
-    return {"log": logs, "conf": request.form.get("conf"), **tables, **chosen}
+    return {"log": logs, **tables}
 
 
-LOGS = Upload(
-    _read_logs,
-    ("edition", "kind", "column", "attempt"),
-    ("multipart/form-data",),
-    "log",
-    texts=("conf", "rubric"),
-    optional=_TABLES,
-)
+LOGS = Upload(_read_logs, _LOG_OPTIONS, (MULTIPART,), "log", texts=_LOG_OPTIONS, optional=_TABLES)
 
 
 # --- programs ------------------------------------------------------------------------------------
+
+
+_PROGRAM_OPTIONS = (
+    "kind", "runs", "count", "edition", "student", "wait", "language", "logs", "column", "attempt",
+)  # fmt: skip
 
 
 def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
@@ -323,13 +321,15 @@ def _read_programs(request: Request, limits: ServerLimits) -> dict[str, Any]:
             "--grade-programs`",
             "no-code",
         )
-    request.max_content_length, request.max_form_parts = limits.program_upload, limits.log_files
+    request.max_content_length = limits.program_upload
+    request.max_form_parts = limits.log_files + len(_PROGRAM_OPTIONS)
     fields = PROGRAMS.files, *PROGRAMS.optional
-    if request.form or PROGRAMS.files not in request.files or request.files.keys() - fields:
+    has_unknown_field = request.form.keys() - _PROGRAM_OPTIONS or request.files.keys() - fields
+    if has_unknown_field or PROGRAMS.files not in request.files:
         raise bad_request(
             "send a form with each file in a field named `file`, as curl does with -F file=@NAME. "
             "The optional file fields are `skeleton`, `staff_mp1`, `tests`, `roster` and "
-            "`corrections`. Pass all other options in the URL's query string"
+            f"`corrections`. The optional text fields are {_list_fields(_PROGRAM_OPTIONS)}"
         )
     return _files_by_field(request, fields)
 
@@ -343,19 +343,9 @@ def _files_by_field(request: Request, fields: tuple[str, ...]) -> dict[str, Any]
 
 PROGRAMS = Upload(
     _read_programs,
-    (
-        "kind",
-        "runs",
-        "count",
-        "edition",
-        "student",
-        "wait",
-        "language",
-        "logs",
-        "column",
-        "attempt",
-    ),
-    ("multipart/form-data",),
+    _PROGRAM_OPTIONS,
+    (MULTIPART,),
+    texts=_PROGRAM_OPTIONS,
     optional=("skeleton", "staff_mp1", "tests", *_TABLES),
 )
 

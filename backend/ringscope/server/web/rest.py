@@ -144,7 +144,11 @@ def _body(route: Route, server: Services) -> dict[str, Any]:
     Raises `ProblemError` if the body is invalid, or if a GET or DELETE request has a body.
     """
     if route.upload is not None:
-        return route.upload.read(request, server.limits)
+        # This comes first, because it sets the size limits and rejects unknown fields.
+        arguments = route.upload.read(request, server.limits)
+        if route.upload.texts:
+            arguments |= parse_texts(request.form.to_dict(flat=False), route.command.arguments)
+        return arguments
     if not content(request):
         return {}
     if route.method in ("GET", "DELETE"):
