@@ -19,9 +19,11 @@ from ringscope.grader import (
     read_corrections,
     write_platform_table,
 )
+from ringscope.grader.inventory import Inventory
 from ringscope.grader.reports.mark_sheet import PersonMark
 from ringscope.grader.reports.platforms import write_gradescope, write_prairielearn
 from ringscope.intake import Enrolled, Roster, Student
+from ringscope.intake.roll_call import call_roll
 
 NAMES = "Ann", "Bob", "Cy", "Dee"
 BOTH = {"mp1": 80, "mp2": 60}
@@ -240,6 +242,22 @@ def test_corrections_can_replace_excuse_drop_and_add_grades():
     }  # fmt: skip
     assert [change.before for change in platform_tables(sheet)[0].changes] == ["EX", "9"]
     assert (sheet.problems, len(sheet.remarks)) == ([], 5)  # One is for Ann's replaced row.
+
+
+@pytest.mark.parametrize(("platform", "id", "reason"), [
+    ("Canvas", "7", "no longer on the roster"), ("Canvas", "x7", "not found on the roster"),
+    ("", "", "Canvas id is not known"),
+])  # fmt: skip
+def test_table_says_why_a_submitter_outside_the_roster_has_no_row(platform, id, reason):
+    sheet = sheet_of([{"mp2": 9}], {"MP2 (5)": []})
+    other = Student("Zed", id, platform)
+    call = call_roll(sheet.roster, [Student("Ann", "0", "Canvas"), other])
+    marks = [*sheet.marks, PersonMark(*call.known[other].people[0], {"mp2": 9}, paths=["Zed"])]
+    inventory = Inventory(unknown=call.unknown, left=call.left)
+    sheet = MarkSheet(marks, sheet.maxima, sheet.roster, inventory=inventory)
+    [remark] = [remark for remark in platform_tables(sheet)[0].remarks if "Zed" in remark]
+    assert reason in remark
+    assert [*cells(sheet)] == ["Ann"]
 
 
 @pytest.mark.parametrize(("points", "correction"), [

@@ -316,7 +316,7 @@ class _Export:
         if "dropped" in decided:
             return "they have dropped the course"
         if not can_import(who, self._form):
-            return f"their {self._platform} id is not known"
+            return self._explain_unusable_id(who)
         if self._enrolled.get(who.id, Enrolled("")).is_locked:
             return f"their grades are locked in {self._platform} and cannot be changed"
         cells = [self._cell(who, grades, title) for title in self._titles]
@@ -344,6 +344,15 @@ class _Export:
             )
         self._rows[who] = [cell or "" for cell in merged]
         return ""
+
+    def _explain_unusable_id(self, who: Member) -> str:
+        # An id that the roster lacks is known, but is never imported. It may be another person's.
+        inventory = self._sheet.inventory
+        if label_of(who) in inventory.left:
+            return "they are no longer on the roster"
+        if who.id and label_of(who) in inventory.unknown:
+            return "they were not found on the roster"
+        return f"their {self._platform} id is not known"
 
     def _cell(self, who: Member, grades: _Grades, title: str) -> str:
         """Return the person's new grade for the column `title`, or "" if there is none.
