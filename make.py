@@ -45,10 +45,10 @@ SAVED_PAGE = PAGE.parent / "offline/page.js"
 #: Each environment gets pip as an ordinary package, which is much faster than `ensurepip`.
 PIP = "pip==26.3.1"
 #: These variables would make pip install somewhere else, or something other than the pinned
-#: packages. Its other variables, such as those for a mirror or a proxy, still apply.
+#: packages. Its other variables, such as for a mirror, a proxy or constraints, still apply.
 IGNORED_PIP_VARIABLES = (
     "PIP_USER", "PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "PIP_PYTHON", "PIP_REQUIRE_VIRTUALENV",
-    "PIP_REQUIRE_HASHES", "PIP_CONSTRAINT", "PIP_REQUIREMENT", "PIP_EDITABLE", "PIP_DRY_RUN",
+    "PIP_REQUIREMENT", "PIP_EDITABLE", "PIP_DRY_RUN",
 )  # fmt: skip
 
 #: The default settings. An argument NAME=value overrides one. An environment variable does not,
