@@ -170,7 +170,8 @@ def test_why_explains_a_provisional_result_under_the_name_of_its_row():
     )
     line = "AT 105 FAIL RANDOM"
     found = explain_check(inputs_of("singlefailure", line), "single.completeness", 110)
-    assert (found.question, found.without) == ("Why did “Crashed peers are removed” fail?", (line,))
+    assert found.question.endswith("crashed peers are removed” fail?")
+    assert found.without == (line,)
 
 
 @pytest.mark.slow

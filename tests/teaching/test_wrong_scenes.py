@@ -88,4 +88,4 @@ def test_a_mistake_in_a_log_is_shown_with_the_points_lost(
 
 def test_a_crash_that_nobody_notices_costs_points() -> None:
     [first, *_] = [step for step in log_story("singlefailure", r".*removed.*\n?") if step.wrong]
-    assert "Crashed peers are removed”. This costs 10 points." in first.text
+    assert "crashed peers are removed”. This costs 10 points." in first.text

@@ -24,19 +24,25 @@ def _simple_rule(points: int, title: str, wants: str) -> OfficialRule:
     return OfficialRule(points, title, f"The grader expects {wants}", wants)
 
 
-def _join(points: int) -> OfficialRule:
+#: The three membership tests have the same checks. These prefixes make each title unique.
+_SINGLE = "One failure"
+_MULTI = "Half the group fails"
+_DROP = "One failure under message loss"
+
+
+def _join(points: int, test: str) -> OfficialRule:
     return _simple_rule(
         points,
-        "All peers join",
+        f"{test}: all peers join",
         "exactly 100 different (peer, joined member) pairs in the log, or ten peers that each log "
         "the joins of exactly nine others.",
     )
 
 
-def _completeness(points: int) -> OfficialRule:
+def _completeness(points: int, test: str) -> OfficialRule:
     return _simple_rule(
         points,
-        "Crashed peers are removed",
+        f"{test}: crashed peers are removed",
         "at least nine different lines with the word 'removed' and the address of the failed peer.",
     )
 
@@ -95,29 +101,29 @@ def _steps(test: str) -> dict[str, OfficialRule]:
 
 #: All rules by check id, in the order of the course's graders.
 RULES: Mapping[str, OfficialRule] = {
-    "single.join": _join(10),
-    "single.completeness": _completeness(10),
+    "single.join": _join(10, _SINGLE),
+    "single.completeness": _completeness(10, _SINGLE),
     "single.accuracy": _simple_rule(
         10,
-        "No live peer is removed",
+        f"{_SINGLE}: no live peer is removed",
         "at least one line with the word 'removed', and every such line must contain the failed "
         "peer's address.",
     ),
-    "multi.join": _join(10),
+    "multi.join": _join(10, _MULTI),
     "multi.completeness": OfficialRule(
         10,
-        "Crashed peers are removed",
+        f"{_MULTI}: crashed peers are removed",
         "For each of the five failed peers, the grader gives 2 points if at least 5 different "
         "lines contain the word 'removed' and that peer's address.",
     ),
     "multi.accuracy": OfficialRule(
         10,
-        "No live peer is removed",
+        f"{_MULTI}: no live peer is removed",
         "For each of the five failed peers, the grader gives 2 points if exactly 20 different "
         "lines contain the word 'removed' but not that peer's address.",
     ),
-    "drop.join": _join(15),
-    "drop.completeness": _completeness(15),
+    "drop.join": _join(15, _DROP),
+    "drop.completeness": _completeness(15, _DROP),
     "create.1": _all_written("create"),
     "delete.1": _all_written("delete", " The delete operation on invalidKey is not counted."),
     "delete.2": _simple_rule(
@@ -129,7 +135,10 @@ RULES: Mapping[str, OfficialRule] = {
     **_steps("read"),
     **_steps("update"),
 }
-_RULES_OF_ALL_EDITIONS = {**RULES, "drop.accuracy": RULES["single.accuracy"]}
+_RULES_OF_ALL_EDITIONS = {
+    **RULES,
+    "drop.accuracy": RULES["single.accuracy"]._replace(title=f"{_DROP}: no live peer is removed"),
+}
 
 
 class OfficialResult(NamedTuple):

@@ -53,3 +53,9 @@ export function scoreOf(grade: RunGrade | null): Score | null {
 /** Return whether a test that starts in `tick` has no result yet. Without a grade, no test has one. */
 export const isTestPending = (grade: RunGrade | null, tick: number): boolean =>
   !grade || checksOf(grade).some((check) => check.starts_at === tick && stateOf(check) === "pending");
+
+/** Return a check's title without the name of its membership test, for a list that shows only that test. */
+export function shortTitleOf({ id, title }: Check): string {
+  if (!/^(single|multi|drop)\./.test(id)) return title;
+  return title.replace(/^[^:]*: (.)/, (_, first: string) => first.toUpperCase());
+}

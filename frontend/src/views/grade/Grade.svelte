@@ -2,7 +2,7 @@
   /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its test. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
   import { propertiesResult, whyCheck } from "../../run/results";
-  import { checksOf, pointsOf, scoreOf, stateOf } from "../../run/score";
+  import { checksOf, pointsOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
   import LostPointsPanel from "../../ui/LostPointsPanel.svelte";
   import Prose from "../../ui/Prose.svelte";
@@ -103,7 +103,7 @@
             {isNext}
             {state}
             word={STATE_WORDS[state]}
-            name={check.title}
+            name={shortTitleOf(check)}
             text={compact && !isExpanded ? noteOf(check, grade.tick, isNext) : details}
             lines={state === "failed" || state === "inapplicable" ? 3 : 1}
             title={isExpanded ? null : `${details} Click to go to this test.`}
