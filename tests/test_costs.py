@@ -60,9 +60,9 @@ SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
     quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(133, 85_000)),
+    quick("run read", Bound(134, 85_000)),
     quick("why read --operation 103", Bound(200, 61_000)),
-    quick("grade", Bound(137, 200_000)),
+    quick("grade", Bound(140, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
     slow(command("grade gossip --jobs 1"), Bound(244, 680_000), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(283, 180_000, "numpy rich"), "hunt"),

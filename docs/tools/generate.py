@@ -127,7 +127,7 @@ def commands() -> str:
 # --- The types of REST ----------------------------------------------------------------------------
 
 #: The types that the reports of the command line have, too; only the server describes the others.
-TYPES = ("Check", "LostPoints", "Cause")
+TYPES = ("Check", "LostPoints", "Cause", "Subject")
 
 
 def errors() -> str:

@@ -178,6 +178,8 @@ export interface Frame {
  *     notes: Notes about parts of the scenario that have no effect.
  *     premises: The assumptions of the course's checks that an added action can make untrue. It
  *         is empty in lists of runs.
+ *     subject: Whose code the peers run, and its version. It is null for the replay of a log,
+ *         and if the scenario cannot be read.
  */
 export interface RunInfo {
   id: string;
@@ -215,6 +217,7 @@ export interface RunInfo {
   of_lesson: boolean;
   notes: readonly string[];
   premises: readonly Premise[];
+  subject: Subject | null;
 }
 
 /**
@@ -559,6 +562,9 @@ export interface ExperimentProgress {
  *     verdict: The verdict on all reports together, or null until they are complete.
  *     summary: The verdict and the points, in words.
  *     answers: The result as the shell shows it, or nothing until the reports are complete.
+ *     subjects: The code that is graded. It is empty in a grading that an older release stored.
+ *     replaced_scenarios: Those of the `scenarios` that are uploads in place of a built-in or
+ *         served scenario of the same name.
  */
 export interface Grading {
   job: string;
@@ -573,6 +579,8 @@ export interface Grading {
   verdict: "failed" | "passed" | "undecided" | null;
   summary: string;
   answers: readonly ResultLine[];
+  subjects: readonly Subject[];
+  replaced_scenarios: readonly string[];
 }
 
 /**
@@ -1569,6 +1577,24 @@ export interface Premise {
 }
 
 /**
+ * The code that the peers ran.
+ *
+ * Attributes:
+ *     kind: Whose code it is. An `example` is a node that comes with Ringscope.
+ *     name: The file, folder or class. For the built-in store, it is the value of `STORE`.
+ *     reference: The exact version as `name@digest`, or null for the built-in store.
+ *     text: All of this in words, such as "your file store.py (store@6c1f0a93be27)".
+ *     membership: The built-in protocol that did the code's share of MP1, if any.
+ */
+export interface Subject {
+  kind: "built-in" | "example" | "user";
+  name: string;
+  reference: string | null;
+  text: string;
+  membership: string | null;
+}
+
+/**
  * The checks of one assignment in the official order, with their total and maximum points.
  *
  * `total` is a whole number unless the course staff have adjusted it.
@@ -1592,6 +1618,8 @@ export interface Section {
  *         stored, if the run cannot be repeated.
  *     answers: The result as the shell, the notebook and the page show it. After an added fault,
  *         there is one answer for the faults and one for the course's points.
+ *     subject: The code that ran. It is null in a grade that an older release stored, if the run
+ *         cannot be repeated.
  */
 export interface RunVerdict {
   outcome: "failed" | "passed" | "undecided";
@@ -1601,6 +1629,7 @@ export interface RunVerdict {
   fault_tolerance: "beyond_limits" | "broken" | "survived" | "unchecked";
   tolerance: ToleranceReport | null;
   answers: readonly ResultLine[];
+  subject: Subject | null;
 }
 
 /**
@@ -1926,6 +1955,10 @@ export interface MeasuredRun {
  *     unchanged: The descriptions of the user's invariants that prove nothing, because the state
  *         they read never changed.
  *     tolerance: Whether the peers survived, by the name of each scenario with its own faults.
+ *     subjects: The code that ran. It is empty in a grade that an older release stored.
+ *     changed_scenarios: The scenarios that have the name of one of the course's, but other
+ *         settings.
+ *     replaced_scenarios: The scenarios that an upload has replaced on the server.
  */
 export interface Report {
   seed: number;
@@ -1935,6 +1968,9 @@ export interface Report {
   unchecked: readonly string[];
   unchanged: readonly string[];
   tolerance: Readonly<Record<string, ToleranceReport>>;
+  subjects: readonly Subject[];
+  changed_scenarios: readonly string[];
+  replaced_scenarios: readonly string[];
 }
 
 /**
@@ -1943,7 +1979,7 @@ export interface Report {
  * Attributes:
  *     label: What the answer is about. It is empty for a plain verdict, such as "Passed".
  *     headline: The answer in a few words, without a full stop.
- *     detail: The evidence or the reason. It may be empty.
+ *     detail: The evidence or the reason. It names the tested code, except for faults.
  *     parts: Further lines, such as the answer for each added fault.
  */
 export interface ResultLine {

@@ -36,6 +36,8 @@ DELIVER_THEM = """async () => {
     await new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)));
 }"""
 
+COURSE_PASSED = "The built-in store has passed: 90 + 90 points"
+
 
 def status(page):
     return page.get_by_role("region", name="Status")
@@ -232,7 +234,7 @@ def test_the_first_screen_offers_a_file_and_the_seven_scenarios(open_page, scree
 def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page):
     page = open_page("/", **STILL)
     page.get_by_role("link", name="Grade all seven").click()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Passed: 90 + 90 points")
+    expect(page.get_by_role("heading", level=1)).to_have_text(COURSE_PASSED)
     expect(page.locator("[data-check]")).to_have_count(23)
     assert findings(page) == []
     page.locator('[data-check="update.3.1"]').click()
@@ -240,7 +242,7 @@ def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page
         "timed out at tick 235. This is expected in the course's test."
     )
     page.go_back()
-    expect(page.get_by_role("heading", level=1)).to_have_text("Passed: 90 + 90 points")
+    expect(page.get_by_role("heading", level=1)).to_have_text(COURSE_PASSED)
 
 
 @pytest.mark.slow

@@ -2,6 +2,7 @@
 
 import re
 from contextlib import closing
+from hashlib import sha256
 
 import pytest
 from playwright.sync_api import expect
@@ -89,3 +90,21 @@ def test_grade_warns_if_an_upload_replaces_a_course_scenario(start):
 def test_start_page_without_served_code_shows_the_serve_command(page):
     visit(page, "/")
     expect_text(page, "ringscope serve my-mp2/")
+
+
+def test_the_result_names_the_version_and_says_when_the_file_no_longer_loads(browser, tmp_path):
+    (file := tmp_path / "mine.py").write_text(NODE)
+    reference = f"mine@{sha256(NODE.encode()).hexdigest()[:12]}"
+    with (
+        serving(tmp_path / "instance", str(file)) as address,
+        closing(Tabs(browser, address)) as tabs,
+    ):
+        page = tabs.open()
+        fields = {"scenario": "singlefailure", "node": "mine", "tick": 700}
+        run = page.request.post(f"{address}/api/runs", data=fields).json()
+        visit(page, f"/runs/{run['id']}")
+        expect(page.get_by_role("region", name="Status")).to_contain_text(reference)
+        file.write_text("class Trusting(:")
+        expect(page.get_by_role("alert")).to_contain_text("mine.py:1")
+        expect(page.get_by_role("alert")).to_contain_text("earlier version")
+        assert tabs.take_errors() == []

@@ -65,7 +65,7 @@ def test_many_seeds_give_rates_and_the_worst_seed(
 def test_report_has_one_line_per_scenario_and_the_verdict_last(invoke: Invoke) -> None:
     *lines, verdict = invoke("grade").output.splitlines()
     assert tuple(line.split()[0] for line in lines) == COURSE_SCENARIOS
-    assert verdict == "Passed (90 + 90 of 90 + 90 points)."
+    assert verdict == "Passed (90 + 90 of 90 + 90 points). Tested code: the built-in store."
     assert "%" not in "".join(lines)
 
 
@@ -84,7 +84,8 @@ def test_lost_check_is_explained_once(invoke: Invoke, losing: Path) -> None:
 def test_table_option_also_lists_passed_checks(invoke: Invoke, small: Path) -> None:
     assert "create.1" not in invoke("grade", str(small)).output
     *table, verdict = invoke("grade", str(small), "--table").output.splitlines()
-    assert ("create.1" in "".join(table), verdict) == (True, "Passed (3 of 3 points).")
+    assert "create.1" in "".join(table)
+    assert verdict.startswith("Passed (3 of 3 points).")
 
 
 def test_one_json_line_per_seed(invoke: Invoke, small: Path) -> None:

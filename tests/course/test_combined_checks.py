@@ -104,7 +104,8 @@ def test_junit_has_a_case_with_a_unique_name_for_each_check_and_each_error():
     root = ElementTree.fromstring(
         junit("class", [Suite("ann", checks, ["late"]), Suite("bob", [], error="no log")])
     )
-    assert root.attrib == {"name": "class", "tests": "6", "failures": "2", "errors": "1"}
+    counts = {"tests": "6", "failures": "2", "errors": "1"}
+    assert root.attrib == {"name": "class", "verdict": "failed", **counts}
     assert {
         case.get("name"): [(child.tag, child.get("message")) for child in case]
         for case in root.iter("testcase")
@@ -190,3 +191,16 @@ def test_the_third_operation_and_those_on_the_invalid_key_are_expected_to_fail(
     ]
     section = with_expected_failures(Section.of([check(name, passed)]), operations, crash_tick)
     assert section.checks[0].expected_failures == transactions
+
+
+@pytest.mark.parametrize(
+    ("suites", "verdict"),
+    [
+        ([Suite("ann", [PASSED])], "passed"),
+        ([Suite("ann", [PASSED, OPEN])], "undecided"),
+        ([], "undecided"),
+        ([Suite("ann", [PASSED]), Suite("bob", [], error="no log")], "failed"),
+    ],
+)
+def test_junit_of_logs_and_programs_passes_only_if_every_check_has_passed(suites, verdict):
+    assert ElementTree.fromstring(junit("class", suites)).get("verdict") == verdict

@@ -65,6 +65,7 @@ def test_properties_option_bases_the_exit_code_on_properties_alone_and_prints_a_
     assert (judged.exit_code, graded.exit_code) == (0, 1)
     summary, remark = judged.stdout.splitlines()[-2:]
     _, reason, verdict = graded.stdout.splitlines()
-    assert summary.startswith(verdict)
-    assert summary.endswith(reason.partition(": ")[2])
+    outcome, _, subject = verdict.partition(". ")
+    assert summary.startswith(outcome)
+    assert summary.endswith(f"{reason.partition(': ')[2]} {subject}")
     assert "depends only on the verdict for the properties (passed)." in remark

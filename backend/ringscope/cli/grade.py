@@ -15,7 +15,6 @@ import msgspec
 from ringscope.cli import grade_report
 from ringscope.cli.grade_report import (
     confirmation_progress,
-    print_advice,
     print_report,
     print_scenarios,
     print_verdict,
@@ -38,6 +37,7 @@ from ringscope.phrasing import escape_unprintable, pluralize
 from ringscope.testcases import COURSE_SCENARIOS, shipped_scenario
 
 if TYPE_CHECKING:
+    from ringscope.cli._advice import AdvicePrinter
     from ringscope.grader import Standing
     from ringscope.scenario import Scenario
     from ringscope.simulation.run_name import RunName
@@ -75,9 +75,10 @@ def grade(
 
     If a scenario has faults that you added, or has no course test, its properties must also hold.
 
-    A C++ folder is also built as it would be submitted, and its Application is run with 8 seeds.
+    A C++ folder is also built as it would be submitted, and its Application is run with many seeds.
     These official runs decide the grade.
     """
+    from ringscope.cli._advice import AdvicePrinter
     from ringscope.course.campaign import needs_confirmation, runs_to_grade
 
     if (seed := names[0].seed) is not None and seeds is not None:
@@ -93,6 +94,7 @@ def grade(
     reports: list[Report] = []
     # The official runs of C++ may still change a report, so its JSON has to wait for them.
     has_cpp = any(map(needs_confirmation, scenarios))
+    advice = AdvicePrinter(runs)
     try:
         with (
             progress("grading", len(chosen), shown=len(chosen) > 1) as advance,
@@ -103,7 +105,9 @@ def grade(
                 reports.append(report)
                 if as_json and not has_cpp:
                     click.echo(report_json(report, run_ids(scenarios, report.seed)))
-        decided, standings = _confirm_with_official_runs(runs, reports, jobs, explains=not as_json)
+        decided, standings = _confirm_with_official_runs(
+            runs, reports, jobs, None if as_json else advice
+        )
     except KeyboardInterrupt:
         _print_interrupted(scenarios, reports, as_json, has_cpp)
         raise
@@ -111,17 +115,36 @@ def grade(
         _print_json(runs, decided if has_cpp else [], standings)
         _print_first_violation(decided)
     else:
+        _print_advice(advice, runs, standings)
         _print_text(names, runs, decided, reports[0], standings, shows_table)
+    _point_to_ungraded_solution(decided[0], err=as_json)
     context.exit(exit_code_of(verdict_of(decided)))
 
 
+def _point_to_ungraded_solution(report: Report, *, err: bool) -> None:
+    """Say how to grade the solution in the current folder, if `report` has no code of the user."""
+    if any(subject.kind == "user" for subject in report.subjects):
+        return
+    from ringscope.cli._nearby_solution import find_solution
+
+    if solution := find_solution():
+        from ringscope.system.shell import command_line
+
+        command = command_line(["ringscope", "grade", solution])
+        hint = f"Your code in this folder was not graded. To grade it, run: {command}"
+        click.secho(escape_unprintable(hint), fg="yellow", err=err)
+
+
 def _confirm_with_official_runs(
-    runs: "Sequence[RunName]", reports: list[Report], jobs: int | None, explains: bool
+    runs: "Sequence[RunName]",
+    reports: list[Report],
+    jobs: int | None,
+    advice: "AdvicePrinter | None",
 ) -> "tuple[list[Report], list[Standing]]":
     """Confirm the provisional grades of C++ solutions by running the course's own program on them.
 
     Returns the final reports, and the current grade (`Standing`) of each student's solution. If
-    `explains` is true, the likely causes of lost points are worked out too.
+    `advice` is given, the likely causes of lost points are worked out, and printed early.
     """
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
@@ -133,7 +156,8 @@ def _confirm_with_official_runs(
     from ringscope.simulation.determinism import find_memory_dependence
 
     unexamined = [*{s.code: s for s in reversed(scenarios) if needs_confirmation(s)}.values()]
-    with confirmation_progress() as show, ThreadPoolExecutor(1) as examiner:
+    shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
+    with shown as show, ThreadPoolExecutor(1) as examiner:
 
         def on_progress(standing: "Standing") -> None:
             show(standing)
@@ -146,10 +170,19 @@ def _confirm_with_official_runs(
             scenarios,
             reports,
             folders_of(runs),
-            explains=explains,
+            explains=advice is not None,
             jobs=jobs,
             on_progress=on_progress,
         )
+
+
+def _print_advice(
+    advice: "AdvicePrinter", runs: "Sequence[RunName]", standings: "Sequence[Standing]"
+) -> None:
+    by_source = {standing.source: standing for standing in standings}
+    for code in dict.fromkeys(run.scenario.code for run in runs if run.scenario.code):
+        first = next(run for run in runs if run.scenario.code is code)
+        advice.print_final(by_source.get(first.scenario.capabilities.words.source), first)
 
 
 def _print_text(
@@ -161,10 +194,6 @@ def _print_text(
     shows_table: bool,
 ) -> None:
     scenarios = [run.scenario for run in runs]
-    by_source = {standing.source: standing for standing in standings}
-    for code in dict.fromkeys(scenario.code for scenario in scenarios if scenario.code):
-        code_runs = [run for run in runs if run.scenario.code is code]
-        print_advice(by_source.get(code_runs[0].scenario.capabilities.words.source), code_runs)
     if shows_table and len(reports) == 1:
         print_report(reports[0])
     elif shows_table:
@@ -322,6 +351,8 @@ def report_json(report: Report, runs: Mapping[str, str]) -> str:
             "runs": runs,
             "verdict": verdict_of([report]),
             "tolerance": report.tolerance,
+            "subjects": report.subjects,
+            "changed_scenarios": report.changed_scenarios,
         }
     ).decode()
 

@@ -4,14 +4,12 @@ import sys
 from collections import Counter
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import replace
 from typing import TYPE_CHECKING, NamedTuple
 
 import click
 
 from ringscope.cli.group import console_on, exit_code_of
 from ringscope.cli.parallel import progress
-from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
 from ringscope.course._result import describe_faults, describe_result, explain_outcome
 from ringscope.course.report import Check, Report, Section, wilson_interval
 from ringscope.course.verdict import (
@@ -46,11 +44,13 @@ _COLOURS = {
 
 
 @contextmanager
-def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
+def confirmation_progress(
+    on_provisional: "Callable[[Standing], object]" = lambda standing: None,
+) -> "Iterator[Callable[[Standing], None]]":
     """Provide a callback that shows the progress of re-grading C++ with the course's own program.
 
     Call it with the solution's current grade after each step. Any progress bar is closed when the
-    `with` block ends.
+    `with` block ends. `on_provisional` is called just before the provisional points are printed.
     """
     with ExitStack() as bars:
         advance: Callable[[], object] | None = None
@@ -62,6 +62,7 @@ def confirmation_progress() -> "Iterator[Callable[[Standing], None]]":
             if step is None or step.state != "pending":
                 bars.close()
             elif not step.total:
+                on_provisional(standing)
                 points = sum(scenario.points for scenario in standing.scenarios)
                 click.echo(
                     f"Provisional points: {points}. To confirm the points with the course's "
@@ -84,18 +85,11 @@ def print_advice(standing: "Standing | None", runs: "Sequence[RunName]") -> None
     """Print what the student should fix in the code that `runs` use.
 
     Compiler warnings come first, because they name exact lines. Then come the likely causes of lost
-    points, from the code's current grade `standing`.
+    points, from the code's current grade `standing`. Kept for compatibility with release 0.13.
     """
-    mark_as_reported(standing)
-    print_code_warnings(runs[0].scenario)
-    if standing is None:
-        return
-    lines = [*standing.advice()]
-    if shown := next((run for run in runs if run.scenario.name == standing.scenario), None):
-        lines.append(f"  See the run: {replace(shown, seed=standing.seed).command('run')}")
-    lines += standing.confirmation.notes if standing.confirmation else ()
-    if lines:
-        click.echo("".join(f"{escape_unprintable(line)}\n" for line in lines))
+    from ringscope.cli._advice import AdvicePrinter
+
+    AdvicePrinter(runs).print_final(standing, runs[0])
 
 
 def print_scenarios(

@@ -172,6 +172,7 @@ def hunt(
     ringscope hunt bully.py --allow delay      # ignore one of the node's assumptions
     ringscope hunt --schedules 20000 --count   # count the schedules with a violation
     """
+    from ringscope.course._subject import describe_subjects, subject_of
     from ringscope.hunting import SearchProgress, search
     from ringscope.hunting.search import preparing
     from ringscope.scenario import ScenarioError
@@ -197,6 +198,7 @@ def hunt(
     played = tried.schedules.total()
     noun = verb(played, "schedule", "schedules")
     click.echo(f"{played:,} {noun} in {tried.seconds:.0f} s", err=as_json)
+    click.echo(describe_subjects([subject_of(plan.scenario)]), err=as_json)
     if count or coverage:
         console_on(sys.stderr if as_json else sys.stdout).print(_violations_by_fault_class(tried))
     _report_coverage(tried, coverage, as_json)

@@ -31,6 +31,7 @@ from ringscope.cli.group import (
 )
 from ringscope.cli.parallel import late_progress, open_executor, progress
 from ringscope.cli.scenarios import announce, load, print_chosen_files, takes_runs
+from ringscope.course._subject import describe_tested
 from ringscope.course.report import Check
 from ringscope.course.verdict import ONLY_CODE_CHECKED, GradingVerdict, worst_outcome
 from ringscope.events import AnyEvent, TickEnded
@@ -294,6 +295,7 @@ def judge_seeds(
             finally:  # Print the finished runs even after Ctrl-C.
                 if runs and not in_json:
                     _print_summary(scenario.name, runs)
+                    print_lines(describe_tested([scenario]))
                     _print_worst(name, runs)
             judged += runs
     if not in_json:

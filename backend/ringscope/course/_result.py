@@ -20,6 +20,7 @@ from ringscope.course.verdict import (
     describe_outcome,
     find_worst_tolerance,
     list_notes,
+    name_subjects,
     needs_two_answers,
     worst_of,
 )
@@ -33,7 +34,7 @@ class ResultLine(msgspec.Struct, frozen=True):
     Attributes:
         label: What the answer is about. It is empty for a plain verdict, such as "Passed".
         headline: The answer in a few words, without a full stop.
-        detail: The evidence or the reason. It may be empty.
+        detail: The evidence or the reason. It names the tested code, except for faults.
         parts: Further lines, such as the answer for each added fault.
     """
 
@@ -58,10 +59,15 @@ def describe_result(reports: Sequence[Report]) -> list[ResultLine]:
     worst = worst_of(reports)
     faults = [_describe_faults_of(reports)] if find_worst_tolerance(reports) else []
     if needs_two_answers(reports) or any(check.changed_premise for check in all_checks(worst)):
-        return [*faults, _describe_checks(reports)]
+        return [*faults, _with_subjects(_describe_checks(reports), reports)]
     check = deciding_check(worst)
     detail = describe_check(worst, check) if check else " ".join(list_notes(reports))
-    return [ResultLine("", describe_outcome(reports), detail), *faults]
+    return [_with_subjects(ResultLine("", describe_outcome(reports), detail), reports), *faults]
+
+
+def _with_subjects(line: ResultLine, reports: Sequence[Report]) -> ResultLine:
+    detail = " ".join([line.detail, *name_subjects(reports)]).lstrip()
+    return msgspec.structs.replace(line, detail=detail)
 
 
 def describe_faults(tolerance: ToleranceReport) -> ResultLine:

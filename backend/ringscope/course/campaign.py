@@ -65,6 +65,8 @@ def grade_seed(
         unchecked=unchecked,
         unchanged=unexercised_invariants(reports),
         tolerance={name: found for report in reports for name, found in report.tolerance.items()},
+        subjects=list(dict.fromkeys(subject for report in reports for subject in report.subjects)),
+        changed_scenarios=[name for report in reports for name in report.changed_scenarios],
     )
 
 

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from xml.etree import ElementTree
 
 from ringscope.course.report import Check, Report, check_details
-from ringscope.course.verdict import all_checks, summary_of, verdict_of
+from ringscope.course.verdict import GradingVerdict, all_checks, summary_of, verdict_of
 from ringscope.phrasing import escape_unprintable
 
 
@@ -18,12 +18,14 @@ class Suite(NamedTuple):
     """The data for one JUnit test suite, which represents one grade.
 
     `error` is the reason why the grade could not be computed, or None if it was computed.
+    `properties` has (name, value) pairs for programs.
     """
 
     name: str
     checks: Sequence[Check]
     notes: Sequence[str] = ()
     error: str | None = None
+    properties: Sequence[tuple[str, str]] = ()
 
 
 def grading_as_junit(reports: Sequence[Report]) -> str:
@@ -32,29 +34,59 @@ def grading_as_junit(reports: Sequence[Report]) -> str:
     If the verdict is undecided, a failing test case is added, so that CI does not show a success.
     """
     verdict = verdict_of(reports)
-    suites = [Suite(f"seed {report.seed}", all_checks(report)) for report in reports]
+    suites = [
+        Suite(
+            f"seed {report.seed}",
+            all_checks(report),
+            notes=[summary_of([report])],
+            properties=list(_list_properties(report)),
+        )
+        for report in reports
+    ]
     if verdict == "undecided":  # CI systems treat skipped cases as a success.
         suites.append(Suite("verdict", [Check("verdict", "", 0, 0, False, summary_of(reports))]))
-    return junit("ringscope", suites, verdict)
+    return junit("ringscope", suites, verdict, summary_of(reports))
+
+
+def _list_properties(report: Report) -> Iterator[tuple[str, str]]:
+    for subject in report.subjects:
+        yield "subject", subject.text
+        yield "subject.kind", subject.kind
+        if subject.reference:
+            yield "subject.reference", subject.reference
+    for name in report.changed_scenarios:
+        yield "changed_scenario", name
+    for name in report.replaced_scenarios:
+        yield "replaced_scenario", name
 
 
 def junit(name: str, suites: Iterable[Suite], verdict: str = "", heading: str = "") -> str:
     """Return a JUnit XML document for `suites`, with `name` and `verdict` on its root element.
 
-    `heading` becomes a comment at the top, because strict readers reject unknown elements.
+    An empty `verdict` is computed from the suites. `heading` becomes a comment at the top, because
+    strict readers reject unknown elements.
     """
+    suites = list(suites)
     root = ElementTree.Element("testsuites", name=name)
     root.extend(map(_element, suites))
     for count in ("tests", "failures", "errors"):
         root.set(count, str(sum(int(suite.get(count, 0)) for suite in root)))
-    if verdict:
-        root.set("verdict", verdict)
+    root.set("verdict", verdict or _verdict_of_suites(suites))
     if heading:  # A comment must not contain two hyphens in a row.
         comment = re.sub("-(?=-)", "- ", escape_unprintable(heading))
         root.insert(0, ElementTree.Comment(f" {comment} "))
     ElementTree.indent(root)
     text = ElementTree.tostring(root, encoding="unicode")
     return f'<?xml version="1.0" encoding="UTF-8"?>\n{text}\n'
+
+
+def _verdict_of_suites(suites: Sequence[Suite]) -> GradingVerdict:
+    checks = [check for suite in suites for check in suite.checks]
+    if any(suite.error for suite in suites) or any(map(_has_failed, checks)):
+        return "failed"
+    if checks and all(check.passed for check in checks):
+        return "passed"
+    return "undecided"
 
 
 def _element(suite: Suite) -> ElementTree.Element:
@@ -68,6 +100,12 @@ def _element(suite: Suite) -> ElementTree.Element:
     }
     for count, number in counts.items():
         element.set(count, str(number))
+    if suite.properties:
+        properties = ElementTree.SubElement(element, "properties")
+        for key, value in suite.properties:
+            ElementTree.SubElement(
+                properties, "property", name=key, value=escape_unprintable(value)
+            )
     if suite.error:
         case = ElementTree.SubElement(element, "testcase", classname=name, name="grading")
         ElementTree.SubElement(case, "error", message=escape_unprintable(suite.error))

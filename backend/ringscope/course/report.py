@@ -6,6 +6,7 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.course._subject import Subject
 from ringscope.tolerance.report import ToleranceReport
 
 #: The maximum number of log lines that a check keeps as evidence.
@@ -191,6 +192,10 @@ class Report(msgspec.Struct, frozen=True):
         unchanged: The descriptions of the user's invariants that prove nothing, because the state
             they read never changed.
         tolerance: Whether the peers survived, by the name of each scenario with its own faults.
+        subjects: The code that ran. It is empty in a grade that an older release stored.
+        changed_scenarios: The scenarios that have the name of one of the course's, but other
+            settings.
+        replaced_scenarios: The scenarios that an upload has replaced on the server.
     """
 
     seed: int
@@ -200,6 +205,9 @@ class Report(msgspec.Struct, frozen=True):
     unchecked: Sequence[str] = ()
     unchanged: Sequence[str] = ()
     tolerance: Mapping[str, ToleranceReport] = {}
+    subjects: Sequence[Subject] = ()
+    changed_scenarios: Sequence[str] = ()
+    replaced_scenarios: Sequence[str] = ()
 
 
 def wilson_interval(passed: int, total: int, confidence: float = 0.95) -> tuple[float, float]:

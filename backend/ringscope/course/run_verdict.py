@@ -11,6 +11,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course._result import ResultLine, describe_faults, describe_result
+from ringscope.course._subject import Subject, is_changed_test, subject_of
 from ringscope.course.counted_mp1 import CountedLog
 from ringscope.course.official import (
     EMPTY,
@@ -59,6 +60,8 @@ class RunVerdict(msgspec.Struct, frozen=True):
             stored, if the run cannot be repeated.
         answers: The result as the shell, the notebook and the page show it. After an added fault,
             there is one answer for the faults and one for the course's points.
+        subject: The code that ran. It is null in a grade that an older release stored, if the run
+            cannot be repeated.
     """
 
     outcome: GradingVerdict
@@ -68,6 +71,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
     fault_tolerance: FaultTolerance = "unchecked"
     tolerance: ToleranceReport | None = None
     answers: tuple[ResultLine, ...] = ()
+    subject: Subject | None = None
 
     @classmethod
     def of(
@@ -103,6 +107,7 @@ class RunVerdict(msgspec.Struct, frozen=True):
             tolerance.result if tolerance else "unchecked",
             tolerance,
             tuple(answers),
+            report.subjects[0],
         )
 
     def __repr__(self) -> str:
@@ -183,17 +188,19 @@ def run_report(
     is_test = course_test(run.scenario)
     review = getattr(scenario.code, "review", None) if is_test else None
     checks = check_submission(capabilities.name, review) if review else []
+    changed = [run.name] if is_changed_test(scenario) else []
+    report = Report(run.seed, *points, subjects=[subject_of(scenario)], changed_scenarios=changed)
     if counts_properties(run):
         from ringscope.history.properties.evidence import lacking_evidence
 
         lacking = [] if is_test else lacking_evidence(scenario, properties)
-        return _with_properties(Report(run.seed, *points, checks), run.name, properties, lacking)
+        return _with_properties(replace(report, properties=checks), run.name, properties, lacking)
     if errors.events:
         check_id, title, tick = f"{run.name}.code", f"Code in {run.name}", errors.events[0].tick
         reason = f"{errors.text} {POINTS_SO_FAR}" if errors.stop else errors.text
         why = explain_stop(errors.stop) if errors.stop and errors.stop is errors.events[0] else None
         checks.append(Check(check_id, title, 0, 0, False, reason, tick=tick, explanation=why))
-    return Report(run.seed, *points, checks)
+    return replace(report, properties=checks)
 
 
 def _with_properties(

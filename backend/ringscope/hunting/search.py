@@ -28,6 +28,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.compat import same_release
+from ringscope.course._subject import describe_subjects, subject_of
 from ringscope.hunting.arguments import (
     Names,
     _as_whole,
@@ -109,8 +110,10 @@ class Findings(Generator[Finding, None, None]):
         self, searching: Generator[SearchProgress, None, None], plan: SchedulePlan | None = None
     ) -> None:
         self._searching, self._progress, self._yielded = searching, SearchProgress(), 0
+        self._tested = ""
         if plan is not None:
             scenario = getattr(plan, "scenario", None) or plan.schedule(0).scenario
+            self._tested = describe_subjects([subject_of(scenario)])
             self._progress.coverage = initial_coverage(scenario)
         self._has_warned = False
 
@@ -125,7 +128,7 @@ class Findings(Generator[Finding, None, None]):
             f"{pluralize(tried, 'schedule')} violated a guarantee."
         )
         lacking = "" if violating else self.coverage.lacking_text
-        return "\n".join(filter(None, [headline, lacking, *map(repr, found)]))
+        return "\n".join(filter(None, [headline, self._tested, lacking, *map(repr, found)]))
 
     def _repr_html_(self) -> str:
         return pre_html(repr(self))

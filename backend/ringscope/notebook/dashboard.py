@@ -10,11 +10,13 @@ automatic test. All tests used Linux and HTTP, with the browser on the kernel's 
 
 from __future__ import annotations
 
+import os
 from contextlib import suppress
 from numbers import Integral
 from typing import Any, NoReturn
 from uuid import uuid4
 
+from ringscope.course._subject import subject_of
 from ringscope.intake import clean_name
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import stored_text_of, write_source
@@ -79,7 +81,8 @@ def serve(
     if (height := options.get("height")) is not None:
         height = _check_positive("height", height)
     server = get_server(hub, port, public_url)
-    if loaded and loaded.code:
+    # The server has the examples itself, and would call a copy the user's own file.
+    if loaded and loaded.code and subject_of(loaded).kind == "user":
         _send_code(server, loaded.code, may_be_old=isinstance(scenario, Run))
     plays = not options.get("paused")
     waits = plays and is_in_notebook()
@@ -108,6 +111,10 @@ def _send_code(server: ServerProcess, code: NodeCode, *, may_be_old: bool) -> No
     if may_be_old and path.exists():  # The server must not take this for the current version.
         path = server.folder / "legacy" / f"{code.reference}.py"
     write_source(path, stored_text_of(code))
+    if code._solution_path:
+        # Any local program can send a request, but only this user can write to the folder.
+        link = server.folder / f"{code.reference}.folder"
+        link.write_bytes(os.fsencode(code._solution_path))
     error = Client(server.port).post(f"/notebook/nodes/{code.name}")["error"]
     if error and path.parent == server.folder:
         raise ScenarioError(error)

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
+from ringscope.course._subject import describe_tested
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Check
 from ringscope.course.verdict import GradingVerdict, all_checks, verdict_of, worst_outcome
@@ -47,7 +48,10 @@ def summarize_runs(scenarios: Sequence[Scenario], graded: Sequence[GradedRun]) -
         for index, scenario in enumerate(scenarios)
         if seeds
     ]
-    return summarize_grading(grades, is_provisional=any(map(needs_confirmation, scenarios)))
+    summary = summarize_grading(grades, is_provisional=any(map(needs_confirmation, scenarios)))
+    if not grades:
+        return summary
+    return summary._replace(paragraphs=[describe_tested(scenarios), *summary.paragraphs])
 
 
 def _grade_by_worst_run(scenario: Scenario, runs: Sequence[GradedRun]) -> ScenarioGrade:

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from ringscope.course._result import count_lost_checks, describe_faults, explain_premises
+from ringscope.course._subject import describe_tested
 from ringscope.course.official import grading_note
 from ringscope.course.report import Check
 from ringscope.course.run_verdict import PROVISIONAL, RunVerdict
@@ -48,7 +49,7 @@ def summarize_grade(
     if not checks:
         advice = "See run.verdict and run.properties for the result of this run."
         return Summary("No points to earn", [f"{grading_note(scenario)} {advice}"])
-    paragraphs = [explain_premises(checks), grading_note(scenario)]
+    paragraphs = [describe_tested([scenario]), explain_premises(checks), grading_note(scenario)]
     paragraphs += [PROVISIONAL] if scenario.capabilities.is_remote else []
     if verdict and verdict.answers and verdict.answers[0].label == "Faults":
         paragraphs.insert(0, verdict.answers[0].text)

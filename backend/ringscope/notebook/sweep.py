@@ -297,19 +297,21 @@ def grade(
             are only a few runs.
 
     Returns:
-        A table with one row per scenario, seed and check, with the points and the reason.
+        A table with one row per scenario, seed and check, with the points and the reason. The
+        column `subject` names the code that ran.
 
     Raises:
         ScenarioError: If a scenario or a seed is invalid.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
+    from ringscope.course._subject import subject_of
     from ringscope.notebook.grading import GradedRun, run_and_grade, summarize_runs
 
     refuse_empty_name(*(scenario for scenario in scenarios if isinstance(scenario, str)))
     check_executor(executor)
     given = scenarios or [shipped()[name] for name in COURSE_SCENARIOS]
     chosen = [None] if seeds is None else read_seeds(seeds)
-    columns, rows = ("scenario", "seed", *CHECKS), list[tuple[object, ...]]()
+    columns, rows = ("scenario", "seed", *CHECKS, "subject"), list[tuple[object, ...]]()
     graded: list[GradedRun] = []
     try:
         loaded = scenarios_to_grade([*map(load, given)])
@@ -317,7 +319,9 @@ def grade(
         with closing(_map_on(executor, run_and_grade, runs)) as results:
             for run, result in zip(runs, results, strict=True):
                 graded.append(result)
-                rows += [(run.name, run.seed, *check_row(check)) for check in result.checks]
+                subject = subject_of(run.scenario).text
+                for check in result.checks:
+                    rows.append((run.name, run.seed, *check_row(check), subject))
     except KeyboardInterrupt:
         raise _stopped_with(columns, rows) from None
     return with_summary(table(columns, rows), partial(summarize_runs, loaded, graded))

@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ringscope.actions.action import Action
+from ringscope.course._subject import Subject, subject_of
 from ringscope.course.premises import Premise, list_operation_premises, list_premises
 from ringscope.faults.fault import Fault, LastingFault
 from ringscope.protocol.ring import FULL_CIRCLE
@@ -155,6 +156,8 @@ class RunInfo(msgspec.Struct, frozen=True):
         notes: Notes about parts of the scenario that have no effect.
         premises: The assumptions of the course's checks that an added action can make untrue. It
             is empty in lists of runs.
+        subject: Whose code the peers run, and its version. It is null for the replay of a log,
+            and if the scenario cannot be read.
     """
 
     id: str
@@ -192,6 +195,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     of_lesson: bool = False
     notes: Sequence[str] = ()
     premises: Sequence[Premise] = ()
+    subject: Subject | None = None
 
 
 def run_info(
@@ -221,6 +225,7 @@ def run_info(
         faults = _fault_infos(inputs.scenario) if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
+        subject: Subject | None = subject_of(inputs.scenario)
         premises = []
         if with_text:
             premises += list_premises(inputs.scenario)
@@ -228,6 +233,7 @@ def run_info(
     except ScenarioError:  # The error is reported when the run is opened.
         settings, run_id, conf, node = ScenarioSettings(), "", "", None
         injected, faults, tested_key, notes, premises = (), (), None, (), []
+        subject = None
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -261,6 +267,7 @@ def run_info(
         tested_key=tested_key,
         notes=notes,
         premises=premises,
+        subject=subject,
     )
 
 

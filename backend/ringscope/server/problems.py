@@ -26,6 +26,7 @@ ProblemKind = Literal[
     "no-code",
     "not-computable",
     "not-done",
+    "not-loaded",
     "not-yours",
     "nothing-to-undo",
     "omitted-corrections",

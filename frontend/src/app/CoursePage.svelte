@@ -1,8 +1,9 @@
 <script lang="ts" module>
-  import type { RunGrade } from "../wire";
+  import type { RunGrade, Subject } from "../wire";
 
   /** The grades by node and scenario. They are kept outside the component, so they survive leaving the page. */
   const known: Record<string, RunGrade> = $state({});
+  const subjects: Record<string, Subject> = $state({});
   const writtenInCpp: Record<string, boolean> = $state({});
 </script>
 
@@ -14,7 +15,7 @@
   import { ApiError, fetchTopic, readCourseOf, readDeterminism, readScenarios, startRun, stepRun } from "../run/api";
   import { joinWords, verdict } from "../run/phrasing";
   import { whyCheck } from "../run/results";
-  import { checksOf } from "../run/score";
+  import { checksOf, shortTitleOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { standings, sumOf } from "../run/standings.svelte";
   import { type Assignment, ASSIGNMENT_IDS, ASSIGNMENTS, SCENARIOS } from "../run/submissions";
@@ -34,8 +35,8 @@
   let source: string | undefined = $state();
   const isCpp = $derived(!!node && writtenInCpp[node]);
   const file = $derived(nodeName && (served?.source || source || served?.file || nodeName));
-  /** The name of the graded code for the headline. It is empty for the built-in store if no user's code is served. */
-  const subject = $derived(file ?? (servedFiles.named.length ? "The built-in store" : ""));
+  const tested = $derived(node ? subjects[node] : undefined);
+  const subject = $derived(tested?.kind === "example" ? `The example ${file}` : (file ?? "The built-in store"));
   /** The text of each scenario that grades the node, by name. It is null until they are loaded. */
   let texts: ReadonlyMap<string, string> | null = $state.raw(null);
   const scenarios = $derived(node ? SCENARIOS.filter(({ name }) => texts?.has(name)) : SCENARIOS);
@@ -97,6 +98,7 @@
         });
         const { id, ticks } = run;
         source = run.node?.source;
+        if (node && run.subject) subjects[node] = run.subject;
         if (node && run.node?.language === "C++") writtenInCpp[node] = true;
         if (node && (refusal = (await readDeterminism(id)).difference)) return;
         await stepRun(id, ticks);
@@ -119,14 +121,14 @@
       {#if node && (problem || refusal)}{file} is not graded
       {:else if !isDone}Grading {file ?? "the course's scenarios"}…
       {:else if isCpp}{file} {resultOfCpp}
-      {:else if pointsPerAssignment("total") === pointsPerAssignment("max")}{subject
-          ? `${subject} has passed`
-          : "Passed"}: {pointsPerAssignment("total")} points
-      {:else}{subject ? `${subject} earns ` : ""}{pointsPerAssignment("total")} of {pointsPerAssignment("max")} points{/if}
+      {:else if pointsPerAssignment("total") === pointsPerAssignment("max")}{subject} has passed: {pointsPerAssignment(
+          "total",
+        )} points
+      {:else}{subject} earns {pointsPerAssignment("total")} of {pointsPerAssignment("max")} points{/if}
     </h1>
     <p class="quiet">
       {node
-        ? "Every peer runs this node in the course's scenarios"
+        ? `Every peer runs ${tested?.text ?? "this node"} in the course's scenarios`
         : "The built-in store runs each of the seven scenarios"}, and the course's own rules grade its log. Click a row
       to open its run. If the check failed, the run also shows why.
       {#if isCpp}These runs use Ringscope's main program and only one seed. Your final points come from runs with the
@@ -171,7 +173,7 @@
               {#each checksOf(grade) as check (check.id)}
                 <li>
                   <a data-check={check.id} title={check.reason} {...link(routeOf(grade.run, check))}>
-                    <Verdict state={verdict(check)} /><span>{check.title}</span><span class="small">
+                    <Verdict state={verdict(check)} /><span>{shortTitleOf(check)}</span><span class="small">
                       <strong>{check.points}</strong><span class="quiet">/{check.max}</span>
                     </span>
                     {#if check.passed === false}<span class="quiet small wrap reason">{check.reason}</span>{/if}

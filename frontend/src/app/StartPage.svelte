@@ -83,7 +83,10 @@
       {#if !servedNode || servedNode.tests.length}
         <a {...link(COURSE)}><Icon name="check" /> Grade {servedNode?.source ?? "all seven"}</a>
       {:else}
-        <button disabled={scenarioLoader.busy} onclick={() => scenarioLoader.scenario(servedNode.name)}>
+        <button
+          disabled={scenarioLoader.busy}
+          onclick={() => scenarioLoader.scenario(servedNode.name, undefined, servedNode.node)}
+        >
           <Icon name="play" size={0.875} /> Run {servedNode.source}
         </button>
       {/if}

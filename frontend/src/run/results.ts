@@ -1,5 +1,5 @@
 /** Summarises a run's result in headlines: its points, the status of its properties, and its final verdict. */
-import type { Check, OperationView, RunGrade } from "../wire";
+import type { Check, OperationView, RunGrade, RunInfo } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
@@ -83,6 +83,15 @@ export function describePoints(grade: RunGrade | null): Headline | null {
   const count = checksIn(grade, "inapplicable").length;
   if (count) clauses.push(`${plural(count, "check")} ${count > 1 ? "do" : "does"} not apply`);
   return { label: "Course points", text: clauses.join(", "), tone };
+}
+
+/** Return a short name for the code of a run, to start a sentence with. The verdict's detail has its exact version. */
+export function nameOfCode(info: RunInfo | null): string {
+  if (!info) return "";
+  if (!info.node) return "The built-in store";
+  return info.subject?.kind === "example"
+    ? `The example ${info.subject.name}`
+    : (info.subject?.name ?? info.node.source);
 }
 
 /** Return a headline saying that all checks have passed, or null if they have not. `subject` names the tested code. */
@@ -184,7 +193,8 @@ export function verdictOf(
   const violated = blamed ?? (exempt && { ...exempt, tone: "doubtful" as const });
   if (outcome === "passed") {
     const flaw = violated ?? describeWorstFlaw(grade, operations, judged, rows);
-    if (flaw) return { ...flaw, text, detail: `But ${flaw.text}.` };
+    const tested = grade.verdict.subject ? ` Tested code: ${grade.verdict.subject.text}.` : "";
+    if (flaw) return { ...flaw, text, detail: `But ${flaw.text}.${tested}` };
     const isExercised = rows.every(({ unchanged }) => !unchanged.length);
     return { text, detail: answer?.detail ?? "", tone: isExercised ? "good" : "doubtful" };
   }

@@ -76,7 +76,7 @@ import {
   transition,
   INITIAL_PLAYBACK,
 } from "./playback";
-import { expectedFailures, passedChecks } from "./results";
+import { expectedFailures, nameOfCode, passedChecks } from "./results";
 import { isTestPending, scoreOf } from "./score";
 import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
@@ -252,9 +252,10 @@ export class Run extends Cursor {
   readonly status: readonly Headline[] = $derived.by(() => {
     const { shown, operations, expected, wrong, hasEnded } = this;
     if (!shown) return [];
-    // If the user's code is being served, the verdict names the code that ran, so that the two are not confused.
-    const isServing = !this.isReplay && servedFiles.all?.some(({ node }) => node !== null);
-    const code = isServing ? (this.node?.source ?? "The built-in store") : "";
+    // The detail of a verdict names the code. Beside a user's code, the headline does too, to prevent a mix-up.
+    const isServing = servedFiles.all?.some(({ node }) => node !== null);
+    const needsName = !this.isReplay && (isServing || !this.shownGrade?.verdict?.subject);
+    const code = needsName ? nameOfCode(this.info) : "";
     // Only official runs can confirm that C++ passes in the course, so this verdict is limited to "this run".
     const subject = code && this.node?.language === "C++" ? `This run of ${code}` : code;
     const standing = this.node?.language === "C++" ? standings.of(this.node.reference) : null;

@@ -44,7 +44,7 @@ export function statusLines(input: StatusInput): readonly Headline[] {
     const found = verdictOf(grade, operations, input, rows, subject);
     const score = input.hasObstacle && found.tone !== "bad" && grade?.final && scoreOf(grade);
     const verdict: Headline = score
-      ? { text: `Finished: ${score.won} of ${score.max} points, not confirmed.`, tone: "doubtful" }
+      ? { text: `${subject || "Finished"}: ${score.won} of ${score.max} points, not confirmed.`, tone: "doubtful" }
       : found;
     const report = grade?.verdict?.tolerance;
     const [first, ...rest] = withVerdict(verdict, headlines);

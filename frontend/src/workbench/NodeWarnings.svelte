@@ -35,7 +35,7 @@
 {#each nodeOnPage.exercise || nodeOnPage.editing ? [] : brokenFiles as { name, error } (name)}
   <p class="banner" role="alert">
     <strong class="lines">{error}</strong>
-    <span>The page keeps showing this run until the file can be loaded again.</span>
+    <span>This run and its result belong to an earlier version. The page keeps them until the file loads again.</span>
   </p>
 {/each}
 {#if canInspectCpp(run)}<Review {run} />{/if}

@@ -28,6 +28,7 @@
   const isOwn = $derived(servedFiles.isOwn(info));
   const code = $derived.by(() => {
     if (run.isReplay) return "the program that wrote this log";
+    if (info?.subject?.kind === "example") return `example ${run.node!.title}`;
     if (run.node) return `${isOwn ? "your " : ""}${run.node.title}`;
     return info?.store === "SOUND" ? "built-in store" : `built-in store with bug ${info?.store}`;
   });
@@ -65,7 +66,7 @@
         >
           <strong class="one-line">{info.name}</strong><Icon name="down" size={0.75} />
         </button>
-        <span class="quiet small one-line" data-code title="The code that the peers run">
+        <span class="quiet small one-line" data-code title="The peers run {info.subject?.text ?? code}">
           {code}{#if !run.isReplay && !nodeOnPage.editing}<span class="seed">, seed {info.seed}</span>{/if}
         </span>
       </div>

@@ -475,9 +475,11 @@ def test_a_verdict_stored_without_an_audit_gets_it_and_keeps_its_outcome(
     text = "MAX_NNB: 4\nTICKS: 60\nAT 20 FAIL 3\n"
     grade = runs.start(new_run(RunInputs("crash", text, 1), tick=60)).grade()
     old = replace(grade.verdict, outcome=outcome, fault_tolerance="unchecked", answers=())
+    old = replace(old, subject=None)
     runs._storage.save_grade(replace(grade, verdict=old))
     verdict = open_runs().grade(grade.run).verdict
     assert (verdict.outcome, verdict.fault_tolerance) == (outcome, "survived")
+    assert verdict.subject.kind == "built-in"
 
 
 def test_a_full_database_refuses_new_runs_but_lets_a_run_finish(

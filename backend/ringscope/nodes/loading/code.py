@@ -86,6 +86,9 @@ class NodeCode:
         language: "Python", except in the subclasses for C++ and for programs.
         positions: The functions that place peers and keys on the ring.
         layout: The `RingLayout` that the class declares, if any.
+        _is_from_users_file: Whether it was last loaded from outside Ringscope's examples. The
+            reference cannot show this for an unchanged copy of an example.
+        _solution_path: The folder or zip file from which this process last loaded the C++, if any.
     """
 
     language, positions = "Python", OWN_POSITIONS
@@ -93,6 +96,8 @@ class NodeCode:
     notes: Sequence[str] = ()
     mistake: str | None = None
     has_limits = True
+    _is_from_users_file = False
+    _solution_path: Path | None = None
 
     def __init__(
         self,
@@ -166,7 +171,8 @@ class NodeCode:
 
     def __reduce__(self) -> tuple[Any, ...]:
         if self.sources:
-            return from_source, (self.name, self.sources.text)
+            origin = {"_is_from_users_file": self._is_from_users_file}
+            return from_source, (self.name, self.sources.text), origin
         # The code of the base classes has to be unpickled before the class.
         bases = [LOADED.get(base.__module__.partition(".")[0]) for base in self.cls.__mro__]
         cls = cloudpickle.dumps(self.cls)

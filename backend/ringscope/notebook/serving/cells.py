@@ -10,8 +10,10 @@ Only a notebook's server has these routes and events. They are not part of the p
 page's side is frontend/src/run/notebookCell.svelte.ts.
 """
 
+import os
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 
 from flask import Blueprint, Flask, request
 from flask_socketio import SocketIO, join_room
@@ -64,8 +66,19 @@ class Cells:
         while files.is_loading(name):  # The server's file watcher may have found it first.
             self._server.runtime.sleep(_POLL_SECONDS)
         files.refresh()
-        errors = (file.error for file in files.all().files if file.file == f"{name}.py")
-        return {"error": next(errors, None)}
+        for file in files.all().files:
+            if file.file == f"{name}.py":
+                self._link_folder(file.node)
+                return {"error": file.error}
+        return {"error": None}
+
+    def _link_folder(self, node: str | None) -> None:
+        """Let the server confirm a C++ solution in the folder that the kernel has named."""
+        files = self._server.files
+        # The kernel writes next to the nodes, and `files.folder` is inside that folder.
+        link = files.folder.parent / f"{node}.folder"
+        if node and link.is_file():
+            files._link_folder(node, Path(os.fsdecode(link.read_bytes())))
 
     def _create(self, cell: str) -> Answer:
         self._cells[cell] = _Cell(**request.get_json())

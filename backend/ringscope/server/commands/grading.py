@@ -149,7 +149,10 @@ def grade_scenarios(
     files = [file for choice in given for file in _to_grade(server, choice, node, membership)]
     if node and not files:
         files = _scenarios_of_node(server, node, membership)
-    grading = server.gradings.start(files, seeds)
+    stored = (choice for choice in given if isinstance(choice, str))
+    names = (server.library.find(choice.removesuffix(".conf")).name for choice in stored)
+    replaced = list(filter(server.library._is_hidden_by_upload, names))
+    grading = server.gradings.start(files, seeds, replaced)
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
 

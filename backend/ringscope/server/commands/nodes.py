@@ -14,6 +14,7 @@ from ringscope.grader import Standing
 from ringscope.nodes.loading.files import find_node
 from ringscope.runs.info import RunInfo
 from ringscope.scenario import ScenarioError
+from ringscope.server.commands._current_files import check_served_node
 from ringscope.server.commands.runs import RunId
 from ringscope.server.commands.table import event, rest
 from ringscope.server.jobs.node_checks import check_exercise_step, check_node_determinism
@@ -99,7 +100,7 @@ def list_course_scenarios(
     node: Annotated[str, Meta(max_length=64, description="name of the node, as in `NODE`")],
 ) -> list[NodeScenario]:
     """List the course's scenarios that grade a node. They belong to MP1, to MP2 or to both."""
-    server.files.refresh(may_build=server.caller.trusted)
+    check_served_node(server, node)
     try:
         tests = (run.scenario for run in server.files.name_of(find_node(node)).course_tests())
         return [NodeScenario(test.name, test.text) for test in tests]
@@ -118,6 +119,8 @@ def read_standing(
     the request while `confirmation.state` is "pending".
     """
     server.files.refresh(may_build=False)
+    if "@" not in node:
+        check_served_node(server, node)
     return server.standings.of(node, trusted=server.caller.trusted)
 
 
@@ -141,7 +144,7 @@ def check_exercise(
         )
     if step > len(exercise.steps):
         raise invalid(f"there is no step {step}; the exercise has only {len(exercise.steps)} steps")
-    server.files.refresh()
+    check_served_node(server, exercise.node)
     if (code := server.files.find_code(exercise.node)) is None:
         raise conflict(
             f"{exercise.node}.py is not loaded in this server; run `ringscope new "

@@ -109,7 +109,7 @@ def keep_scenario(
             "the parameter `name` is missing; a scenario that is sent as text needs a name, as in "
             "?name=mine"
         )
-    conf = choose_scenario(server, scenario, text, name)
+    conf = choose_scenario(server, scenario, text, name, must_be_current=False)
     name, notes = name or conf.name, notes_on_chosen_name()
     taken = server.library.find_exactly(name) if notes else None
     file = find_renamed_file()
@@ -137,7 +137,7 @@ def check_conf(
     """Validate a .conf, and return either its errors or a summary of the run that it describes."""
     if text is not None and has_lost_line_ends(text):
         return CheckedConf([ConfProblem(1, LOST_LINE_ENDS_MESSAGE)])
-    conf = choose_scenario(server, scenario, text, name)
+    conf = choose_scenario(server, scenario, text, name, must_be_current=False)
     return server.library.validate(conf.text, conf.name)
 
 

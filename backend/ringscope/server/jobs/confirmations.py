@@ -21,7 +21,7 @@ from ringscope.server.problems import ProblemError
 from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.served_files import SavedFolder, ServedFiles
 
-#: The folder has changed, or a notebook has sent only its code.
+#: The folder has changed since this version was loaded.
 _NO_FOLDER = (
     "Not confirmed with the course's driver: the server has no folder with this version of the "
     "code. To confirm the points, run `ringscope grade` on your folder."

@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course._result import describe_result
+from ringscope.course._subject import subject_of
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Report
 from ringscope.course.verdict import summary_of, verdict_of
@@ -112,7 +113,9 @@ class GradingJobs(Jobs[Grading]):
             if grading.state == "running":
                 storage.save_grading(replace(grading, state="failed", error=_STOPPED))
 
-    def start(self, files: Sequence[tuple[str, str]], seeds: str | None) -> Grading:
+    def start(
+        self, files: Sequence[tuple[str, str]], seeds: str | None, replaced: Sequence[str] = ()
+    ) -> Grading:
         """Start a grading in the background, and return its initial state.
 
         The job, not this call, waits for the compilation and for a free worker process. Raises
@@ -121,6 +124,7 @@ class GradingJobs(Jobs[Grading]):
         Args:
             files: The scenarios as (name, text) pairs. If empty, the course's seven are graded.
             seeds: A seed or a range such as "1-20". None uses the seed in the scenarios.
+            replaced: The names of those `files` that are uploads in place of another scenario.
         """
         self.check_count(len(files))
         names = [name for name, _ in files]
@@ -140,6 +144,8 @@ class GradingJobs(Jobs[Grading]):
         names = [scenario.name for scenario in scenarios]
         nodes = [*dict.fromkeys(scenario.code.name for scenario in scenarios if scenario.code)]
         grading = Grading(new_id(), "running", f"{first}-{last}", names, 0, runs, (), nodes=nodes)
+        subjects = list(dict.fromkeys(map(subject_of, scenarios)))
+        grading = replace(grading, subjects=subjects, replaced_scenarios=replaced)
         try:
             self._storage.save_grading(grading)
         except StorageFullError:
@@ -201,7 +207,9 @@ def _states(
 ) -> Iterator[Grading]:
     for report in reports:
         done = grading.done + len(grading.scenarios)
-        grading = replace(grading, done=done, reports=(*grading.reports, report))
+        report = replace(report, replaced_scenarios=grading.replaced_scenarios)
+        reports_so_far = (*grading.reports, report)
+        grading = replace(grading, done=done, reports=reports_so_far, subjects=report.subjects)
         if done < grading.total:
             yield grading
     decided = decide(grading.reports)

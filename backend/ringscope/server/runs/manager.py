@@ -153,9 +153,9 @@ class RunManager:
         """Return the grade of a run after `tick` ticks, or its current grade if `tick` is None."""
         if tick is None and self._sessions.get(run) is None:
             stored = self._storage.grade(run)  # Only finished runs have a stored grade.
-            if stored and stored.verdict and stored.verdict.answers:
+            if stored and stored.verdict and stored.verdict.subject:
                 return stored
-            # An older release stored this grade without a verdict, or without an audit.
+            # An older release stored this grade without a verdict, an audit or a subject.
             # Computing them can fail, because the run's code may no longer exist.
             if stored:
                 with suppress(ProblemError):
@@ -467,6 +467,9 @@ def _completed(stored: RunGrade, computed: RunGrade) -> RunGrade:
         return replace(stored, verdict=verdict, tolerance=computed.tolerance)
     if stored.verdict and verdict:
         verdict = replace(
-            stored.verdict, fault_tolerance=verdict.fault_tolerance, tolerance=verdict.tolerance
+            stored.verdict,
+            fault_tolerance=verdict.fault_tolerance,
+            tolerance=verdict.tolerance,
+            subject=verdict.subject,
         )
     return replace(stored, verdict=verdict or stored.verdict, tolerance=computed.tolerance)

@@ -141,6 +141,19 @@ class ScenarioLibrary:
             (file for file in self._of_files(name) if normalize("NFC", file.name) == name), None
         )
 
+    def _is_hidden_by_upload(self, name: str) -> bool:
+        """Return whether an upload called `name` stands in place of another scenario."""
+        return self._storage.scenario(name) is not None and self._has_other_than_upload(name)
+
+    def _has_other_than_upload(self, name: str) -> bool:
+        """Return whether a shipped scenario, an example or a served file is called `name`."""
+        if name in self._shipped:
+            return True
+        if self._served is None:
+            return False
+        served = (file.name for file in self._served.all().files)
+        return name in self._served.examples or name in served
+
     def shipped_text(self, name: str) -> str:
         """Return the text of a shipped scenario, even if an upload has the same name."""
         return self._shipped[name]
@@ -159,6 +172,8 @@ class ScenarioLibrary:
             self._storage.delete_scenario(name)
             return self._info(name, text, shipped=True)
         notes = self.check(text, name).notes
+        if note := self._describe_replacement(name, text):
+            notes = (note, *notes)
         former = _name_in_0_11(name)
         replaced = name if name in stored else former
         was_renamed = file is not None or (
@@ -190,6 +205,15 @@ class ScenarioLibrary:
         if is_successor and replaced != name:
             self._storage.delete_scenario(former)  # `find` leads from this name to the new one.
         return replace(self._info(name, text, shipped=False), notes=notes)
+
+    def _describe_replacement(self, name: str, text: str) -> str | None:
+        """Return a note on the scenario that an upload of `text` replaces, or None if none."""
+        if self._has_other_than_upload(name):
+            origin = "built-in scenario" if name in self._shipped else "server's own scenario"
+            return f"replaces the {origin} {name!r} until you delete this upload"
+        if self._storage.scenario(name) not in (None, text):
+            return f"replaces the earlier upload {name!r}"
+        return None
 
     def delete(self, name: str) -> None:
         """Delete an uploaded scenario. Raises `ProblemError` if `name` is not an upload."""

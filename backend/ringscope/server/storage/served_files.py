@@ -69,7 +69,7 @@ class SavedFolder(NamedTuple):
 class ServedFiles:
     """Loads the local files given to `ringscope serve`, and reloads them when they change.
 
-    If a reload fails, the last good version stays in use. Copies of the nodes' code are written to
+    If a reload fails, the last good version stays available by its digest. Copies of the nodes' code are written to
     `folder`. The constructor raises `ScenarioError` if two nodes in `offer.files` have the same
     name.
 
@@ -90,6 +90,10 @@ class ServedFiles:
         self._needed: dict[Path, set[Path]] = {}
         # For the (name, text) of every version of a scenario, the file that it came from.
         self._origins: dict[tuple[str, str], Path] = {}
+        # For each scenario file, the name of the node that it runs, or "".
+        self._node_names: dict[Path, str] = {}
+        # By reference, the folders of C++ solutions that a notebook has sent as a single file.
+        self._linked_folders: dict[str, SavedFolder] = {}
         # For each file that failed with a system error, the time of the next attempt.
         self._retries: dict[Path, float] = {}
         self._lock = RLock()
@@ -145,7 +149,11 @@ class ServedFiles:
                 homes = sorted({needed.parent for needed in self._needed.get(path, ())})
                 driver = [_stamp(home / name) for home in homes for name in _DRIVER_FILES]
                 return SavedFolder(path, (code.reference, self._stamps.get(path), driver))
-        return None
+        return self._linked_folders.get(code.reference)
+
+    def _link_folder(self, reference: str, path: Path) -> None:
+        # The folder is not watched, so each call counts as a new save.
+        self._linked_folders[reference] = SavedFolder(path, object())
 
     def is_loading(self, name: str) -> bool:
         """Return whether the node `name` has changed on disk and still has to be reloaded.
@@ -154,6 +162,35 @@ class ServedFiles:
         """
         paths = (path for path in self._files if _name(path) == name)
         return self._is_building or any(self._stamp(p) != self._stamps.get(p) for p in paths)
+
+    def _list_files_of_node(self, node: str) -> list[Path]:
+        """Return the served files that define `node`, even if they are broken or deleted."""
+        return [path for path in self._needed if _name(path) == node]
+
+    def _list_files_of_scenario(self, name: str, node: str | None) -> list[Path]:
+        """Return the served files whose current content the scenario `name` stands for.
+
+        `node` is the code that a request runs in place of the scenario's own, if any.
+        """
+        for path, file in self._files.items():
+            if file.name != name:
+                continue
+            if not node:
+                return [*self._list_files_of_node(self._node_names.get(path, "")), path]
+            is_named_by_digest = "@" in node and node.partition("@")[0] == _name(path)
+            return [] if is_named_by_digest else [path]
+        return []
+
+    def _is_reloading(self, paths: Sequence[Path]) -> bool:
+        return any(self.is_loading(_name(path)) for path in paths)
+
+    def _find_failed(self, paths: Sequence[Path]) -> ServedFile | None:
+        if not paths:
+            return None
+        # A reload that has just left the compiler has not recorded its error yet.
+        with self._lock:
+            files = [self._files[path] for path in paths if path in self._files]
+        return next((file for file in files if file.error), None)
 
     def name_of(self, code: NodeCode) -> RunName:
         """Return a description of a run of the node `code` in its default scenario.
@@ -308,7 +345,8 @@ class ServedFiles:
         """Load a scenario file, using the latest version of its node if the server watches that."""
         named = _NODE_LINE.search(read_conf(path)) if path.suffix != ".jsonl" else None
         first = next(map(_name, filter(is_node_file, self._offer.files)), "")
-        code = self.find_code(named[1] if named else first)
+        self._node_names[path] = named[1] if named else first
+        code = self.find_code(self._node_names[path])
         return RunName.parse(path, code, membership=self._offer.membership).scenario
 
     def _free_name(self, path: Path) -> str:

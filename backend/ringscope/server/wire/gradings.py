@@ -5,6 +5,7 @@ from collections.abc import Sequence
 import msgspec
 
 from ringscope.course._result import ResultLine
+from ringscope.course._subject import Subject
 from ringscope.course.report import Report
 from ringscope.course.verdict import GradingVerdict
 from ringscope.server.wire.common import GradingState
@@ -21,6 +22,9 @@ class Grading(msgspec.Struct, frozen=True):
         verdict: The verdict on all reports together, or null until they are complete.
         summary: The verdict and the points, in words.
         answers: The result as the shell shows it, or nothing until the reports are complete.
+        subjects: The code that is graded. It is empty in a grading that an older release stored.
+        replaced_scenarios: Those of the `scenarios` that are uploads in place of a built-in or
+            served scenario of the same name.
     """
 
     job: str
@@ -35,3 +39,5 @@ class Grading(msgspec.Struct, frozen=True):
     verdict: GradingVerdict | None = None
     summary: str = ""
     answers: Sequence[ResultLine] = ()
+    subjects: Sequence[Subject] = ()
+    replaced_scenarios: Sequence[str] = ()

@@ -1,0 +1,79 @@
+"""Print the advice on a student's code: first with the provisional points, and then for good.
+
+Confirming C++ takes three times as long as the live runs, and seldom changes the advice. So the
+student can start to read it early.
+"""
+
+import os
+import sys
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+import click
+
+from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
+from ringscope.phrasing import escape_unprintable
+
+if TYPE_CHECKING:
+    from ringscope.grader import Standing
+    from ringscope.simulation.run_name import RunName
+
+
+class AdvicePrinter:
+    """Prints the advice on the code of `runs`, without showing a reader the same line twice."""
+
+    def __init__(self, runs: "Sequence[RunName]") -> None:
+        self._runs = runs
+        # The grades whose advice has been printed as provisional, by `Standing.source`.
+        self._provisional: dict[str, Standing] = {}
+
+    def print_provisional(self, standing: "Standing") -> None:
+        """Print the advice from the live runs to stderr, where the progress goes too."""
+        if standing.next and standing.source not in self._provisional:
+            self._provisional[standing.source] = standing
+            _print_paragraph(self._list_lines(standing), err=True)
+
+    def print_final(self, standing: "Standing | None", run: "RunName") -> None:
+        """Print what to fix in the code of `run`, whose final grade is `standing`.
+
+        Compiler warnings come first, because they name exact lines.
+        """
+        mark_as_reported(standing)
+        print_code_warnings(run.scenario)
+        if standing is None:
+            return
+        lines = self._list_lines(standing)
+        earlier = self._provisional.get(standing.source)
+        # Output that is saved apart from the progress must be complete.
+        if earlier and _has_one_output():
+            if earlier.next == standing.next:
+                printed = self._list_lines(earlier)
+                lines = [line for line in lines if line not in printed]
+            elif standing.next:
+                lines.insert(0, "After the runs with the course's driver, this is the advice:")
+        if standing.confirmation:
+            lines += standing.confirmation.notes
+        _print_paragraph(lines, err=False)
+
+    def _list_lines(self, standing: "Standing") -> list[str]:
+        lines = list(standing.advice())
+        for run in self._runs:
+            is_of_code = run.scenario.capabilities.words.source == standing.source
+            if is_of_code and run.scenario.name == standing.scenario:
+                command = replace(run, seed=standing.seed).command("run")
+                return [*lines, f"  See the run: {command}"]
+        return lines
+
+
+def _has_one_output() -> bool:
+    """Return whether stdout and stderr lead to the same terminal or file."""
+    try:
+        return os.path.sameopenfile(sys.stdout.fileno(), sys.stderr.fileno())
+    except (AttributeError, OSError, ValueError):
+        return False
+
+
+def _print_paragraph(lines: Sequence[str], *, err: bool) -> None:
+    if lines:
+        click.echo("".join(f"{escape_unprintable(line)}\n" for line in lines), err=err)
