@@ -16,6 +16,7 @@ from tests.waiting import PATIENCE, wait_until
 
 from ringscope.course.campaign import grade_seed
 from ringscope.grader import standing_of
+from ringscope.grader.confirming import official_runs
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.nodes.cpp.build import DRIVER
@@ -42,6 +43,13 @@ FILLS_NETWORK = (
 @pytest.fixture(autouse=True)
 def make_all_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", math.inf)
+    monkeypatch.setattr(official_runs, "_SLOW_RUN_SECONDS", math.inf)
+
+
+@pytest.fixture
+def few_seeds(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Let all runs count as slow, so that a scenario of MP1 gets only 8 seeds."""
+    monkeypatch.setattr(official_runs, "_SLOW_RUN_SECONDS", 0)
 
 
 def store_with_framework(folder: Path) -> Path:
@@ -77,8 +85,9 @@ def test_finished_solution_is_confirmed_in_one_line_per_scenario(invoke: Invoke,
     result = invoke("grade", "mine")
     *scenarios, verdict = result.stdout.splitlines()
     assert [line.split()[1:3] for line in scenarios] == [["30/30", "passed"]] * 3
-    assert verdict == (
-        "Passed (90 of 90 points). All 24 runs with the course's driver earn full points."
+    assert verdict.startswith("Passed (90 of 90 points).")
+    assert verdict.endswith(
+        "All 87 runs with the course's driver earn full points (29 seeds for each scenario)."
     )
     assert (result.exit_code, "Provisional points: 90" in result.stderr) == (0, True)
     assert not [*mp1.glob("*.o")]  # The student's folder does not change.
@@ -106,6 +115,7 @@ def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store
     assert (code, list(reports[0])) == (1, list(passed))
 
 
+@pytest.mark.usefixtures("few_seeds")
 def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1: Path) -> None:
     line = line_of(edited(mp1, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "singlefailure")
@@ -156,13 +166,22 @@ def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
     )
 
 
+def test_mp1_that_fails_only_with_its_29th_seed_fails(invoke: Invoke, mp1: Path) -> None:
+    is_unlucky = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 29'
+    edited(mp1, "MP1Node.cpp", OVERDUE, f"if (!({is_unlucky})) {OVERDUE}")
+    code, [line] = grade(invoke, "singlefailure", "--seed", "1", "--json")
+    assert (code, json.loads(line)["verdict"]) == (1, "failed")
+
+
+@pytest.mark.usefixtures("few_seeds")
 def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path) -> None:
     edited(mp1, "MP1Node.cpp", "  net->ENsend", "  has_seen_loss |= !net->ENsend")
     edited(mp1, "MP1Node.cpp", "const int TREMOVE", "bool has_seen_loss;\nconst int TREMOVE")
     edited(mp1, "MP1Node.cpp", OVERDUE, "if (has_seen_loss) " + OVERDUE)
     code, lines = grade(invoke, "msgdropsinglefailure")
     output = "\n".join(lines)
-    assert (code, lines[-1].startswith("Passed (30 of 30 points). All 24 runs")) == (0, True)
+    assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
+    assert "(24 seeds)" in lines[-1]
     assert "With Ringscope's driver and seed 425, msgdropsinglefailure fails" in output
     assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
 
@@ -205,13 +224,15 @@ def test_verdict_gives_the_reason_if_no_official_run_is_possible(
     assert f"Not confirmed with the course's driver: {reason}" in lines[-1]
 
 
+@pytest.mark.usefixtures("few_seeds")
 def test_solution_that_is_too_slow_for_a_live_run_can_pass(invoke: Invoke, mp1: Path) -> None:
     # Only Ringscope's driver sets this variable, so the official runs stay quick.
     spin = 'if (getenv("RINGSCOPE_FROM")) for (volatile int i = 0; i < 9000000; i++);'
     edited(mp1, "MP1Node.cpp", "  auto &list", f"  {spin}\n  auto &list")
     code, lines = grade(invoke, "singlefailure")
     assert lines[0].startswith("Fix next: The code takes too long")
-    assert (code, lines[-1].startswith("Passed (30 of 30 points). All 8 runs")) == (0, True)
+    assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
+    assert lines[-1].endswith("(8 seeds). To look for rarer failures, grade with --seeds 1-29.")
 
 
 def test_solution_with_an_endless_loop_gets_no_official_run(
@@ -305,6 +326,7 @@ def test_seeded_clocks_ignore_real_time_and_let_waits_end(tmp_path: Path) -> Non
     assert first[2] != other[2]
 
 
+@pytest.mark.usefixtures("few_seeds")
 def test_code_that_measures_time_is_graded_by_the_real_clock(invoke: Invoke, mp1: Path) -> None:
     # With the seeded clock, the loop would take a single microsecond.
     measure = (

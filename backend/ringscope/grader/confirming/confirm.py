@@ -4,8 +4,10 @@ Official runs are skipped for an empty template, and for code that does not buil
 floods the network. Code that is too slow for a live run still gets official runs. When the runs are
 slow, the remaining runs may be skipped after one run has lost points.
 
-A scenario that lost points in the live run needs 24 successful official runs, and keeps the advice
-for that live run. If code that measures time fails, we look for a seed that repeats the failure.
+Each scenario first runs with 8 seeds. If all runs pass, a scenario of MP1 goes on to 29 seeds,
+unless it is slow. A scenario that lost points in the live run needs at least 24 successful official
+runs, and keeps the advice for that live run. If code that measures time fails, we look for a seed
+that repeats the failure.
 """
 
 import re
@@ -18,7 +20,7 @@ from typing import NamedTuple, cast
 from msgspec.structs import replace
 
 from ringscope.course.campaign import sections_by_scenario, with_sections
-from ringscope.course.official import course_test
+from ringscope.course.official import TESTS, course_test
 from ringscope.course.report import Report, Section
 from ringscope.course.run_verdict import check_submission
 from ringscope.course.verdict import HAND_IN
@@ -29,6 +31,7 @@ from ringscope.grader.confirming.explanation import (
     is_only_slow,
 )
 from ringscope.grader.confirming.official_runs import (
+    _THOROUGH_RUNS,
     MIN_RUNS,
     MIN_RUNS_IF_DOUBTED,
     OfficialRuns,
@@ -280,19 +283,29 @@ class Confirmer:
         return Confirmed(replace(self._standing, confirmation=pending))
 
     def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Confirmed]:
-        def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
+        # More seeds only make a pass more certain, and an obstacle rules out a pass.
+        has_obstacle = self._evidence.review.main_obstacle is not None
+        thorough = [name for name in self._scenarios if name in TESTS["mp1"] and not has_obstacle]
+
+        def list_missing(names: Sequence[str], count: int) -> list[tuple[str, int]]:
             runs, seeds = official.runs, pad_seeds(self._seeds, count)
-            wanted = [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
-            total = len(official) + len(wanted)
+            return [(name, seed) for seed in seeds for name in names if seed not in runs[name]]
+
+        def add_runs(names: Sequence[str], count: int) -> Iterator[Confirmed]:
+            wanted = list_missing(names, count)
+            total = len(official) + len({*wanted, *list_missing(thorough, _THOROUGH_RUNS)})
             for (name, seed), run in zip(wanted, program.run_all(wanted), strict=True):
                 if run is None:
                     official.skipped += 1
                 else:
-                    runs[name][seed] = run
+                    official.runs[name][seed] = run
                     yield self._progress(len(official), total)
 
         try:
             yield from add_runs(list(self._scenarios), MIN_RUNS)
+            if not official.failures:
+                thorough = [name for name in thorough if not official._is_slow(name)]
+                yield from add_runs(thorough, _THOROUGH_RUNS)
             if not (official.failures or is_only_slow(self._standing)):
                 yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
         except _MACHINE_ERRORS:

@@ -13,6 +13,12 @@ from ringscope.phrasing import join_words, verb
 MIN_RUNS = 8
 #: The number of runs that a scenario must pass if it lost points with Ringscope's driver.
 MIN_RUNS_IF_DOUBTED = 24
+#: The number of runs that a scenario of MP1 must pass. It is the smallest number that finds a
+#: failure in one run of ten with a chance of 95 %, because 0.9 ** 29 is 0.047.
+_THOROUGH_RUNS = 29
+#: A scenario is slow if even its fastest run takes longer than this, in seconds. Most solutions of
+#: MP1 need a tenth of it, so the machine's speed and load rarely decide the number of runs.
+_SLOW_RUN_SECONDS = 1.5
 
 
 class FailedRun(NamedTuple):
@@ -61,6 +67,27 @@ class OfficialRuns:
     def is_unreliable(self, scenario: str) -> bool:
         """Return whether a scenario passes with some seeds and fails with others."""
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
+
+    def _is_slow(self, scenario: str) -> bool:
+        return min(run.seconds for run in self.runs[scenario].values()) > _SLOW_RUN_SECONDS
+
+    def _describe_passes(self) -> str:
+        """Say that all runs have passed, with how many seeds, and whether those are too few."""
+        names_by_count: dict[int, list[str]] = defaultdict(list)
+        for name, by_seed in self.runs.items():
+            names_by_count[len(by_seed)].append(name)
+        fewest = min(names_by_count)
+        if len(self.runs) == 1:
+            seeds = f"{fewest} seeds"
+        elif len(names_by_count) == 1:
+            seeds = f"{fewest} seeds for each scenario"
+        else:
+            groups = names_by_count.items()
+            seeds = "; ".join(f"{count} seeds for {join_words(names)}" for count, names in groups)
+        text = f"All {len(self)} runs with the course's driver earn full points ({seeds})."
+        if fewest < _THOROUGH_RUNS:
+            text += f" To look for rarer failures, grade with --seeds 1-{_THOROUGH_RUNS}."
+        return text
 
     def worst_sections(self, seeds: Sequence[int]) -> Mapping[str, Section]:
         """Find the seed in `seeds` that loses the most points, and return its results by scenario.

@@ -56,4 +56,4 @@ def _decide(evidence: Evidence) -> tuple[ConfirmationState, str]:
         )
     if not official:
         return "unconfirmed", ""
-    return "passed", f"All {len(official)} runs with the course's driver earn full points."
+    return "passed", official._describe_passes()

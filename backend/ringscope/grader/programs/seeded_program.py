@@ -50,6 +50,9 @@ _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
 #: The time budget per run, in seconds. A typical run of a store takes a sixth of this, so it fits
 #: on a busy machine too. A full network makes a run ten times slower.
 _SECONDS_PER_RUN = 2.0
+#: The course's network clears 29 MB of counters. With huge pages, this causes few page faults,
+#: which saves a quarter of a typical run of MP1. Other C libraries ignore the variable.
+_HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
 
 
 class SeededProgram:
@@ -140,9 +143,12 @@ class SeededProgram:
     def run(self, name: str, seed: int) -> ProgramRun:
         """Run one of the course's scenarios with the built program, and grade its log."""
         sandbox, built = self._base / f"{name}-{seed}", self._base / "build" / "work"
+        test = self._test(name)
+        # Huge pages also round up the heap, which could hide a crash that the course punishes.
+        variables = [] if test.punishes_crash else [_HUGE_PAGES]
         try:
-            run = partial(self._run_command, seed=seed)
-            return run_scenario(self._test(name), built, sandbox, run, _OPTIONS.limits)
+            run = partial(self._run_command, seed=seed, variables=variables)
+            return run_scenario(test, built, sandbox, run, _OPTIONS.limits)
         finally:
             remove(sandbox)
 
@@ -209,8 +215,10 @@ class SeededProgram:
         printed: Path,
         seed: int = 0,
         make_jobs: int = 1,
+        variables: Sequence[str] = (),
     ) -> CommandResult:
-        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", f"MAKEFLAGS=-j{make_jobs}", *command]
+        seeded = ["/usr/bin/env", f"RINGSCOPE_SEED={seed}", f"MAKEFLAGS=-j{make_jobs}"]
+        seeded += [*variables, *command]
         slot = self._slots.get()
         try:
             outcome = self._sandboxes.run(seeded, sandbox, limits, printed, slot)
