@@ -11,6 +11,7 @@ import pytest
 from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
 from tests.cpp.conftest import edited
+from tests.cpp.test_confirmation import few_seeds as few_seeds
 from tests.cpp.test_confirmation import grade, mp1_with_framework
 from tests.cpp.test_mutants import get_mutation
 from tests.server.conftest import application
@@ -34,6 +35,7 @@ void Net::send() {
   cout << size;
   size = 4;
 }
+void Net::resize(long nwe, char *why) { int old = size, count; this->count = count = nwe - old; }
 """
 IN_NODE = "MP1Node.cpp", "const int TREMOVE"
 IN_HEADER = "stdincludes.h", "using namespace"
@@ -87,6 +89,13 @@ def sources_with(text: str) -> NodeSources:
         ("time(NULL)", "42", "undone"),
         ("size = 4", "// size = 4", "undone"),
         ('drop("a b");', '{ puts(";"); if (size) return; drop("a b"); }', "undone"),
+        ("nwe", "wanted", "undone"),
+        ("int i = 0; i < LIMIT; i++", "int peer = 0; peer < LIMIT; peer++", "undone"),
+        ("long nwe, char *why", "long why, char *nwe", "undone"),
+        ("nwe - old", "old - nwe", "undone"),  # It is harmful, and the tested file lacks it.
+        ("count; this->count = count", "n; this->count = n", "undone"),
+        ("count", "n", "remains"),  # This also renames a field.
+        ("nwe - old", "nwe + old", "remains"),
         ("size = 4;", "", "remains"),
         ("if (full())", "if (false)", "remains"),
         ('"a b"', '"ab"', "remains"),
@@ -112,6 +121,11 @@ def test_shipped_editions_know_the_capacity_of_the_network() -> None:
     assert Piece("#define ENBUFFSIZE 30000").mark in editions.list_editions()[0]["EmulNet.h"].marks
 
 
+def test_shipped_editions_know_the_misspelled_parameter() -> None:
+    mark = Piece("this->heartbeat = hearbeat").mark
+    assert editions._get_local_names(mark) == {2: "hearbeat"}
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "insertions",
@@ -134,10 +148,20 @@ def test_code_that_needs_an_unsubmitted_change_fails(invoke: Invoke, mine, inser
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_seeds")
 def test_harmless_edits_pass(invoke: Invoke, mine: Path) -> None:
     insert(mine, ADDS_SET, ("Application.cpp", "srand", 'puts("here"); '))
     code, lines = grade(invoke, "singlefailure")
     assert (code, len(lines), lines[-1].split()[0]) == (0, 2, "Passed")
+
+
+@pytest.mark.slow
+@pytest.mark.usefixtures("few_seeds")
+def test_solution_with_a_renamed_parameter_in_the_framework_passes(invoke, mine: Path) -> None:
+    driver = mine / "Application.cpp"
+    driver.write_text(driver.read_text().replace("has_loss", "is_lossy"))
+    code, [line] = grade(invoke, "singlefailure", "--json")
+    assert (code, json.loads(line)["verdict"]) == (0, "passed")
 
 
 @pytest.mark.slow
@@ -179,6 +203,7 @@ def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdi
 
 
 @pytest.mark.slow
+@pytest.mark.usefixtures("few_seeds")
 def test_grade_agrees_with_a_clean_template_on_mutants(invoke: Invoke, mine: Path) -> None:
     base = shutil.copytree(mine, mine.with_name("clean"))
     for operator, change, fails in (

@@ -2,7 +2,8 @@
 
 Ringscope has only the checksums of the course's files, piece by piece. That is enough to put a file
 together again from the pieces of the student's copy: added code is left out, moved code goes back,
-and numbers get their old values. Only code that was deleted or rewritten cannot be restored.
+numbers get their old values, and local variables their old names. Only code that was deleted or
+rewritten cannot be restored.
 """
 
 import re
@@ -13,7 +14,8 @@ from functools import lru_cache
 from posixpath import basename, splitext
 from typing import NamedTuple
 
-from ringscope.nodes.cpp.editions import Original, list_editions
+from ringscope.nodes.cpp._local_names import with_names
+from ringscope.nodes.cpp.editions import Original, _get_local_names, list_editions
 from ringscope.nodes.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
 from ringscope.nodes.cpp.hand_in import (
     COURSE_HEADERS,
@@ -142,6 +144,8 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
     constants = (Piece(f"{m[0]} 0") for piece in pieces if (m := _BEFORE_VALUE.match(piece.text)))
     candidates = *split_comments(text), *constants, *map(Piece, _COMMON_PIECES), *pieces
     available = {piece.mark.checksum: piece for piece in candidates}
+    known = {mark.checksum for mark in original.marks}
+    added = [piece for checksum, piece in available.items() if checksum not in known]
     lines, edits = list[str](), list[Edit]()
     for kind, start, end, first, last in SequenceMatcher(None, marks, original.marks).get_opcodes():
         if kind == "equal":
@@ -150,13 +154,24 @@ def _restore_file(path: str, text: str, original: Original) -> tuple[str | None,
         line = pieces[min(start, len(pieces) - 1)].line if pieces else 1
         changed = pieces[start:end]
         for mark in original.marks[first:last]:
-            if piece := available.get(mark.checksum):
+            piece = available.get(mark.checksum) or _find_renamed(mark, pieces[start:end] + added)
+            if piece:
                 lines.append(piece.with_numbers(mark.numbers))
                 changed.append(piece)
             elif mark not in original.optional:
                 return None, [Edit(path, line)]
         edits.append(Edit(path, line, any(map(_can_change_runs, changed))))
     return "\n".join([*lines, ""]), edits
+
+
+def _find_renamed(mark: Mark, pieces: Sequence[Piece]) -> Piece | None:
+    """Return the course's piece `mark`, if one of `pieces` differs from it only in local names."""
+    if names := _get_local_names(mark):
+        for piece in pieces:
+            renamed = with_names(piece, names)
+            if renamed != piece and renamed.mark.checksum == mark.checksum:
+                return renamed
+    return None
 
 
 def _can_change_runs(piece: Piece) -> bool:
