@@ -97,9 +97,19 @@ def test_store_that_crashes_after_the_last_tick_gets_no_points(invoke: Invoke, s
     line = line_of(edited(store, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "create")
     assert code == 1
-    assert lines[0] == f"Fix next: The program crashes (MP1Node.cpp:{line})"
+    assert lines[0] == f"Fix next: A memory checker finds an error (MP1Node.cpp:{line})"
     assert lines[-1].startswith("Failed (0 of 3 points).")
     assert lines[-1].endswith("create crashes in every run.")
+
+
+def test_memory_error_comes_before_the_crash_that_it_causes(invoke: Invoke, store: Path) -> None:
+    sent = 'head + "::" + first + "::" + second'
+    edited(store, old=f"&to, {sent});", new="&to, string(text));")
+    temporary = f"  const char *text = ({sent} + string(16, 32)).c_str();\n"
+    edited(store, old="  net->ENsend", new=f"{temporary}  net->ENsend")
+    edited(store, old="    sscanf(", new="    stoi(text);\n    sscanf(")
+    heading = f"A memory checker finds an error (MP2Node.cpp:{line_of(store, 'char *text')})"
+    assert f"Fix next: {heading}" in grade(invoke, "create")[1]
 
 
 def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store: Path) -> None:
@@ -119,7 +129,8 @@ def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store
 def test_mp1_that_crashes_after_the_last_tick_passes_with_a_warning(invoke, mp1: Path) -> None:
     line = line_of(edited(mp1, *FREES_MEMBER), "delete member", "MP1Node.cpp")
     code, lines = grade(invoke, "singlefailure")
-    assert (code, lines[0].startswith(f"The program crashes (MP1Node.cpp:{line})")) == (0, True)
+    heading = f"A memory checker finds an error (MP1Node.cpp:{line})"
+    assert (code, lines[0].startswith(heading)) == (0, True)
     assert "the MP2 script gives no points" in lines[0]
 
 
@@ -298,7 +309,7 @@ def test_official_crash_is_added_to_the_cause_of_the_live_run(invoke: Invoke, mp
     live = standing_of(node_code(edited(mp1, *FREES_MEMBER)))
     output = "\n".join(grade(invoke, "singlefailure")[1])
     assert f"Fix next: {live.next.title}" in output
-    assert (output.count("The program crashes ("), output.count("See the run")) == (1, 1)
+    assert (output.count("program also crashes"), output.count("See the run")) == (1, 1)
 
 
 def test_seeded_clocks_ignore_real_time_and_let_waits_end(tmp_path: Path) -> None:

@@ -7,15 +7,15 @@ The result is called a `Standing`. Begin reading at `standing_of`, which has thr
    are needed to find the cause.
 3. For C++, add the errors and warnings from a build with the student's Makefile.
 
-Problems found by the compiler or a memory checker have the highest priority. Next comes the first
-crash, and then the first failed check. If a check was already lost before a crash, the advice
-explains that check first.
+A build error has the highest priority. Otherwise the advice is the earliest thing that was seen to
+go wrong: a broken step, a memory error, or the crash. A later crash is only a note on it. Memory
+errors are added during the confirmation, by `confirming/explanation.py`.
 """
 
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stdout
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING, NamedTuple, cast
 
 import msgspec
 from msgspec.structs import replace
@@ -28,6 +28,7 @@ from ringscope.course.report import Cause, Check, Report, Section
 from ringscope.course.stopped_run import cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.causes import defects
+from ringscope.grader.causes._crash_notes import with_crash_note
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
@@ -49,6 +50,10 @@ if TYPE_CHECKING:
 #: The maximum number of warnings shown. More would distract from the advice.
 _MAX_WARNINGS = 3
 _MP1_FILE_PREFIX = "MP1Node."
+#: The ids of the detectors that have seen a broken step in a live run.
+_STEP_DETECTORS = "heartbeat", "operation"
+#: The ticks from the start of an operation until its coordinator has the replies.
+_OPERATION_TICKS = 2
 
 
 class ScenarioPoints(msgspec.Struct, frozen=True):
@@ -259,30 +264,75 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
         if (section := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
     ]
     standing = Standing(scenarios[0].capabilities.words.source, report.seed, points)
-    failed = {check.id: check for check in report.properties if check.passed is False}
-    for candidate in scenarios:
-        if broken := failed.get(f"{candidate.name}.code"):
-            if broken.explanation:
-                return replace(
-                    standing, next=broken.explanation.defects[0], scenario=candidate.name
-                )
-            with redirect_stdout(None):
-                run = _record_run(RunInputs.of(candidate, report.seed))
-            if run.errors:
-                return replace(standing, next=_causes(run)[0], scenario=candidate.name)
+    error = _find_first_error(scenarios, report)
     lost = [check for check in in_fixing_order(checks) if check.points < check.max]
-    if not lost:
+    losing = [tests[scenario_of_check(check)] for check in lost]
+    if error:
+        # An error costs the points of its own run, whose earlier steps are already examined.
+        complete = [scenario for scenario in losing if _find_code_check(scenario, report) is None]
+        advice = _choose_earlier(error, complete[0], report.seed) if complete else error
+    elif losing:
+        advice = _explain_loss(losing[0], report.seed)
+    else:
         return standing
-    scenario = tests[scenario_of_check(lost[0])]
+    return replace(standing, next=advice.cause, scenario=advice.scenario.name)
+
+
+class _Advice(NamedTuple):
+    scenario: Scenario
+    cause: Cause
+
+
+def _find_code_check(scenario: Scenario, report: Report) -> Check | None:
+    """Return the failed check which says that the code crashed or was stopped in `scenario`."""
+    failed = (check for check in report.properties if check.passed is False)
+    return next((check for check in failed if check.id == f"{scenario.name}.code"), None)
+
+
+def _find_first_error(scenarios: Sequence[Scenario], report: Report) -> _Advice | None:
+    """Explain the first of `scenarios` in which the code crashed or was stopped, if any."""
+    for scenario in scenarios:
+        if (check := _find_code_check(scenario, report)) is None:
+            continue
+        if check.explanation:
+            return _Advice(scenario, check.explanation.defects[0])
+        with redirect_stdout(None):
+            run = _record_run(RunInputs.of(scenario, report.seed))
+        if run.errors:
+            return _Advice(scenario, _causes(run)[0])
+    return None
+
+
+def _explain_loss(scenario: Scenario, seed: int) -> _Advice:
     with redirect_stdout(None):
-        causes = _causes(_record_run(RunInputs.of(scenario, report.seed)))
-    if not causes:  # The code is nondeterministic: the repeated run lost no points.
-        causes = [
-            defects.ENDS_DIFFERENTLY.cause(
-                "When the scenario was run again, the code lost no points."
-            )
-        ]
-    return replace(standing, next=causes[0], scenario=scenario.name)
+        causes = _causes(_record_run(RunInputs.of(scenario, seed)))
+    if causes:
+        return _Advice(scenario, causes[0])
+    finding = "When the scenario was run again, the code lost no points."
+    return _Advice(scenario, defects.ENDS_DIFFERENTLY.cause(finding))
+
+
+def _choose_earlier(error: _Advice, losing: Scenario, seed: int) -> _Advice:
+    """Return the broken step of the scenario `losing` if it precedes `error`, and else `error`.
+
+    The course's scenarios all have the same schedule, so their ticks can be compared. An exception
+    in Python always comes first, because it names the faulty line.
+    """
+    tick = error.cause.tick
+    if tick is None or error.cause.kind == "stop" or not losing.capabilities.is_remote:
+        return error
+    loss = _explain_loss(losing, seed)
+    step = loss.cause
+    # A guess from the log alone is weaker evidence than a crash.
+    if step.tick is None or step.detector not in _STEP_DETECTORS:
+        return error
+    # An operation that starts together with the crashing one shows its defect a little later.
+    is_earlier = step.tick - _OPERATION_TICKS <= tick if losing.crud_test else step.tick < tick
+    if not is_earlier:
+        return error
+    if error.cause.kind == "crash":
+        step = with_crash_note(step, error.cause.finding, f"in the scenario {error.scenario.name}")
+    return _Advice(losing, step)
 
 
 def causes_of_check(inputs: RunInputs, check: str) -> Sequence[Cause]:

@@ -74,3 +74,65 @@ LINE = FaultyLine("MP2Node.cpp", 7, "clientCreate", "", "")
 def test_sanitizer_crash_counts_only_if_close_in_time_to_the_original_crash(tick, believed) -> None:
     log = BytesIO(f"131\n\n [0] APP\n 1.0.0.0:0 [{tick}] array[3] is read".encode())
     assert CrashReport(LINE, [LINE]).applicable_part(last_tick(log), [227]) == believed
+
+
+CODE = {"MP2Node.cpp": b"send(text);\nstoi(text);\nfree(text);\n"}
+LOG = b"131\n 1.0.0.0:0 [5] joined\n 1.0.0.0:0 [100] create\n 1.0.0.0:0 [500] time"
+ABORT = "ERROR: AddressSanitizer: ABRT\n@/a/MP2Node.cpp@2@receive()\n"
+READS_FREED = (
+    "ERROR: AddressSanitizer: heap-use-after-free\nREAD of size 4\n@/a/MP2Node.cpp@1@send()\n\n"
+    "0x10 is located 0 bytes inside of 32-byte region\nfreed by\n@/a/MP2Node.cpp@3@send()\n\n"
+)
+OVERFLOWS = (
+    "ERROR: AddressSanitizer: heap-buffer-overflow\nWRITE of size {}\n@/a/MP2Node.cpp@1@send()\n\n"
+    "0x1e is located 0 bytes to the right of 30-byte region [0x00,0x1e)\n\n"
+)
+
+
+@pytest.mark.parametrize(
+    ("error", "after", "crash", "is_blamed"),
+    [
+        pytest.param(READS_FREED, b"create", ABORT, True, id="freed just before the crash"),
+        pytest.param(READS_FREED, b"joined", "", False, id="a read that was long survived"),
+        pytest.param(READS_FREED, b"time", "", False, id="after the crash"),
+        pytest.param(OVERFLOWS.format(90), b"joined", "", True, id="the crash is gone"),
+        pytest.param(OVERFLOWS.format(90), b"joined", ABORT, False, id="the crash stays"),
+        pytest.param(OVERFLOWS.format(31), b"create", "", False, id="within the padding"),
+    ],
+)
+def test_memory_error_is_blamed_only_with_evidence(error, after, crash, is_blamed) -> None:
+    size = LOG.index(after) + len(after)
+    report = read_crash(f"{error}log size {size}\n{crash}", CODE, LOG, crashes=[100])
+    assert bool(report and report.find_culprit()) == is_blamed
+
+
+LOOPS = """#include <map>
+#include <vector>
+struct Entry { long time; void operator=(const Entry &other) { time = other.time; } };
+std::map<int, int> table = {{1, 1}, {2, 2}, {3, 3}};
+void drop(int key) { table.erase(key); }
+void by_helper() {
+    for (auto &pair : table)
+        drop(pair.first);
+}
+void of_vector() {
+    std::vector<Entry> list = {{1}, {2}};
+    int passes = 0;
+    for (auto it = list.begin(); it != list.end() && passes++ < 3; ++it)
+        if (it->time == 2)
+            list.erase(it);
+}
+int main(int, char **words) { words[1][10] == 'h' ? by_helper() : of_vector(); }
+"""
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(not shutil.which("g++"), reason="g++ is not installed")
+def test_sanitizer_names_the_erase_inside_a_loop(sandboxes: Sandboxes, tmp_path: Path) -> None:
+    (sources := tmp_path / "sources").mkdir()
+    (sources / "Makefile").write_text("all:\n\tg++ -o Application MP1Node.cpp\nclean:\n")
+    (sources / "MP1Node.cpp").write_text(LOOPS)
+    confs = {"helper": [-1], "vector": [-1]}
+    found = find_crash(sources, tmp_path / "base" / "second", confs, sandboxes.run, LIMITS, LIMITS)
+    erasures = {conf: report.find_culprit().freed_at for conf, report in found.items()}
+    assert erasures == {"helper": "MP1Node.cpp:8", "vector": "MP1Node.cpp:15"}

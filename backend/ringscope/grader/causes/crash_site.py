@@ -5,8 +5,11 @@ import re
 from msgspec.structs import replace
 
 from ringscope.course.report import Cause
+from ringscope.grader.causes import defects
+from ringscope.grader.causes._crash_notes import HOW_TO_ERASE
 from ringscope.grader.causes.live_run import LiveRun
-from ringscope.grader.logs.records import RemovedRecord, ResultRecord
+from ringscope.grader.logs.records import RemovedRecord
+from ringscope.nodes.cpp.lines import ADVANCES_INVALID_ITERATOR
 from ringscope.nodes.cpp.statements import Statement, parse_functions
 
 _UNSIGNED_COUNTDOWN = re.compile(
@@ -20,6 +23,8 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
     A program usually stops at correct code, because of a value that was computed elsewhere.
     """
     function = live.function_at(crash.place).name
+    if ADVANCES_INVALID_ITERATOR in crash.finding:
+        return _erased_in_loop(crash, function)
     in_function = replace(crash, place="", shows_at=crash.place, function=function)
     file = crash.place.rpartition(":")[0]
     text = live.code.sources.modules.get(file, "") if live.code.sources else ""
@@ -31,15 +36,6 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
         return in_function
     if not (crashed := [s for s in statements if s.covers(crash.place) and s.kind != "block"]):
         return in_function
-    # Loops erase an entry when they log its end, so such a log line is evidence that `erase` ran.
-    endings = *live.log.records.of(RemovedRecord), *live.log.records.of(ResultRecord)
-    has_erased = any((line.peer, line.tick) == (crash.peer, crash.tick) for line in endings)
-    if has_erased and (erasure := _find_unsafe_erasure(crashed[-1])):
-        finding = (
-            f"{crash.finding} The `erase` at {erasure.place} makes the loop's iterator invalid. "
-            "Continue with the iterator that `erase` returns."
-        )
-        return replace(crash, finding=finding, place=erasure.place, shows_at=crash.place)
     for loop in (crashed[-1], *crashed[-1].ancestors()):
         if counter := _UNSIGNED_COUNTDOWN.match(loop.code):
             finding = (
@@ -47,21 +43,36 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
                 f"`{counter[1]} >= 0` is always true."
             )
             return replace(in_function, finding=finding, place=loop.place)
-    return replace(in_function, function="") if _only_uses_arguments(crashed[0]) else in_function
+    if _only_uses_arguments(crashed[0]):
+        return replace(in_function, function="")
+    return replace(in_function, finding=crash.finding + _describe_removal(crash, live, function))
 
 
-def _find_unsafe_erasure(crashed: Statement) -> Statement | None:
-    """Return an `erase(it);` after which the `for` loop around `crashed` increments `it`."""
-    for loop in (crashed, *crashed.ancestors()):
-        head = re.fullmatch(r"(?s)for.*\bend\s*\(\)\s*;[\s+]*(\w+)[\s+]*\)", loop.code)
-        if head is None:
+def _erased_in_loop(crash: Cause, function: str) -> Cause:
+    """Explain a crash in the `++` of an iterator. Only a memory checker finds the `erase`."""
+    finding = f"{crash.finding} The loop has probably erased the current element. {HOW_TO_ERASE}"
+    return defects.ERASED_IN_LOOP.cause(
+        finding,
+        place=crash.place,
+        function=function,
+        tick=crash.tick,
+        peer=crash.peer,
+        kind="crash",
+    )
+
+
+def _describe_removal(crash: Cause, live: LiveRun, function: str) -> str:
+    """Return a hint if `function` has just logged a removal, and so may have erased an entry."""
+    for removal in live.log.records.of(RemovedRecord):
+        if (removal.peer, removal.tick) != (crash.peer, crash.tick):
             continue
-        for statement in loop.walk():
-            siblings = (statement.parent or statement).children
-            is_left = any(re.match(r"break|return", later.code) for later in siblings)
-            if re.fullmatch(rf"[^=]*erase\s*\(\s*{head[1]}\s*\);", statement.code) and not is_left:
-                return statement
-    return None
+        place = live.logger(removal)
+        if place and live.function_at(place).name == function:
+            return (
+                f" In the same tick, the peer logs a removal at {place}. If a loop erases the "
+                "entry there, check that the loop does not go past the end of the shorter list."
+            )
+    return ""
 
 
 def _only_uses_arguments(crashed: Statement) -> bool:

@@ -51,6 +51,7 @@ OVER_LIMIT = Defect("over-limit", "The program exceeds a limit")
 DRIVER_ABORTS = Defect("driver-aborts", "The course's driver aborts")
 FULL_NETWORK = Defect("full-network", "Messages to failed peers fill the network")
 MEMORY_ERROR = Defect("memory-error", "A memory checker finds an error")
+ERASED_IN_LOOP = Defect("erased-in-loop", "A loop uses its iterator after `erase`")
 REFUSED = Defect("refused", "The network refuses messages", link="sent")
 
 # --- The log --------------------------------------------------------------------------------------

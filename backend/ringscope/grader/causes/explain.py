@@ -8,7 +8,9 @@ from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import MAX_EVIDENCE, Cause, Check, LogEvidence, Section
 from ringscope.events import NodeFailed
 from ringscope.grader.causes import store_defects
+from ringscope.grader.causes._crash_notes import with_crash_note
 from ringscope.grader.causes.defects import CRASHES, DEBUG_OUTPUT
+from ringscope.grader.causes.links._before_crash import find_step_before_crash
 from ringscope.grader.causes.links.heartbeat import diagnose_before_crash, heartbeat
 from ringscope.grader.causes.links.operation import operation
 from ringscope.grader.causes.links.placement import find_empty_ring
@@ -26,8 +28,6 @@ from ringscope.phrasing import escape_undecoded
 MAX_CAUSES, MAX_NAMED = 6, 20
 #: The number of log lines per cause that have priority when the evidence is shortened.
 LINES_PER_CAUSE = 6
-#: The course's tests wait at most this long for the result of an operation.
-_RESULT_WAIT_TICKS = 50
 
 
 def explain_section(section: Section, log: CourseLog, live: LiveRun | None = None) -> Section:
@@ -40,7 +40,9 @@ def explain_section(section: Section, log: CourseLog, live: LiveRun | None = Non
         live: The recorded run that wrote `log`, if available. It allows a more precise diagnosis,
             with locations in the student's code.
     """
-    if any(check.explanation and LostCheck.of(log, check).is_official for check in section.checks):
+    explained = (check for check in section.checks if check.explanation)
+    # A live run has taken the roles from the calls that wrote the lines.
+    if live is None and any(LostCheck.of(log, check).is_official for check in explained):
         log = store_defects.with_right_roles(log)
     names = live.names if live else CPP_NAMES
     return Section.of([_explain(LostCheck.of(log, check, names), live) for check in section.checks])
@@ -62,7 +64,7 @@ def explain_crash(crash: Cause, live: LiveRun, checks: Sequence[Check] = ()) -> 
         earlier = earlier or _find_earlier_loss(checks, live, crash.tick or 0)
     if earlier:
         cause = _to_cause(Found(id_of(heartbeat if is_membership else operation), earlier), live)
-        return replace(cause, finding=f"{cause.finding} Later the program crashes. {crash.finding}")
+        return with_crash_note(cause, crash.finding)
     if not (live.names.is_cpp and crash.id == CRASHES.id and crash.place):
         return crash
     if any(isinstance(error, NodeFailed) and error.is_endless for error in live.errors[:1]):
@@ -73,16 +75,15 @@ def explain_crash(crash: Cause, live: LiveRun, checks: Sequence[Check] = ()) -> 
 
 
 def _find_earlier_loss(checks: Sequence[Check], live: LiveRun, tick: int) -> LossCause | None:
-    """Diagnose the first lost check, unless the program's crash at `tick` could have cost it."""
+    """Diagnose a lost check, unless the program's crash at `tick` could have cost it."""
+    if live.log.test not in MEMBERSHIP_TESTS:
+        return find_step_before_crash(checks, live, tick)
     check = next((check for check in checks if check.points < check.max), None)
     if check is None:
         return None
     lost = LostCheck.of(live.log, check, live.names)
-    if live.log.test in MEMBERSHIP_TESTS:
-        is_decided = lost.part == "join" and tick >= live.log.conditions.crash_tick
-        return next(heartbeat(lost, live), None) if is_decided else None
-    is_decided = all(request.tick + _RESULT_WAIT_TICKS <= tick for request, _ in lost.requests)
-    return next(operation(lost, live), None) if is_decided else None
+    is_decided = lost.part == "join" and tick >= live.log.conditions.crash_tick
+    return next(heartbeat(lost, live), None) if is_decided else None
 
 
 def _explain(lost: LostCheck, live: LiveRun | None) -> Check:

@@ -11,6 +11,7 @@ from ringscope.course.official import course_test
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Cause, LogEvidence, Task
 from ringscope.events import PeerLogged
+from ringscope.grader.causes._roles import Roles
 from ringscope.grader.causes.live_run import (
     UNSEEN,
     Function,
@@ -23,7 +24,8 @@ from ringscope.grader.causes.live_run import (
     place_of,
 )
 from ringscope.grader.causes.wording import CPP_NAMES
-from ringscope.grader.logs.records import Record, StartedRecord
+from ringscope.grader.logs.course_log import LoggedRequests
+from ringscope.grader.logs.records import OperationRecord, Record, ResultRecord, StartedRecord
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
 from ringscope.nodes.cpp.messages import CppMessage, named_parts
@@ -79,6 +81,16 @@ class LiveCppRun(LiveRun):
         for record in self.log.records:
             if turn := self.turn_of(record):
                 turn.logged.append(record)
+        self._take_roles_from_calls()
+
+    def _take_roles_from_calls(self) -> None:
+        """Match the log's result lines with its requests by the roles that their calls show."""
+        records, roles = self.log.records, Roles(self)
+        results = {line.line: roles.with_true_role(line) for line in records.of(ResultRecord)}
+        for turn in {self.turn_of(line) for line in results.values()}:
+            if turn:
+                turn.logged = [results.get(record.line, record) for record in turn.logged]
+        self.log.requests = LoggedRequests(records.of(OperationRecord), [*results.values()])
 
     def _watch(self, cluster: Cluster) -> bool:
         host = cluster.hosting

@@ -1,7 +1,8 @@
 """Explain why a student's C++ lost points when it ran with the course's own main program.
 
-A cause that the live runs have found is never dropped. If there is none, the advice comes from the
-best available source:
+The advice is the earliest thing that was seen to go wrong. So a cause from the live runs stays,
+unless a memory error probably leads to it. If the live runs have found no cause, the advice comes
+from the best available source:
 
 1. A sanitizer, which finds the line of a crash.
 2. Message counts, which show whether undelivered messages used up the network's capacity.
@@ -11,6 +12,7 @@ best available source:
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
+from io import BytesIO
 from posixpath import basename
 
 from msgspec.structs import replace
@@ -20,10 +22,13 @@ from ringscope.course.official_mp2 import STORE_TESTS
 from ringscope.course.report import Cause
 from ringscope.course.verdict import verdict_of
 from ringscope.grader.causes import defects
+from ringscope.grader.causes._crash_notes import HOW_TO_ERASE, with_crash_note
 from ringscope.grader.causes.summary import what_to_mend
-from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns
+from ringscope.grader.confirming.official_runs import FailedRun, OfficialRuns, has_passed
 from ringscope.grader.confirming.undelivered import find_full_network
+from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import CrashReport, FaultyLine
+from ringscope.grader.programs.run_grade import ProgramTest
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.grader.standing import Standing, standing_in, with_named_branch
 from ringscope.nodes.cpp.hand_in import SUBMITTED_FILES
@@ -53,20 +58,20 @@ def explain_official_runs(
         return _with_harmless_crash(live, official, program)
     name, seed, run = failure
     report = program.find_crash(name, seed, run.last_tick) if run.crashed else None
-    errors = [_memory_error(line) for line in report.damaging] if report else []
     known = live.next if live.next and live.next.kind != "build" else None
     losing = {live.scenario, *(s.name for s in live.scenarios if s.points < s.max)}
     is_shared = any(scenarios[failed.scenario].name in losing for failed in official.failures)
     if known and is_shared and not is_only_slow(live):
-        if report and known.kind != "crash":
-            crash = _crash_cause(report)
-            errors = errors if (crash.place or crash.shows_at) in known.finding else [crash]
-        network = _find_measured_network_cause(failure)
-        return replace(live, warnings=(*errors, *([network] if network else []), *live.warnings))
+        if report:
+            live = _with_crash_report(live, known, report, scenarios[name])
+        if network := _find_measured_network_cause(failure):
+            return replace(live, warnings=(network, *live.warnings))
+        return live
     # The live cause has cost no official points, so it is not the first thing to fix.
     kept = [known] if known else []
     if network := _find_network_cause(failure, scenarios[name]):
         network = replace(network, finding=f"In {name}: {network.finding}")
+        errors = map(_memory_warning, report.damaging if report else ())
         return replace(live, next=network, scenario="", warnings=(*errors, *kept))
     if report:
         return replace(live, next=_crash_cause(report), scenario="", warnings=kept)
@@ -144,22 +149,74 @@ def _with_harmless_crash(
     return replace(live, warnings=(replace(cause, finding=finding), *live.warnings))
 
 
-def _memory_error(line: FaultyLine) -> Cause:
-    return defects.MEMORY_ERROR.cause(f"`{line.source}` {line.error}.", place=line.place)
+def _with_crash_report(
+    live: Standing, known: Cause, report: CrashReport, crashed: Scenario
+) -> Standing:
+    """Combine the cause `known` from the live runs with the `report` on an official crash."""
+    culprit = report.find_culprit()
+    is_same_scenario = crashed.name == live.scenario
+    if culprit and is_same_scenario and _leads_to(culprit, known, report, crashed):
+        cause = replace(_blame(culprit, report), tick=known.tick, peer=known.peer)
+        if known.kind != "crash":
+            finding = f"{cause.finding} It may also explain this: {known.finding}"
+            cause = replace(cause, finding=finding)
+        elif known.id != cause.id and known.shows_at != cause.shows_at:
+            cause = with_crash_note(cause, known.finding)
+        return replace(live, next=cause)
+    if known.kind != "crash":
+        fatal = str(report.fatal or "The memory checker does not find the line of the crash.")
+        known = with_crash_note(known, fatal, f"with the course's driver, in {crashed.name}")
+    errors = map(_memory_warning, report.damaging)
+    return replace(live, next=known, warnings=(*errors, *live.warnings))
+
+
+def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Scenario) -> bool:
+    """Return whether there is evidence that the memory `error` comes before the cause `known`."""
+    if known.kind == "crash":
+        # A crash has a line to change if the code shows its cause, such as a missing `return`.
+        # The memory errors then follow from that cause.
+        return error.harm == Harm.AFTER_ERASE or not known.place
+    if known.kind:
+        return False
+    if {error.place, error.freed_at} & {known.place, known.shows_at} - {""}:
+        return True
+    # An error's tick comes from the log's last line, so it may be too early unless a crash follows.
+    if error.harm == Harm.LIKELY and known.tick is not None and error.tick <= known.tick:
+        return True
+    # The sanitizer keeps an error from doing damage. If that repairs the step, the error broke it.
+    return has_passed(ProgramTest(scenario).grade(BytesIO(report.log)))
+
+
+def _memory_warning(line: FaultyLine) -> Cause:
+    finding = f"`{line.source}` {line.error}. This may be unrelated to the lost points."
+    return defects.MEMORY_ERROR.cause(finding, place=line.place)
+
+
+def _blame(culprit: FaultyLine, report: CrashReport) -> Cause:
+    """Return the advice for the memory error `culprit` of the `report`."""
+    defect = defects.MEMORY_ERROR
+    suspects = (line for line in report.damaging if line.harm != Harm.UNLIKELY)
+    certainty = "is probably" if culprit.harm <= Harm.LIKELY else "may be"
+    finding = f"{culprit} This {certainty} why the program crashes with the course's driver."
+    if culprit.harm == Harm.AFTER_ERASE:
+        defect = defects.ERASED_IN_LOOP
+        finding += f" {HOW_TO_ERASE}"
+    elif others := [str(line) for line in suspects if line != culprit]:
+        finding += f" The cause may also be one of the other memory errors. {' '.join(others)}"
+    # The mistake is more likely in the line that frees the memory than in the line that uses it.
+    place = culprit.freed_at or culprit.place
+    return defect.cause(finding, place=place, shows_at=culprit.place, kind="crash")
 
 
 def _crash_cause(report: CrashReport) -> Cause:
-    fatal = report.fatal
-    if same_line := [line for line in report.damaging if fatal and line.place == fatal.place]:
-        report = CrashReport(None, same_line)  # The crash only repeats what the error says.
-    # Many solutions also have harmless memory errors, but a use of freed memory is rarely harmless.
-    freeing = [line for line in report.damaging if line.freed_at]
-    first = report.fatal or (freeing or report.damaging)[0]
-    finding = f"The program crashes with the course's driver. {report.text}"
-    function = "" if first.freed_at else first.function.rpartition("::")[2]
-    # The mistake is more likely in the line that frees the memory than in the line that uses it.
+    if culprit := report.find_culprit():
+        return _blame(culprit, report)
+    line = report.fatal or report.damaging[0]
     return defects.CRASHES.cause(
-        finding, place=first.freed_at, shows_at=first.place, function=function, kind="crash"
+        f"The program crashes with the course's driver. {report.text}",
+        shows_at=line.place,
+        function=line.function.rpartition("::")[2],
+        kind="crash",
     )
 
 

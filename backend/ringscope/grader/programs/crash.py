@@ -7,16 +7,20 @@ Three things make this harder than reading the sanitizer's first report:
 - The sanitizer's padding may absorb the error that crashed the normal build. So earlier errors are
   reported too, but only as possible causes.
 - If the sanitized run crashes at a different tick than the graded runs, that crash has another
-  cause and is ignored.
+  cause and is ignored. So are memory errors that happen after the graded runs have crashed.
+
+`_sanitizer_hooks.cpp` adds to the reports which `erase` made an iterator invalid, and when.
 """
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
+from io import BytesIO
 from itertools import product
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
+from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.object_cache import ObjectCache
 from ringscope.grader.programs.program import PROGRAM, build, last_tick, log_of
 from ringscope.grader.programs.sandbox import Runner, SandboxLimits, new_sandbox
@@ -35,33 +39,60 @@ MAX_ERRORS = 3
 #: Crashes at most this many ticks apart count as the same crash, since the tick varies with the
 #: seed. The steps of the course's tests are 25 ticks apart.
 _SAME_CRASH_TICKS = 10
+#: A damaged message crashes its receiver, or the receiver of the reply, within this many ticks.
+_RECENT_TICKS = 2
+#: `free` overwrites this many bytes at the start of a block. The rest stays until it is reused.
+_OVERWRITTEN_BYTES = 16
+#: The most bytes of the sanitized run's log that are kept.
+_MAX_LOG_BYTES = 8 << 20
 
-SANITIZERS = "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address"
+SANITIZERS = (
+    "-w -g1 -O0 -fsanitize-recover=address -fsanitize=address -D_GLIBCXX_SANITIZE_VECTOR "
+    "-D__sanitizer_annotate_contiguous_container=ringscope_on_resize"
+)
+_HOOKS = Path(__file__).with_name("_sanitizer_hooks.cpp")
+_COMPILE_HOOKS = "g++ -fno-exceptions -fPIC -c ../tmp/hooks.cpp -o ../tmp/hooks.o"
+#: A flag for the compiler's wrapper script, which is `$0`. It is ignored unless the call links.
+_LINK_HOOKS = '-Wl,"${0%/*}/../tmp/hooks.o"'
 _OPTIONS = (
     "log_path=../tmp/report:halt_on_error=0:handle_abort=1:handle_sigill=1:print_stacktrace=1"
     ":detect_leaks=0:alloc_dealloc_mismatch=0:new_delete_type_mismatch=0:quarantine_size_mb=64"
     ":print_legend=0:stack_trace_format='@%s@%l@%f'"
 )
 #: Extra sanitizer options for each attempt. A scenario is repeated until an attempt finds
-#: something, because a crash may depend on the seed. The sanitizer misses `++it` after
-#: `map.erase(it)`, which runs inside the library. Overwriting freed memory makes that bug crash,
-#: but it also makes harmless errors crash, so the first attempt does not use it.
+#: something, because a crash may depend on the seed. The sanitizer misses a use of freed memory
+#: inside a compiled library. Overwriting freed memory makes that bug crash, but it also makes
+#: harmless errors crash, so the first attempt does not use it.
 _ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
-#: A script that runs the program, and prints the end of its stderr and the sanitizer's reports.
-_RUN = f"""rm -f ../tmp/report.* dbg.log
+#: A script that runs the program, and prints the end of its stderr and the sanitizer's reports. Of
+#: the library's frames, only two are kept, as `@erase` and as `@advance` (for `++` and `--`).
+_RUN = rf"""rm -f ../tmp/report.* dbg.log
 ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_STDERR_TAIL_BYTES}
-echo; cat ../tmp/report.* | grep -v '^@/usr/' | cut -c -300
+echo; cat ../tmp/report.* | sed -E \
+  -e 's/^@[^@]*\/c\+\+\/[^@]*@[0-9]+@(.*::)?erase([[(].*)?$/@erase/' \
+  -e 's/^@[^@]*\/c\+\+\/[^@]*@[0-9]+@(.*::)?operator(\+\+|--).*/@advance/' \
+  | grep -v '^@/usr/' | cut -c -300
 """
 
 _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
+_LOG_SIZE = re.compile(r"^log size (\d{1,18})$", re.MULTILINE)
+_READ_AFTER_FREE = re.compile(
+    r"(?s)heap-use-after-free[^\n]*\nREAD .*? located (?P<offset>\d{1,18}) bytes inside"
+)
+_OVERFLOW = re.compile(
+    r"(?s)heap-buffer-overflow.*?\n(?:READ|WRITE) of size (?P<written>\d{1,18})"
+    r".*? located (?P<offset>\d{1,18}) bytes (?:to the right of|after) (?P<size>\d{1,18})-byte "
+    r"region \[\w+,(?P<end>\w+)\)"
+)
+_INVALID_POINTER = "uses an invalid pointer, index or iterator"
 #: The errors that end the program. Each maps a pattern for the report's start to a description.
 _FATAL = {
-    "SEGV.*_Rb_tree_increment": (
+    "SEGV.*@advance": (
         "advances an invalid iterator, for example an iterator to an erased element"
     ),
     "SEGV.*zero page": "uses a null pointer, or an element of an empty container",
-    "SEGV|BUS": "uses an invalid pointer, index or iterator",
+    "SEGV|BUS": _INVALID_POINTER,
     "FPE": "divides by zero, with / or %",
     "stack-overflow": "overflows the stack, because of endless recursion or a huge local variable",
     "ILL|execution reached": "is in a function that ends without returning a value",
@@ -73,7 +104,11 @@ _DAMAGING = {
     "double-free": "frees memory that was already freed",
     "free on address": "frees memory that did not come from malloc or new",
     "heap-use-after-free": "uses memory that was already freed",
-    "negative-size-param": "copies a negative number of bytes, or erases at an invalid iterator",
+    "negative-size-param.*@erase": (
+        "erases at an invalid iterator, for example in a loop that goes on with `++it` after "
+        "`erase(it)`"
+    ),
+    "negative-size-param": "copies a negative number of bytes",
     r"(heap|stack|dynamic-stack)-buffer-\w+[^\n]*\nWRITE": "writes outside of a buffer",
 }
 
@@ -85,6 +120,8 @@ class FaultyLine(NamedTuple):
         source: The text of the line.
         error: What the line does wrong, such as "uses memory that was already freed".
         freed_at: The `file:line` at which the student's code freed the memory, or "".
+        harm: How likely a memory error is to be the reason for the crash.
+        tick: The last tick in the log when a memory error first happened, or -1.
     """
 
     file: str
@@ -93,6 +130,8 @@ class FaultyLine(NamedTuple):
     source: str
     error: str
     freed_at: str = ""
+    harm: Harm = Harm.POSSIBLE
+    tick: int = -1
 
     @property
     def place(self) -> str:
@@ -108,11 +147,32 @@ class CrashReport(NamedTuple):
 
     Attributes:
         fatal: The line at which the run crashed, or None.
-        damaging: The lines that corrupted memory before that.
+        damaging: The lines that corrupted memory before that, the most harmful first.
+        log: The `dbg.log` of that run.
     """
 
     fatal: FaultyLine | None
     damaging: Sequence[FaultyLine]
+    log: bytes = b""
+
+    def find_culprit(self) -> FaultyLine | None:
+        """Return the memory error that probably leads to the crash, or None if none does."""
+        return next(filter(self._leads_to_crash, self.damaging), None)
+
+    def _leads_to_crash(self, line: FaultyLine) -> bool:
+        fatal = self.fatal
+        if line.harm == Harm.AFTER_ERASE or (fatal and fatal.place == line.place):
+            return True
+        if line.harm == Harm.UNLIKELY:
+            return False
+        # The sanitizer pads buffers and does not reuse freed memory. If the crash is gone, then
+        # one of the errors has probably caused it.
+        if fatal is None:
+            return True
+        # Like `free`, the sanitizer does overwrite the first bytes of a freed block.
+        if line.harm == Harm.LIKELY and line.freed_at:
+            return True
+        return line.function == fatal.function and fatal.error == _INVALID_POINTER
 
     def applicable_part(self, tick: int, crashes: Sequence[int]) -> "CrashReport | None":
         """Return the part of this report that may explain why the graded runs crashed, or None.
@@ -127,7 +187,7 @@ class CrashReport(NamedTuple):
         if self.fatal is None or any(abs(tick - crash) <= _SAME_CRASH_TICKS for crash in crashes):
             return self
         has_passed = tick > min(crashes)  # If so, it ran the code that made a graded run crash.
-        return CrashReport(None, self.damaging) if has_passed and self.damaging else None
+        return self._replace(fatal=None) if has_passed and self.damaging else None
 
     @property
     def text(self) -> str:
@@ -167,7 +227,9 @@ def find_crash(
         copy_tree(sources, work, (".o",))
         # Read the code now, before a Makefile can replace the files with links.
         code = _read_student_code(work, lent)
-        sanitizing = with_compiler(run, compiler or find_compiler(), SANITIZERS)
+        sanitizing = with_compiler(run, compiler or find_compiler(), f"{SANITIZERS} {_LINK_HOOKS}")
+        (sandbox / "tmp" / "hooks.cpp").write_bytes(_HOOKS.read_bytes())
+        sanitizing(["/usr/bin/env", *_COMPILE_HOOKS.split()], sandbox, build_limits, printed)
         if not build(sandbox, sanitizing, build_limits, objects).built:
             return {}
         # The sanitizer reserves terabytes of address space, so it has to limit memory itself.
@@ -178,8 +240,10 @@ def find_crash(
             command = ["/bin/sh", "-c", _RUN, "sh", f"testcases/{conf}.conf", options + more]
             stopped = run(command, sandbox, limits._replace(memory=0), printed).stopped
             with log_of(sandbox) as log:
+                logged = log.read(_MAX_LOG_BYTES)
                 tick = last_tick(log)
-            report = read_crash(printed.read_text("utf-8", "replace"), code)
+            output = printed.read_text("utf-8", "replace")
+            report = read_crash(output, code, logged, confs[conf])
             if report := report and report.applicable_part(tick, confs[conf]):
                 found[conf] = report
             if stopped:
@@ -199,10 +263,15 @@ def _read_student_code(work: Path, lent: Sequence[str]) -> dict[str, bytes]:
     }
 
 
-def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
-    """Find the lines of the student's code in the sanitizer's `output`.
+def read_crash(
+    output: str, code: Mapping[str, bytes], log: bytes = b"", crashes: Sequence[int] = (-1,)
+) -> CrashReport | None:
+    """Find the lines of the student's code in the sanitizer's `output`, or return None.
 
-    `code` has the contents of the student's files by name. Returns None if no line is found.
+    Args:
+        code: The contents of the student's files by name.
+        log: The `dbg.log` of the run with the sanitizer.
+        crashes: The last tick of each graded run that crashed.
     """
     last_words, *reports = _REPORT.split(output)
     lines = {name: text.splitlines() for name, text in code.items()}
@@ -211,9 +280,77 @@ def read_crash(output: str, code: Mapping[str, bytes]) -> CrashReport | None:
         fatal = fatal._replace(error=_abort_reason(last_words[-_STDERR_TAIL_BYTES:]) or fatal.error)
     # One mistake, such as an invalid iterator, is reported for many lines of its function.
     damaging: dict[str, FaultyLine] = {}
-    for line in _faulty_lines(reports, _DAMAGING, lines):
+    for line in sorted(_memory_errors(reports, lines, log, crashes), key=lambda line: line.harm):
         damaging.setdefault(line.function, line)
-    return CrashReport(fatal, [*damaging.values()][:MAX_ERRORS]) if fatal or damaging else None
+    if not (fatal or damaging):
+        return None
+    return CrashReport(fatal, [*damaging.values()][:MAX_ERRORS], log)
+
+
+def _memory_errors(
+    reports: Sequence[str], code: Mapping[str, Sequence[bytes]], log: bytes, crashes: Sequence[int]
+) -> Iterator[FaultyLine]:
+    """Yield the memory errors in `reports` that happen before the graded runs crash, in order."""
+    for report in reports:
+        size = _LOG_SIZE.search(report)
+        tick = last_tick(BytesIO(log[: int(size[1])])) if size else -1
+        if tick > max(crashes) + _SAME_CRASH_TICKS:
+            return
+        if line := _find_iterator_after_erase(report, code):
+            yield line._replace(harm=Harm.AFTER_ERASE, tick=tick)
+            continue
+        harm = _estimate_harm(report, is_recent=tick >= min(crashes) - _RECENT_TICKS)
+        for line in _faulty_lines([report], _DAMAGING, code):
+            yield line._replace(harm=harm, tick=tick)
+
+
+def _estimate_harm(report: str, *, is_recent: bool) -> Harm:
+    """Rate the error in `report`, which `is_recent` if it first happens just before the crash."""
+    if _fits_in_padding(report):
+        return Harm.UNLIKELY
+    if read := _READ_AFTER_FREE.match(report):
+        # A read damages nothing, so it is harmless if the program has long survived it.
+        if not is_recent:
+            return Harm.UNLIKELY
+        if int(read["offset"]) >= _OVERWRITTEN_BYTES:
+            return Harm.POSSIBLE
+    return Harm.LIKELY if is_recent else Harm.POSSIBLE
+
+
+def _find_iterator_after_erase(
+    report: str, code: Mapping[str, Sequence[bytes]]
+) -> FaultyLine | None:
+    """Return the line of a loop that goes on after an `erase`, if the `report` is about that."""
+    stack, _, details = report.partition("\n\n")
+    if overflow := _OVERFLOW.match(report):
+        heading = f"up to {overflow['end']} was shortened by"
+        error = "goes past the end of a vector, after the `erase` at {}"
+    elif report.startswith("heap-use-after-free") and "@advance" in stack:
+        heading = "freed by"
+        error = "advances an iterator whose element was erased at {}"
+    else:
+        return None
+    erasing_stack = details.partition(heading)[2].partition("\n\n")[0]
+    if "@erase" not in erasing_stack:
+        return None
+    # A helper that erases is correct by itself. The mistake is its call from the loop.
+    erasers = {line.function: line for line in reversed([*_student_frames(erasing_stack, code)])}
+    for line in _student_frames(stack, code):
+        if eraser := erasers.get(line.function):
+            error = error.format(eraser.place)
+            return line._replace(error=error, freed_at=eraser.place)
+    return None
+
+
+def _fits_in_padding(report: str) -> bool:
+    """Return whether the `report` is about a write that ends within the padding of its block."""
+    if (overflow := _OVERFLOW.match(report)) is None:
+        return False
+    written, offset, size = map(int, overflow.group("written", "offset", "size"))
+    # A write that is longer than the block, as by `strcpy`, usually begins at the block's start.
+    end = written if written > size else size + offset + written
+    # glibc gives a block 24, 40, 56, ... bytes.
+    return end <= max(24, (size + 23) // 16 * 16 - 8)
 
 
 def _faulty_lines(
@@ -242,12 +379,15 @@ def _faulty_lines(
 
 
 def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:
+    return next(_student_frames(stack, code), None)
+
+
+def _student_frames(stack: str, code: Mapping[str, Sequence[bytes]]) -> Iterator[FaultyLine]:
     for path, number, function in _FRAME.findall(stack):
         name, line = PurePosixPath(path).name, int(number)
         if 0 < line <= len(code.get(name, ())):
             source = code[name][line - 1].decode(errors="replace")
-            return FaultyLine(_quote(name), line, _quote(function), _quote(source), "")
-    return None
+            yield FaultyLine(_quote(name), line, _quote(function), _quote(source), "")
 
 
 def _abort_reason(last_words: str) -> str:

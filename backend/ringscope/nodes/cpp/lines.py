@@ -5,6 +5,7 @@ import subprocess
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from itertools import takewhile
 from pathlib import Path
 from posixpath import basename
 from typing import NamedTuple
@@ -18,7 +19,11 @@ from ringscope.system import TOOLCHAIN
 _MAC_BASE = 1 << 32
 _MAC_LINE = re.compile(r"(.*) \(in .*\) \((.*:\d+)\)")
 _HEAD_OF_CLASS = re.compile(r"\s*(typedef\s+)?(struct|class)\b[\w\s:,<>]*(\{[^()]*)?")
+#: The `++` or `--` of an iterator of the standard library, as `addr2line` and `atos` print it.
+_ADVANCES = re.compile(r"std::[\w:]*[iI]terator\w*<.*>::operator(\+\+|--)\(.*")
 _QUOTED = 160
+#: The error of a crash for which `Lines.is_advancing_iterator` is true.
+ADVANCES_INVALID_ITERATOR = "advances an invalid iterator"
 
 
 class Place(NamedTuple):
@@ -46,6 +51,7 @@ class Lines:
             if not FRAMEWORK.fullmatch(basename(path).partition(".")[0])
         }
         self._known: dict[int, Place | None] = {}
+        self._advancing: set[int] = set()
 
     def of(self, stack: bytes) -> list[Place]:
         """Return the locations in `stack` that are in the student's own code, innermost first.
@@ -55,6 +61,13 @@ class Lines:
         addresses = array("I", stack)
         self._look_up(addresses)
         return [place for address in addresses if (place := self._known[address])]
+
+    def is_advancing_iterator(self, stack: bytes) -> bool:
+        """Return whether the student's innermost line in `stack` is advancing an iterator."""
+        addresses = array("I", stack)
+        self._look_up(addresses)
+        in_library = takewhile(lambda address: self._known[address] is None, addresses)
+        return not self._advancing.isdisjoint(in_library)
 
     def origin(self, stack: bytes) -> str:
         """Format a stack like `updateRing → stabilize, MP2Node.cpp:41`, or "" if unknown."""
@@ -115,6 +128,8 @@ class Lines:
             # A return address points after its call, so it may belong to the next line.
             answers = _symbols(self._program(), [address - 1 for address in new])
             for address, (function, where) in zip(new, answers, strict=False):
+                if _ADVANCES.fullmatch(function):
+                    self._advancing.add(address)
                 file, _, line = where.partition(" (")[0].rpartition(":")
                 if line.isdecimal() and (place := self.own(file, int(line))):
                     name = re.sub(r"[(\[<].*", "", function).rpartition("::")[2].rpartition(" ")[2]

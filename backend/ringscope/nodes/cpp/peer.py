@@ -17,6 +17,7 @@ from ringscope.events import (
 )
 from ringscope.nodes.cpp import wire
 from ringscope.nodes.cpp.code import CppCode
+from ringscope.nodes.cpp.lines import ADVANCES_INVALID_ITERATOR
 from ringscope.nodes.cpp.messages import CppMessage
 from ringscope.nodes.cpp.results import LoggedClients
 from ringscope.nodes.cpp.wire import text_of
@@ -228,6 +229,8 @@ class CppPeer(StoreWatcher):
         places = lines.of(stacks[-1]) if stacks else []
         if reason:
             place, error = next(iter(places), None), text_of(reason)
+            if stacks and lines.is_advancing_iterator(stacks[-1]):
+                error = ADVANCES_INVALID_ITERATOR
         else:
             place, error = lines.endless_loop(stacks), "never ends, or takes far too long"
         function = wire.FUNCTIONS[self.step]

@@ -7,6 +7,7 @@ wrong decision from plausible values. A condition that only got wrong values is 
 from msgspec.structs import replace
 
 from ringscope.course.report import Cause
+from ringscope.grader.causes._crash_notes import split_crash_note
 from ringscope.grader.causes.branches.missing_step import explain_missing_step
 from ringscope.grader.causes.branches.questions import WrongStep, find_question
 from ringscope.grader.causes.branches.trace import instrument
@@ -25,9 +26,12 @@ def with_branch(cause: Cause, live: LiveRun) -> Cause:
         return cause
     code = instrument(live, cause.shows_at.rpartition(":")[0])
     # What the trace shows replaces the general pointer to the code.
-    bare = replace(cause, finding=cause.finding.removesuffix(describe_related_code(cause, live)))
+    bare, note = split_crash_note(cause)
+    bare = replace(bare, finding=bare.finding.removesuffix(describe_related_code(cause, live)))
     if isinstance(question, WrongStep):
         explained = explain_wrong_step(bare, live, code, question)
     else:
         explained = explain_missing_step(bare, live, code, question)
-    return cause if explained.finding == bare.finding else explained
+    if explained.finding == bare.finding:
+        return cause
+    return replace(explained, finding=explained.finding + note)

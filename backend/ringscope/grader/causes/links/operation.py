@@ -15,13 +15,19 @@ _MAX_FOLLOWED = 5
 
 def operation(lost: LostCheck, run: LiveRun) -> Iterator[LossCause]:
     """Detect the first step that fails between a client's call and the logging of its result."""
+    for _, cause in find_broken_steps(lost, run):
+        yield cause
+        return
+
+
+def find_broken_steps(lost: LostCheck, run: LiveRun) -> Iterator[tuple[OperationTrace, LossCause]]:
+    """Yield the first few operations of the check `lost` that fail, each with its broken step."""
     wrong = [request for request, _ in lost.requests if _is_miscounted(lost, request)]
     traces = filter(None, (OperationTrace.of(run, request) for request in wrong[:_MAX_FOLLOWED]))
     for trace in traces:
         if cause := _find_failed_step(trace):
             cause.keys = [trace.key, *cause.keys]
-            yield cause
-            return
+            yield trace, cause
 
 
 def _is_miscounted(lost: LostCheck, request: LoggedRequest) -> bool:

@@ -1,0 +1,79 @@
+"""Advice starts at the earliest thing that goes wrong, and says only what the run shows."""
+
+from pathlib import Path
+
+import pytest
+from tests.cpp.conftest import READ, edited, line_of
+from tests.cpp.test_advice import mp1
+
+from ringscope.course.campaign import grade_seed
+from ringscope.grader.standing import Standing, standing_in
+from ringscope.scenario.with_node import course_scenarios, node_code
+
+pytestmark = pytest.mark.slow
+Change = tuple[str, str]
+
+ERASES_IN_LOOP = "it = pending.erase(it);", "pending.erase(it->first);\n    ++it;"
+REPLIES_TO_ITSELF = "send(from, id, REPLY", "send(member->addr, id, REPLY"
+COORDINATOR_PASSES_FALSE = "report(true, ok,", "report(false, ok,"
+
+
+def crashes_at(tick: int) -> Change:
+    start = "void MP2Node::checkMessages() {"
+    return start, f"{start}\n  assert(par->getcurrtime() != {tick});"
+
+
+def advise(folder: Path, names: str, *changes: Change) -> Standing:
+    for old, new in changes:
+        edited(folder, old=old, new=new)
+    scenarios = [s for s in course_scenarios(node_code(folder)) if s.name in names.split()]
+    return standing_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
+
+
+def test_broken_step_comes_before_a_crash_three_ticks_later(tmp_path):
+    cause = advise(tmp_path / "mp2", "create", REPLIES_TO_ITSELF, crashes_at(104)).next
+    assert (cause.id, cause.tick) == ("replies-astray", 101)
+    assert "Later the program crashes" in cause.finding
+
+
+def test_timeout_that_a_crash_prevents_is_not_blamed(tmp_path):
+    # The read of tick 225 has no quorum, and would time out at tick 235.
+    cause = advise(tmp_path / "mp2", "read", crashes_at(235)).next
+    assert (cause.id, cause.tick) == ("crashes", 235)
+
+
+def test_crash_in_read_does_not_hide_unhandled_deletes(tmp_path):
+    ignores_deletes = "    else serve(", "    else if (type != DELETE) serve("
+    throws = READ, "void MP2Node::clientRead(string key) { stoi(key); }"
+    standing = advise(tmp_path / "mp2", "delete read", ignores_deletes, throws)
+    assert (standing.scenario, standing.next.id) == ("delete", "delete-not-handled")
+    assert "also crashes in the scenario read" in standing.next.finding
+
+
+def test_live_stack_shows_an_iterator_that_is_advanced_after_erase(tmp_path):
+    cause = advise(folder := tmp_path / "mp2", "read", ERASES_IN_LOOP).next
+    line = line_of(folder, "pending.erase(it->first)") + 1
+    assert (cause.id, cause.place) == ("erased-in-loop", f"MP2Node.cpp:{line}")
+
+
+def test_coordinator_that_logs_as_a_server_is_not_taken_for_a_replica(tmp_path):
+    logs_twice = "  pending.erase(id);", "  if (open.yes + open.no == 3) pending.erase(id);"
+    cause = advise(tmp_path / "mp2", "create", COORDINATOR_PASSES_FALSE, logs_twice).next
+    assert (cause.id, cause.peer) == ("repeated-results", 1)
+
+
+def test_wrong_role_does_not_hide_a_missing_timeout(tmp_path):
+    never = "TIMEOUT = 10", "TIMEOUT = 999"
+    cause = advise(tmp_path / "mp2", "read", COORDINATOR_PASSES_FALSE, never).next
+    assert (cause.id, "replica too" in cause.finding) == ("no-fail", False)
+
+
+def test_heartbeat_that_the_entry_has_is_not_called_unstored(tmp_path):
+    # At tick 15 every peer invents the heartbeat 16, so no later message has anything newer.
+    invents = (
+        "  heartbeat++;",
+        "  if (par->getcurrtime() == 15) for (auto &e : list) e.heartbeat = 16;",
+    )
+    folder = mp1(tmp_path, ("entry = heard;", "{}"), invents)
+    cause = advise(folder, "singlefailure").next
+    assert (cause.id, cause.tick) == ("old-timestamp", 15)
