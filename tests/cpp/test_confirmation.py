@@ -16,7 +16,7 @@ from tests.waiting import PATIENCE, wait_until
 
 from ringscope.course.campaign import grade_seed
 from ringscope.grader import standing_of
-from ringscope.grader.confirming import official_runs
+from ringscope.grader.confirming import confirm
 from ringscope.grader.programs import seeded_program
 from ringscope.grader.programs.seeded_program import SeededProgram
 from ringscope.nodes.cpp.build import DRIVER
@@ -43,13 +43,13 @@ FILLS_NETWORK = (
 @pytest.fixture(autouse=True)
 def make_all_runs(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", math.inf)
-    monkeypatch.setattr(official_runs, "_SLOW_RUN_SECONDS", math.inf)
+    monkeypatch.setattr(confirm, "_SLOW_RUN_SECONDS", math.inf)
 
 
 @pytest.fixture
 def few_seeds(monkeypatch: pytest.MonkeyPatch) -> None:
     """Let all runs count as slow, so that a scenario of MP1 gets only 8 seeds."""
-    monkeypatch.setattr(official_runs, "_SLOW_RUN_SECONDS", 0)
+    monkeypatch.setattr(confirm, "_SLOW_RUN_SECONDS", -1)
 
 
 def store_with_framework(folder: Path) -> Path:

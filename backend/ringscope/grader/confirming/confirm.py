@@ -5,11 +5,12 @@ floods the network. Code that is too slow for a live run still gets official run
 slow, the remaining runs may be skipped after one run has lost points.
 
 Each scenario first runs with 8 seeds. If all runs pass, a scenario of MP1 goes on to 29 seeds,
-unless it is slow. A scenario that lost points in the live run needs at least 24 successful official
-runs, and keeps the advice for that live run. If code that measures time fails, we look for a seed
-that repeats the failure.
+unless the solution is slow. A scenario that lost points in the live run needs at least 24
+successful official runs, and keeps the advice for that live run. If code that measures time fails,
+we look for a seed that repeats the failure.
 """
 
+import os
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -67,6 +68,9 @@ _READS_CLOCK = re.compile(r"\b(?:time|clock|gettimeofday|clock_gettime|now)\s*\(
 _SEEDS_GENERATOR = re.compile(r"srand|[sS]eed|mt19937|_engine")
 _LINKER_ERROR = re.compile("undefined reference|multiple definition|linker command failed")
 _MACHINE_ERRORS = GraderError, IntakeError, OSError, ScenarioError
+#: A solution is slow if its average run takes more processor time than this, in seconds. Most
+#: solutions of MP1 need a tenth of it, so the machine rarely decides the number of seeds.
+_SLOW_RUN_SECONDS = 1.5
 
 
 class Confirmed(NamedTuple):
@@ -302,9 +306,11 @@ class Confirmer:
                     yield self._progress(len(official), total)
 
         try:
+            seconds_before = _read_seconds_of_children()
             yield from add_runs(list(self._scenarios), MIN_RUNS)
+            if _read_seconds_of_children() - seconds_before > _SLOW_RUN_SECONDS * len(official):
+                thorough.clear()
             if not official.failures:
-                thorough = [name for name in thorough if not official._is_slow(name)]
                 yield from add_runs(thorough, _THOROUGH_RUNS)
             if not (official.failures or is_only_slow(self._standing)):
                 yield from add_runs(self._doubted, MIN_RUNS_IF_DOUBTED)
@@ -382,6 +388,15 @@ class Confirmer:
             total = int(section.total) if section else live.points
             points.append(replace(live, points=total, text=shown.text))
         return Confirmed(replace(standing, scenarios=points), official)
+
+
+def _read_seconds_of_children() -> float:
+    """Return the processor time of all finished child processes.
+
+    Unlike the duration of a run, it hardly grows when the machine is busy.
+    """
+    times = os.times()
+    return times.children_user + times.children_system
 
 
 def _measures_time(sources: NodeSources) -> bool:

@@ -16,9 +16,6 @@ MIN_RUNS_IF_DOUBTED = 24
 #: The number of runs that a scenario of MP1 must pass. It is the smallest number that finds a
 #: failure in one run of ten with a chance of 95 %, because 0.9 ** 29 is 0.047.
 _THOROUGH_RUNS = 29
-#: A scenario is slow if even its fastest run takes longer than this, in seconds. Most solutions of
-#: MP1 need a tenth of it, so the machine's speed and load rarely decide the number of runs.
-_SLOW_RUN_SECONDS = 1.5
 
 
 class FailedRun(NamedTuple):
@@ -67,9 +64,6 @@ class OfficialRuns:
     def is_unreliable(self, scenario: str) -> bool:
         """Return whether a scenario passes with some seeds and fails with others."""
         return len({has_passed(run.section) for run in self.runs[scenario].values()}) > 1
-
-    def _is_slow(self, scenario: str) -> bool:
-        return min(run.seconds for run in self.runs[scenario].values()) > _SLOW_RUN_SECONDS
 
     def _describe_passes(self) -> str:
         """Say that all runs have passed, with how many seeds, and whether those are too few."""
