@@ -64,13 +64,15 @@ _OPTIONS = (
 #: inside a compiled library. Overwriting freed memory makes that bug crash, but it also makes
 #: harmless errors crash, so the first attempt does not use it.
 _ATTEMPTS = ("", *[":max_free_fill_size=256"] * 2)
+#: Matches a frame of the C++ library up to the method's name. A frame may lack its file or class.
+_IN_LIBRARY = r"[^@]*\/c\+\+\/[^@]*@[0-9]+@(.*::)?|[^@]*@[0-9]+@(std|__gnu_cxx)::.*::"
 #: A script that runs the program, and prints the end of its stderr and the sanitizer's reports. Of
 #: the library's frames, only two are kept, as `@erase` and as `@advance` (for `++` and `--`).
 _RUN = rf"""rm -f ../tmp/report.* dbg.log
 ASAN_OPTIONS=$2 UBSAN_OPTIONS=$2 ./{PROGRAM} "$1" 2>&1 >/dev/null | tail -c {_STDERR_TAIL_BYTES}
 echo; cat ../tmp/report.* | sed -E \
-  -e 's/^@[^@]*\/c\+\+\/[^@]*@[0-9]+@(.*::)?erase([[(].*)?$/@erase/' \
-  -e 's/^@[^@]*\/c\+\+\/[^@]*@[0-9]+@(.*::)?operator(\+\+|--).*/@advance/' \
+  -e 's/^@({_IN_LIBRARY})erase([[(].*)?$/@erase/' \
+  -e 's/^@({_IN_LIBRARY})operator(\+\+|--).*/@advance/' \
   | grep -v '^@/usr/' | cut -c -300
 """
 
@@ -147,7 +149,7 @@ class CrashReport(NamedTuple):
 
     Attributes:
         fatal: The line at which the run crashed, or None.
-        damaging: The lines that corrupted memory before that, the most harmful first.
+        damaging: The lines that corrupted memory before that, the main suspects first.
         log: The `dbg.log` of that run.
     """
 
@@ -278,9 +280,19 @@ def read_crash(
     fatal = next(_faulty_lines(reports[-1:], _FATAL, lines), None)
     if fatal is not None:
         fatal = fatal._replace(error=_abort_reason(last_words[-_STDERR_TAIL_BYTES:]) or fatal.error)
+    # Later errors often follow from the first, so errors of equal rank keep their order.
+    recent_tick = min(crashes) - _RECENT_TICKS
+    errors = sorted(
+        _memory_errors(reports, lines, log, crashes),
+        key=lambda line: (
+            line.harm != Harm.AFTER_ERASE,
+            line.harm == Harm.UNLIKELY,
+            line.tick < recent_tick,
+        ),
+    )
     # One mistake, such as an invalid iterator, is reported for many lines of its function.
     damaging: dict[str, FaultyLine] = {}
-    for line in sorted(_memory_errors(reports, lines, log, crashes), key=lambda line: line.harm):
+    for line in errors:
         damaging.setdefault(line.function, line)
     if not (fatal or damaging):
         return None
