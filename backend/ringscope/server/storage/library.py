@@ -7,14 +7,15 @@ from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
 from pathlib import Path
-from threading import Lock
+from textwrap import dedent
 from unicodedata import normalize
 
 from msgspec.structs import replace
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.intake import clean_name
-from ringscope.nodes.loading.files import load_node
+from ringscope.nodes.loading.code import reference_of
+from ringscope.nodes.loading.files import read_source
 from ringscope.phrasing import pluralize
 from ringscope.scenario.conf_syntax import with_value
 from ringscope.scenario.node_settings import node_settings
@@ -22,7 +23,6 @@ from ringscope.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 from ringscope.scenario.run_id import run_id
 from ringscope.scenario.scenario import Scenario, find_errors, parse_scenario
 from ringscope.scenario.stored_text import as_stored
-from ringscope.scenario.with_node import scenario_of
 from ringscope.server.limits import ServerLimits, timeline_of
 from ringscope.server.problems import (
     ProblemError,
@@ -68,8 +68,6 @@ class ScenarioLibrary:
         self._storage = storage
         self._limits = limits
         self._time_slice = time_slice
-        self._examples: dict[Path, ScenarioInfo] = {}
-        self._loading = Lock()
         files = shipped()
         self._shipped = {name: path.read_text(encoding="utf-8") for name, path in files.items()}
         self._groups = {name: _group(name, path) for name, path in files.items()}
@@ -90,23 +88,14 @@ class ScenarioLibrary:
     def _of_files(self, only: str | None = None) -> Iterator[ScenarioInfo]:
         """Yield the scenarios of the files given to `ringscope serve`, and of the example nodes.
 
-        If `only` is a name, other examples are left out, so that they need not be loaded.
+        If `only` is a name, other examples are left out, so that they need not be read.
         """
         if self._served:
             self._served.refresh(may_build=False)
             for path, scenario in list(self._served.scenarios.items()):
                 yield _file_info(scenario, is_node_file(path), "served")
             paths = [path for name, path in self._served.examples.items() if only in (None, name)]
-            if not self._examples.keys() >= {*paths}:
-                self._load_examples(paths)
-            yield from (self._examples[path] for path in paths)
-
-    def _load_examples(self, paths: list[Path]) -> None:
-        with self._loading:  # Otherwise many requests would each load one, without a pause.
-            yield_now = self._time_slice()
-            for path in paths:
-                self._examples[path] = _example_info(path)
-                yield_now()
+            yield from map(_example_info, paths)
 
     def _info(self, name: str, text: str, shipped: bool) -> ScenarioInfo:
         group = self._groups[name] if shipped else "uploaded"
@@ -347,15 +336,30 @@ def _name_in_0_11(name: str) -> str:
 def _file_info(scenario: Scenario, is_node: bool, group: ScenarioGroup) -> ScenarioInfo:
     """Return the library entry for a file. A node's summary is taken from its module docstring."""
     source = scenario.code.source if is_node and scenario.code else None
-    docstring = ast.get_docstring(ast.parse(source or "")) or ""
-    summary = " ".join(docstring.partition("\n\n")[0].split())
+    summary = _first_paragraph(ast.parse(source or ""))
     name, text = scenario.name, scenario.text
     return ScenarioInfo(name, text, True, summary or _summary(name, text), group)
 
 
 @lru_cache
 def _example_info(path: Path) -> ScenarioInfo:
-    return _file_info(scenario_of(load_node(path)), is_node=True, group="node")
+    """Return the library entry for an example, without the trial run that loading it would take.
+
+    An example is a single file that starts with its docstring, its imports and its `SCENARIO`.
+    """
+    source = read_source(path)
+    end = source.index('\n"""\n', source.index('\nSCENARIO = """')) + len('\n"""')
+    head = ast.parse(source[:end])
+    assignment = head.body[-1]
+    assert isinstance(assignment, ast.Assign)
+    text = dedent(ast.literal_eval(assignment.value)).strip()
+    text += f"\nNODE: {reference_of(path.stem, source)}\n"
+    return ScenarioInfo(path.stem, text, True, _first_paragraph(head), "node")
+
+
+def _first_paragraph(module: ast.Module) -> str:
+    docstring = ast.get_docstring(module) or ""
+    return " ".join(docstring.partition("\n\n")[0].split())
 
 
 def _group(name: str, path: Path) -> ScenarioGroup:
