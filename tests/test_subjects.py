@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 import msgspec
 import pytest
 from click.testing import CliRunner
-from tests.cpp.conftest import SOLUTION, edited
+from tests.cpp.conftest import READ, SOLUTION, edited
 from tests.server.conftest import application
 
 import ringscope as rs
@@ -199,7 +199,7 @@ def test_a_cpp_folder_is_graded_as_it_is_now_or_not_at_all():
         second = in_rest(client, "solution", "solution")
         assert (second.passed, second.field.kind) == (True, "user")
         assert second.field.reference != served["node"]
-        edited(folder, new="int unfinished(\n")
+        edited(folder, old=READ, new=f"{READ} int unfinished = ;")
         for grade in INTERFACES:
             assert_refused(grade, client, "solution", "solution", naming="MP2Node.cpp")
         shutil.rmtree(folder)
@@ -274,6 +274,29 @@ def test_an_upload_in_place_of_a_built_in_scenario_is_named_until_it_is_deleted(
         assert grade_read() == ["read"]
         client.delete("/api/scenarios/read")
         assert grade_read() == []
+
+
+def test_the_grade_of_a_log_says_if_an_upload_has_replaced_its_scenario():
+    def list_notes():
+        with Path("runs/create/dbg.log").open("rb") as log:
+            grading = client.post("/api/grade-log", data={"log": log, "conf": "read"}).get_json()
+        return [note for note in grading["sets"][0]["notes"] if "upload has replaced" in note]
+
+    shell("run", "create")
+    with serving() as client:
+        assert list_notes() == []
+        post(client, "/api/scenarios", name="read", text=CREATE_TEST)
+        assert len(list_notes()) == 1
+
+
+@pytest.mark.slow
+def test_a_search_names_its_code():
+    example = Named("example", reference_of(EXAMPLE))
+    assert named_in(shell("hunt", "store", "--schedules", "1", "--jobs", "1").stdout) == example
+    assert list(findings := rs.hunt("store", schedules=1)) == []
+    assert named_in(repr(findings)) == example
+    with serving() as client:
+        assert named_by(post(client, "/api/hunts", node="store").get_json()["subject"]) == example
 
 
 def test_a_course_scenario_with_other_settings_is_named_in_every_interface():

@@ -664,6 +664,7 @@ export interface LogLines {
  *         it becomes the last of the `findings`.
  *     lacking: The properties that no schedule has checked yet. The search cannot pass until they
  *         are checked.
+ *     subject: Whose code is tested, and its version.
  */
 export interface Hunt {
   job: string;
@@ -682,6 +683,7 @@ export interface Hunt {
   code: CodeCoverage;
   smallest: Finding | null;
   lacking: readonly string[];
+  subject: Subject | null;
 }
 
 /**

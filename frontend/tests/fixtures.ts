@@ -181,6 +181,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   of_lesson: false,
   notes: [],
   premises: [],
+  subject: null,
   ...over,
 });
 

@@ -2,10 +2,11 @@ import { expect, it } from "vitest";
 import { continuedRun } from "../src/run/family";
 import type { Headline } from "../src/run/headline";
 import type { PropertyRow } from "../src/run/history";
-import { expectedFailures, failedChecks, verdictOf, withVerdict } from "../src/run/results";
+import { expectedFailures, failedChecks, nameOfCode, verdictOf, withVerdict } from "../src/run/results";
 import { whyViolated } from "../src/run/questions";
-import type { RunGrade, RunInfo } from "../src/wire";
-import { operation } from "./fixtures";
+import { shortTitleOf } from "../src/run/score";
+import type { NodeInfo, RunGrade, RunInfo } from "../src/wire";
+import { check as checkOf, info, operation } from "./fixtures";
 
 const answers = [{ label: "", headline: "Answer", detail: "" }];
 const graded = (passed: boolean | null) =>
@@ -152,4 +153,18 @@ it("a branch keeps the grade of a run only if it contains all of it", () => {
 it("the verdict can start with the name of the graded code", () => {
   const judged = { expected: new Set([3]), wrong: new Set<number>() };
   expect(verdictOf(graded(true), READS, judged, [], "mp2/").text).toBe("mp2/: Answer.");
+});
+
+it("tells an example from the user's file of the same name", () => {
+  const node = { source: "store.py" } as NodeInfo;
+  const subject = { name: "store.py", reference: "store@0", text: "", membership: null };
+  expect(nameOfCode(info())).toBe("The built-in store");
+  expect(nameOfCode(info({ node, subject: { ...subject, kind: "example" } }))).toBe("The example store.py");
+  expect(nameOfCode(info({ node, subject: { ...subject, kind: "user" } }))).toBe("store.py");
+});
+
+it("shortens only the titles of the membership tests", () => {
+  expect(shortTitleOf(checkOf("multi.join", { title: "Half the group fails: all peers join" }))).toBe("All peers join");
+  expect(shortTitleOf(checkOf("multi.join", { title: "All peers join" }))).toBe("All peers join");
+  expect(shortTitleOf(checkOf("read.3.1", { title: "Read, 2 down: must fail" }))).toBe("Read, 2 down: must fail");
 });

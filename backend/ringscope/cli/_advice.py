@@ -1,6 +1,6 @@
-"""Print the advice on a student's code: first with the provisional points, and then for good.
+"""Print the advice on a student's code: first with the provisional points, and then with the grade.
 
-Confirming C++ takes three times as long as the live runs, and seldom changes the advice. So the
+Confirming C++ takes much longer than the live runs, and often leaves the advice as it is. So the
 student can start to read it early.
 """
 

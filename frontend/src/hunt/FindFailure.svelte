@@ -139,8 +139,8 @@
           {:else if search.lacking.length}Not passed. The runs gave too little evidence for: {search.lacking.join(
               ", ",
             )}.
-          {:else}No failure was found in these runs. This does not prove that the code is correct, because other runs
-            may fail.{/if}
+          {:else}No failure was found in these runs of {search.subject?.text ?? "the code"}. This does not prove that
+            the code is correct, because other runs may fail.{/if}
           {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}
         </p>
         {#if failureSearch.running}

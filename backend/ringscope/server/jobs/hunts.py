@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
 
+from ringscope.course._subject import subject_of
 from ringscope.hunting import RandomSchedules, search
 from ringscope.hunting.coverage import initial_coverage
 from ringscope.hunting.guarantees import read_promise
@@ -114,6 +115,7 @@ class HuntJobs(Jobs[Hunt]):
         node, text = scenario.code.reference if scenario.code else None, scenario.text
         lacking = initial_coverage(scenario).lacking
         hunt = Hunt(new_id(), "running", name, assumptions=assumptions, node=node, lacking=lacking)
+        hunt = replace(hunt, subject=subject_of(scenario))
         seconds = min(seconds, self._limits.hunt_seconds)
         task = hunt_failures(hunt, text, seed, faults, promise, seconds)
         return self._launch(hunt, self._workers.results_in_turn(worker, task), worker.close)

@@ -13,6 +13,7 @@ from typing import NamedTuple
 
 import msgspec
 
+from ringscope.course._subject import describe_uploads
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
 from ringscope.course.official import EMPTY
 from ringscope.grader import (
@@ -69,6 +70,7 @@ class LogUpload(msgspec.Struct, frozen=True):
         conf: The name and text of the logs' scenario, or None to infer it from the file names.
         tables: For the form fields `roster` and `corrections`, the saved paths by file name.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
+        is_conf_replaced: Whether `conf` is an upload in place of another scenario of its name.
     """
 
     id: str
@@ -81,6 +83,7 @@ class LogUpload(msgspec.Struct, frozen=True):
     choices: StaffChoices = StaffChoices()
     attempt: CountedAttempt = "last"
     can_add_class: bool = True
+    is_conf_replaced: bool = False
 
     @property
     def settings(self) -> AssignmentSettings:
@@ -103,7 +106,12 @@ def grade_logs(
                 f"{limits.log_seconds:g} s"
             )
             return GradedLogSet(escape_undecoded(log_set.path), log_set.kind, problem=problem)
-        return grade_log_set(log_set, upload.rubric, min(left, limits.log_patience), upload.edition)
+        seconds = min(left, limits.log_patience)
+        graded = grade_log_set(log_set, upload.rubric, seconds, upload.edition)
+        if upload.conf and upload.is_conf_replaced:
+            notes = (*graded.notes, describe_uploads([upload.conf[0]]))
+            return msgspec.structs.replace(graded, notes=notes)
+        return graded
 
     try:
         roster, choices = uploaded_tables(upload.tables, upload.choices)

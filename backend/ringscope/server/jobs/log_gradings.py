@@ -86,14 +86,16 @@ class LogGradings:
             caller: The uploader, whose earlier classes may have corrections for this one.
         """
         scenario = None
+        is_replaced = False
         if conf is not None:
             stored = self._library.find(conf.removesuffix(".conf"))
             scenario = stored.name, stored.text
+            is_replaced = self._library._is_hidden_by_upload(stored.name)
         can_add_class = self._storage.classes.has_capacity(owner, self._limits)
         with self._receive({"log": files, **(tables or {})}, owner) as (worker, saved):
             logs, staff = saved.pop("log"), (saved, choices or StaffChoices(), attempt)
             upload = LogUpload(
-                new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class
+                new_id(), now(), logs, scenario, rubric, edition, *staff, can_add_class, is_replaced
             )
             results = list(worker.results(grade_logs(upload, self._limits)))
         return self.store(results, owner, [*logs], caller)

@@ -69,9 +69,9 @@ class SavedFolder(NamedTuple):
 class ServedFiles:
     """Loads the local files given to `ringscope serve`, and reloads them when they change.
 
-    If a reload fails, the last good version stays available by its digest. Copies of the nodes' code are written to
-    `folder`. The constructor raises `ScenarioError` if two nodes in `offer.files` have the same
-    name.
+    If a reload fails, the last good version stays available by its digest. Copies of the nodes'
+    code are written to `folder`. The constructor raises `ScenarioError` if two nodes in
+    `offer.files` have the same name.
 
     Attributes:
         scenarios: The scenario of each file, by path.

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 import msgspec
 
+from ringscope.course._subject import Subject
 from ringscope.hunting import Finding
 from ringscope.nodes.branches.gaps import CodeCoverage
 from ringscope.server.wire.common import GradingState
@@ -38,6 +39,7 @@ class Hunt(msgspec.Struct, frozen=True):
             it becomes the last of the `findings`.
         lacking: The properties that no schedule has checked yet. The search cannot pass until they
             are checked.
+        subject: Whose code is tested, and its version.
     """
 
     job: str
@@ -56,3 +58,4 @@ class Hunt(msgspec.Struct, frozen=True):
     code: CodeCoverage = CodeCoverage()
     smallest: Finding | None = None
     lacking: Sequence[str] = ()
+    subject: Subject | None = None
