@@ -8,9 +8,10 @@ from ringscope.course.report import Cause
 from ringscope.grader.causes import defects
 from ringscope.grader.causes._crash_notes import HOW_TO_ERASE
 from ringscope.grader.causes.live_run import LiveRun
-from ringscope.grader.logs.records import RemovedRecord
+from ringscope.grader.logs.records import RemovedRecord, ResultRecord
 from ringscope.nodes.cpp.lines import ADVANCES_INVALID_ITERATOR
 from ringscope.nodes.cpp.statements import Statement, parse_functions
+from ringscope.phrasing import join_words
 
 _UNSIGNED_COUNTDOWN = re.compile(
     r"for\s*\(\s*(?:unsigned|(?:std::)?size_t|uint\d+_t)\b[\w\s]*?(\w+)\s*=[^;]*;\s*\1\s*>=\s*0\s*;"
@@ -45,7 +46,7 @@ def with_crash_site(crash: Cause, live: LiveRun) -> Cause:
             return replace(in_function, finding=finding, place=loop.place)
     if _only_uses_arguments(crashed[0]):
         return replace(in_function, function="")
-    return replace(in_function, finding=crash.finding + _describe_removal(crash, live, function))
+    return replace(in_function, finding=crash.finding + _suspect_erasure(crash, live, crashed[-1]))
 
 
 def _erased_in_loop(crash: Cause, function: str) -> Cause:
@@ -61,16 +62,24 @@ def _erased_in_loop(crash: Cause, function: str) -> Cause:
     )
 
 
-def _describe_removal(crash: Cause, live: LiveRun, function: str) -> str:
-    """Return a hint if `function` has just logged a removal, and so may have erased an entry."""
-    for removal in live.log.records.of(RemovedRecord):
-        if (removal.peer, removal.tick) != (crash.peer, crash.tick):
+def _suspect_erasure(crash: Cause, live: LiveRun, crashed: Statement) -> str:
+    """Return a hint if the loop around `crashed` may just have erased an element, or else "".
+
+    The stack does not show this if `++it` has returned garbage, and the crash comes at its use.
+    """
+    # Loops erase an entry when they log its end, so such a log line is evidence that `erase` ran.
+    endings = *live.log.records.of(RemovedRecord), *live.log.records.of(ResultRecord)
+    has_logged = any((line.peer, line.tick) == (crash.peer, crash.tick) for line in endings)
+    if not (has_logged and "invalid pointer" in crash.finding):
+        return ""
+    for loop in (crashed, *crashed.ancestors()):
+        if loop.kind != "loop":
             continue
-        place = live.logger(removal)
-        if place and live.function_at(place).name == function:
+        if places := [statement.place for statement in loop.walk() if "erase" in statement.code]:
             return (
-                f" In the same tick, the peer logs a removal at {place}. If a loop erases the "
-                "entry there, check that the loop does not go past the end of the shorter list."
+                f" Perhaps the loop uses an iterator that the `erase` at "
+                f"{join_words(places, 3, last='or')} has made invalid. If so, continue with the "
+                "iterator that `erase` returns."
             )
     return ""
 

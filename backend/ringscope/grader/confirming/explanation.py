@@ -160,7 +160,7 @@ def _with_crash_report(
         if known.kind != "crash":
             finding = f"{cause.finding} It may also explain this: {known.finding}"
             cause = replace(cause, finding=finding)
-        elif known.id != cause.id and known.shows_at != cause.shows_at:
+        elif culprit.harm != Harm.AFTER_ERASE and known.shows_at != cause.shows_at:
             cause = with_crash_note(cause, known.finding)
         return replace(live, next=cause)
     if known.kind != "crash":
