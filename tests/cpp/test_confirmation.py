@@ -102,16 +102,6 @@ def test_store_that_crashes_after_the_last_tick_gets_no_points(invoke: Invoke, s
     assert lines[-1].endswith("create crashes in every run.")
 
 
-def test_memory_error_comes_before_the_crash_that_it_causes(invoke: Invoke, store: Path) -> None:
-    sent = 'head + "::" + first + "::" + second'
-    edited(store, old=f"&to, {sent});", new="&to, string(text));")
-    temporary = f"  const char *text = ({sent} + string(16, 32)).c_str();\n"
-    edited(store, old="  net->ENsend", new=f"{temporary}  net->ENsend")
-    edited(store, old="    sscanf(", new="    stoi(text);\n    sscanf(")
-    heading = f"A memory checker finds an error (MP2Node.cpp:{line_of(store, 'char *text')})"
-    assert f"Fix next: {heading}" in grade(invoke, "create")[1]
-
-
 def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store: Path) -> None:
     [passed] = map(json.loads, grade(invoke, "create", "--json")[1])
     edited(store, *FREES_MEMBER)

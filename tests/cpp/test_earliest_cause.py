@@ -7,10 +7,14 @@ from tests.cpp.conftest import READ, edited, line_of
 from tests.cpp.test_advice import mp1
 
 from ringscope.course.campaign import grade_seed
+from ringscope.grader.causes import defects
+from ringscope.grader.confirming.explanation import _with_crash_report
+from ringscope.grader.programs._harm import Harm
+from ringscope.grader.programs.crash import CrashReport, FaultyLine
 from ringscope.grader.standing import Standing, standing_in
+from ringscope.scenario import load_scenario, shipped
 from ringscope.scenario.with_node import course_scenarios, node_code
 
-pytestmark = pytest.mark.slow
 Change = tuple[str, str]
 
 ERASES_IN_LOOP = "it = pending.erase(it);", "pending.erase(it->first);\n    ++it;"
@@ -30,18 +34,21 @@ def advise(folder: Path, names: str, *changes: Change) -> Standing:
     return standing_in(scenarios, grade_seed(scenarios, scenarios[0].seed))
 
 
+@pytest.mark.slow
 def test_broken_step_comes_before_a_crash_three_ticks_later(tmp_path):
     cause = advise(tmp_path / "mp2", "create", REPLIES_TO_ITSELF, crashes_at(104)).next
     assert (cause.id, cause.tick) == ("replies-astray", 101)
     assert "Later the program crashes" in cause.finding
 
 
+@pytest.mark.slow
 def test_timeout_that_a_crash_prevents_is_not_blamed(tmp_path):
     # The read of tick 225 has no quorum, and would time out at tick 235.
     cause = advise(tmp_path / "mp2", "read", crashes_at(235)).next
     assert (cause.id, cause.tick) == ("crashes", 235)
 
 
+@pytest.mark.slow
 def test_crash_in_read_does_not_hide_unhandled_deletes(tmp_path):
     ignores_deletes = "    else serve(", "    else if (type != DELETE) serve("
     throws = READ, "void MP2Node::clientRead(string key) { stoi(key); }"
@@ -50,24 +57,29 @@ def test_crash_in_read_does_not_hide_unhandled_deletes(tmp_path):
     assert "also crashes in the scenario read" in standing.next.finding
 
 
+@pytest.mark.slow
 def test_live_stack_shows_an_iterator_that_is_advanced_after_erase(tmp_path):
     cause = advise(folder := tmp_path / "mp2", "read", ERASES_IN_LOOP).next
     line = line_of(folder, "pending.erase(it->first)") + 1
     assert (cause.id, cause.place) == ("erased-in-loop", f"MP2Node.cpp:{line}")
 
 
+@pytest.mark.slow
 def test_coordinator_that_logs_as_a_server_is_not_taken_for_a_replica(tmp_path):
     logs_twice = "  pending.erase(id);", "  if (open.yes + open.no == 3) pending.erase(id);"
     cause = advise(tmp_path / "mp2", "create", COORDINATOR_PASSES_FALSE, logs_twice).next
     assert (cause.id, cause.peer) == ("repeated-results", 1)
 
 
-def test_wrong_role_does_not_hide_a_missing_timeout(tmp_path):
-    never = "TIMEOUT = 10", "TIMEOUT = 999"
-    cause = advise(tmp_path / "mp2", "read", COORDINATOR_PASSES_FALSE, never).next
-    assert (cause.id, "replica too" in cause.finding) == ("no-fail", False)
+@pytest.mark.slow
+def test_result_with_the_wrong_role_does_not_make_the_coordinator_a_replica(tmp_path):
+    # The timeout logs with the right role, so the log alone does not show which lines are wrong.
+    stays_open = "  pending.erase(id);", ""
+    cause = advise(tmp_path / "mp2", "create", COORDINATOR_PASSES_FALSE, stays_open).next
+    assert (cause.id, "replica too" in cause.finding) == ("repeated-results", False)
 
 
+@pytest.mark.slow
 def test_heartbeat_that_the_entry_has_is_not_called_unstored(tmp_path):
     # At tick 15 every peer invents the heartbeat 16, so no later message has anything newer.
     invents = (
@@ -77,3 +89,23 @@ def test_heartbeat_that_the_entry_has_is_not_called_unstored(tmp_path):
     folder = mp1(tmp_path, ("entry = heard;", "{}"), invents)
     cause = advise(folder, "singlefailure").next
     assert (cause.id, cause.tick) == ("old-timestamp", 15)
+
+
+CRASH = defects.CRASHES.cause("It throws.", shows_at="MP2Node.cpp:48", tick=101, kind="crash")
+
+
+@pytest.mark.parametrize(
+    ("known", "harm", "expected"),
+    [
+        (CRASH, Harm.LIKELY, ("memory-error", "MP2Node.cpp:8")),
+        (CRASH, Harm.UNLIKELY, ("crashes", "")),
+        (defects.NO_REPLIES.cause("", tick=101), Harm.LIKELY, ("memory-error", "MP2Node.cpp:8")),
+        (defects.NO_REPLIES.cause("", tick=99), Harm.LIKELY, ("no-replies", "")),
+    ],
+)
+def test_memory_error_at_tick_100_leads_only_if_it_is_the_earliest_cause(known, harm, expected):
+    error = FaultyLine("MP2Node.cpp", 9, "send", "", "", "MP2Node.cpp:8", harm, tick=100)
+    report = CrashReport(FaultyLine("MP2Node.cpp", 48, "checkMessages", "", ""), [error])
+    live = Standing("mine", 1, [], known, "create")
+    cause = _with_crash_report(live, known, report, load_scenario(shipped()["create"])).next
+    assert (cause.id, cause.place) == expected
