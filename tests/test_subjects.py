@@ -114,10 +114,10 @@ def in_run_of_page(client, path, node):
 
 def in_notebook(client, path, node):
     try:
-        scenario = rs.load("create", node=path)
+        run = rs.run("create", node=path)
+        table = rs.grade(run)
     except rs.ScenarioError as error:
         raise RefusedError(str(error)) from None
-    run, table = rs.run(scenario), rs.grade(scenario)
     named = named_by(msgspec.to_builtins(run.verdict.subject))
     assert {named_in(text) for text in (repr(table), repr(run.grade), *table["subject"])} == {named}
     return Result(run.verdict.outcome == "passed", named, repr(run.verdict))

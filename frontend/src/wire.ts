@@ -895,6 +895,7 @@ export interface NodeScenario {
  *         shown before the advice.
  *     confirmation: The result of running C++ with the course's own driver. It is None for a
  *         Python node.
+ *     subject: Whose code was graded, and its version.
  */
 export interface Standing {
   source: string;
@@ -904,6 +905,7 @@ export interface Standing {
   scenario: string;
   warnings: readonly Cause[];
   confirmation: Confirmation | null;
+  subject: Subject | null;
 }
 
 /**

@@ -21,6 +21,7 @@ def test_a_served_folder_is_confirmed(tmp_path):
     standing = f"{root}/api/nodes/{subject['reference']}/standing"
     wait_until(lambda: read(standing)["confirmation"]["state"] != "pending", "it is confirmed")
     assert (subject["name"], read(standing)["confirmation"]["state"]) == ("mine/", "passed")
+    assert read(standing)["subject"] == subject
 
 
 def test_a_served_example_is_not_called_the_users_code():

@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, NamedTuple, cast
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.course._subject import Subject, subject_of
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.editions import NEWEST_EDITION
 from ringscope.course.official import course_test
@@ -81,6 +82,7 @@ class Standing(msgspec.Struct, frozen=True):
             shown before the advice.
         confirmation: The result of running C++ with the course's own driver. It is None for a
             Python node.
+        subject: Whose code was graded, and its version.
     """
 
     source: str
@@ -90,6 +92,7 @@ class Standing(msgspec.Struct, frozen=True):
     scenario: str = ""
     warnings: Sequence[Cause] = ()
     confirmation: Confirmation | None = None
+    subject: Subject | None = None
 
     @property
     def heading(self) -> str:
@@ -263,7 +266,8 @@ def _grade_from_report(scenarios: Sequence[Scenario], report: Report) -> Standin
         for test, scenario in tests.items()
         if (section := Section.of([c for c in checks if scenario_of_check(c) == test])).checks
     ]
-    standing = Standing(scenarios[0].capabilities.words.source, report.seed, points)
+    source = scenarios[0].capabilities.words.source
+    standing = Standing(source, report.seed, points, subject=subject_of(scenarios[0]))
     error = _find_first_error(scenarios, report)
     lost = [check for check in in_fixing_order(checks) if check.points < check.max]
     losing = [tests[scenario_of_check(check)] for check in lost]

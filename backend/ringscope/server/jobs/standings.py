@@ -8,6 +8,7 @@ from http import HTTPStatus
 
 from msgspec.structs import replace
 
+from ringscope.course._subject import describe_subjects
 from ringscope.grader import Standing, is_for_the_course, standing_of
 from ringscope.nodes.loading.files import find_node
 from ringscope.phrasing import escape_unprintable
@@ -112,4 +113,6 @@ class Standings:
             word = {"passed": "Passed", "failed": "Failed"}.get(confirmation.state, "Not confirmed")
             verdict = "" if confirmation.summary.startswith(word) else f"{word}. "
             lines += *confirmation.notes, verdict + confirmation.summary
+            if standing.subject:
+                lines[-1] += f" {describe_subjects([standing.subject])}"
         return lines
