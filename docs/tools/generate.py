@@ -41,6 +41,7 @@ from ringscope.history.properties.property import LivenessProperty
 from ringscope.runs import saved
 from ringscope.server.commands import EVENTS
 from ringscope.server.commands.inspect import MAX_MESSAGES
+from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
 from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
 from ringscope.server.problems import ProblemKind
 from ringscope.server.web.openapi import openapi
@@ -220,7 +221,8 @@ The oldest are deleted. Guests' uploads are counted separately. |
 
 | job | jobs at the same time | limits of each job |
 |---|---|---|
-| gradings of scenarios | {jobs} | {grade_files} scenarios, {grade_cells:,} runs, \
+| gradings of scenarios | {jobs}, and {queued} more wait their turn | \
+{grade_files} scenarios, {grade_cells:,} runs, \
 {grade_peers:,} peers, {grade_seconds:,.0f} s of processor time |
 | failure searches | {hunts} | {hunt_peers} peers, {hunt_seconds:.0f} s |
 | experiments | {experiments} | {experiment_runs:,} runs, \
@@ -256,6 +258,7 @@ def limits() -> str:
         cells=saved.MAX_CELLS,
         shiviz=shiviz.MAX_PEERS,
         perfetto=perfetto.MAX_MESSAGES,
+        queued=_MAX_QUEUED_GRADINGS,
         step=MAX_STEP,
         local=MAX_LOCAL_PEERS,
         graded=GRADED_PEERS,

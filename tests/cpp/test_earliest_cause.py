@@ -8,6 +8,7 @@ from tests.cpp.test_advice import mp1
 
 from ringscope.course.campaign import grade_seed
 from ringscope.grader.causes import defects
+from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_note
 from ringscope.grader.confirming.explanation import _with_crash_report
 from ringscope.grader.programs._harm import Harm
 from ringscope.grader.programs.crash import CrashReport, FaultyLine
@@ -55,6 +56,12 @@ def test_crash_in_read_does_not_hide_unhandled_deletes(tmp_path):
     standing = advise(tmp_path / "mp2", "delete read", ignores_deletes, throws)
     assert (standing.scenario, standing.next.id) == ("delete", "delete-not-handled")
     assert "also crashes in the scenario read" in standing.next.finding
+
+
+def test_crash_is_still_named_if_it_is_the_note_of_a_later_step():
+    step = with_crash_note(defects.NO_REPLIES.cause("No reply."), CRASH.finding)
+    assert find_crash_text(step) == find_crash_text(CRASH) == "It throws."
+    assert find_crash_text(defects.NO_REPLIES.cause("No reply.")) == ""
 
 
 @pytest.mark.slow

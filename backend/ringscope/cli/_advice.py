@@ -11,6 +11,7 @@ from dataclasses import replace
 from typing import TYPE_CHECKING
 
 import click
+import msgspec
 
 from ringscope.cli.scenarios import mark_as_reported, print_code_warnings
 from ringscope.phrasing import escape_unprintable
@@ -47,14 +48,25 @@ class AdvicePrinter:
         earlier = self._provisional.get(standing.source)
         # Output that is saved apart from the progress must be complete.
         if earlier and _has_one_output():
-            if earlier.next == standing.next:
-                printed = self._list_lines(earlier)
-                lines = [line for line in lines if line not in printed]
-            elif standing.next:
-                lines.insert(0, "After the runs with the course's driver, this is the advice:")
+            lines = self._list_news(earlier, standing)
         if standing.confirmation:
             lines += standing.confirmation.notes
         _print_paragraph(lines, err=False)
+
+    def _list_news(self, earlier: "Standing", final: "Standing") -> list[str]:
+        """Return the lines of the `final` advice for a reader who has seen the `earlier` one."""
+        before, after = earlier.next, final.next
+        if before is None or after is None:
+            return self._list_lines(final)
+        if after.heading != before.heading or not after.finding.startswith(before.finding):
+            opening = "After the runs with the course's driver, this is the advice:"
+            return [opening, *self._list_lines(final)]
+        printed = self._list_lines(earlier)
+        unchanged = msgspec.structs.replace(final, next=before)
+        lines = [line for line in self._list_lines(unchanged) if line not in printed]
+        if addition := after.finding.removeprefix(before.finding).strip():
+            lines.append(addition)
+        return lines
 
     def _list_lines(self, standing: "Standing") -> list[str]:
         lines = list(standing.advice())

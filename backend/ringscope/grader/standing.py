@@ -29,7 +29,7 @@ from ringscope.course.report import Cause, Check, Report, Section
 from ringscope.course.stopped_run import cause_of_stop
 from ringscope.events import InvariantViolated, NodeFailed
 from ringscope.grader.causes import defects
-from ringscope.grader.causes._crash_notes import with_crash_note
+from ringscope.grader.causes._crash_notes import find_crash_text, with_crash_note
 from ringscope.grader.causes.explain import explain_crash, explain_section
 from ringscope.grader.causes.live_run import LiveRun
 from ringscope.grader.causes.summary import in_fixing_order, scenario_of_check, what_to_mend
@@ -334,8 +334,8 @@ def _choose_earlier(error: _Advice, losing: Scenario, seed: int) -> _Advice:
     is_earlier = step.tick - _OPERATION_TICKS <= tick if losing.crud_test else step.tick < tick
     if not is_earlier:
         return error
-    if error.cause.kind == "crash":
-        step = with_crash_note(step, error.cause.finding, f"in the scenario {error.scenario.name}")
+    if crash := find_crash_text(error.cause):
+        step = with_crash_note(step, crash, f"in the scenario {error.scenario.name}")
     return _Advice(losing, step)
 
 

@@ -136,3 +136,10 @@ def test_sanitizer_names_the_erase_inside_a_loop(sandboxes: Sandboxes, tmp_path:
     found = find_crash(sources, tmp_path / "base" / "second", confs, sandboxes.run, LIMITS, LIMITS)
     erasures = {conf: report.find_culprit().freed_at for conf, report in found.items()}
     assert erasures == {"helper": "MP1Node.cpp:8", "vector": "MP1Node.cpp:15"}
+
+
+def test_a_crash_in_an_implicit_constructor_is_placed_at_its_caller():
+    code = {"Node.h": b"typedef struct Entry {", "Node.cpp": b"\nEntry copy = found->second;"}
+    stack = "@Node.h@1@Entry::Entry(Entry const&)\n@Node.cpp@2@Node::reply()\n"
+    report = read_crash(f"ERROR: AddressSanitizer: SEGV on unknown address\n{stack}\n", code)
+    assert (report.fatal.place, report.fatal.function) == ("Node.cpp:2", "Node::reply")

@@ -32,3 +32,10 @@ def split_crash_note(cause: Cause) -> tuple[Cause, str]:
     if (note := _NOTE.search(cause.finding)) is None:
         return cause, ""
     return replace(cause, finding=cause.finding[: note.start()]), cause.finding[note.start() :]
+
+
+def find_crash_text(cause: Cause) -> str:
+    """Return the sentences about the crash that `cause` is, or that follows it. Else return ""."""
+    if cause.kind == "crash":
+        return cause.finding
+    return cause.finding.partition(_LATER)[2].lstrip()

@@ -161,7 +161,7 @@ def _with_crash_report(
             finding = f"{cause.finding} It may also explain this: {known.finding}"
             cause = replace(cause, finding=finding)
         elif culprit.harm != Harm.AFTER_ERASE and known.shows_at != cause.shows_at:
-            cause = with_crash_note(cause, known.finding)
+            cause = replace(cause, finding=f"{cause.finding} The crash: {known.finding}")
         return replace(live, next=cause)
     if known.kind != "crash":
         fatal = str(report.fatal or "The memory checker does not find the line of the crash.")

@@ -78,6 +78,7 @@ echo; cat ../tmp/report.* | sed -E \
 
 _REPORT = re.compile(r"ERROR: AddressSanitizer: (?:attempting )?|runtime error: ")
 _FRAME = re.compile(r"^@([^@\n]+)@(\d{1,9})@([^(\[\n]*)", re.MULTILINE)
+_CLASS_HEAD = re.compile(r"\s*(?:typedef\s+)?(?:class|struct)\b[^(=;]*$")
 _LOG_SIZE = re.compile(r"^log size (\d{1,18})$", re.MULTILINE)
 _READ_AFTER_FREE = re.compile(
     r"(?s)heap-use-after-free[^\n]*\nREAD .*? located (?P<offset>\d{1,18}) bytes inside"
@@ -379,7 +380,7 @@ def _faulty_lines(
         error = next((errors[kind] for kind in errors if re.match(kind, stack, re.DOTALL)), "")
         if not error:
             continue
-        line = _innermost(stack, code)
+        line, error = _find_written_line(list(_student_frames(stack, code)), error)
         freed = _innermost(origin.partition("freed by")[2].partition("\n\n")[0], code)
         if line and freed:
             yield line._replace(error=f"{error} at {freed.place}", freed_at=freed.place)
@@ -388,6 +389,20 @@ def _faulty_lines(
         elif freed:
             error = "frees memory that the course's framework uses or frees later"
             yield freed._replace(error=error, freed_at=freed.place)
+
+
+def _find_written_line(frames: Sequence[FaultyLine], error: str) -> tuple[FaultyLine | None, str]:
+    """Return the innermost of `frames` that the student has written, and what it does wrong.
+
+    An implicit constructor or destructor has the line of its class, where nothing is wrong.
+    """
+    for index, frame in enumerate(frames):
+        if _CLASS_HEAD.match(frame.source):
+            continue
+        if index:
+            error = f"calls the implicit {frames[index - 1].function}, which {error}"
+        return frame, error
+    return next(iter(frames), None), error
 
 
 def _innermost(stack: str, code: Mapping[str, Sequence[bytes]]) -> FaultyLine | None:
