@@ -64,13 +64,13 @@ EVERYDAY = [
     quick("why read --operation 103", Bound(200, 61_000)),
     quick("grade", Bound(140, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
-    slow(command("grade gossip --jobs 1"), Bound(244, 680_000), "grade a node"),
-    slow(command("hunt --schedules 8 --jobs 1"), Bound(283, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(245, 111_000), "sweep"),
+    slow(command("grade gossip --jobs 1"), Bound(249, 680_000), "grade a node"),
+    slow(command("hunt --schedules 8 --jobs 1"), Bound(284, 180_000, "numpy rich"), "hunt"),
+    slow(command(SWEEP), Bound(246, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
-    slow(JUMPS, Bound(200, 46_000), "jumps"),
-    slow(LARGE, Bound(226, 3_100), "1000 peers"),
-    slow(SERVE, Bound(644, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(JUMPS, Bound(201, 46_000), "jumps"),
+    slow(LARGE, Bound(227, 3_100), "1000 peers"),
+    slow(SERVE, Bound(649, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

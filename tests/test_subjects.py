@@ -204,7 +204,7 @@ def test_a_cpp_folder_is_graded_as_it_is_now_or_not_at_all():
             assert_refused(grade, client, "solution", "solution", naming="MP2Node.cpp")
         shutil.rmtree(folder)
         for grade in INTERFACES:
-            assert_refused(grade, client, "solution", "solution", naming="solution")
+            assert_refused(grade, client, "./solution", "solution", naming="solution")
 
 
 # --- Each way to reach a served file that no longer loads ---
