@@ -179,7 +179,9 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
     run = post("/runs", {"text": text, "tick": 320, "speed": 80, "paused": True})["id"]
     visit(page, f"/runs/{run}")
-    expect(status(page)).to_contain_text("All checks have passed: 40 of 40 points.")
+    expect(status(page)).to_contain_text(
+        "The built-in store has passed all checks: 40 of 40 points."
+    )
     page.get_by_role("button", name="Now make it fail").click()
     expect_tick(page, 144)
     expect(copies(page, "newest")).to_have_count(3)

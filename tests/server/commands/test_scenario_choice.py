@@ -118,7 +118,7 @@ def test_course_files_are_uploaded_and_graded_by_name(client):
 @pytest.mark.slow
 def test_upload_hides_a_shipped_scenario_but_does_not_affect_the_course_grading(client):
     own = client.post("/api/scenarios", data={"file": file(CONF, "read.conf")}).json
-    assert client.get("/api/scenarios/read").json == own
+    assert client.get("/api/scenarios/read").json == own | {"notes": []}
     [report] = client.post(f"/api/grade?wait={PATIENCE}").json["reports"]
     assert report["mp2"]["total"] == 90
     assert client.delete("/api/scenarios/read").status_code == 204

@@ -163,7 +163,7 @@ def test_errors_in_a_lesson_have_their_line(client: FlaskClient) -> None:
 @pytest.mark.parametrize("path", ["scenarios", "scenarios/check", "runs"])
 def test_response_to_a_posted_scenario_includes_its_notes(client: FlaskClient, path: str) -> None:
     def notes(line: str) -> list[str]:
-        answer = client.post(f"/api/{path}", json={"name": "mine", "text": f"MAX_NNB: 5\n{line}"})
+        answer = client.post(f"/api/{path}", json={"name": line, "text": f"MAX_NNB: 5\n{line}"})
         return [note[:23] for note in answer.json["notes"]]
 
     assert (notes("AT 40 READ tea ALL"), notes("AT 40 READ tea")) == (
