@@ -25,7 +25,7 @@ def test_grade_prints_the_report_of_all_course_scenarios_as_json(invoke: Invoke)
     [line] = result.output.splitlines()
     report = json.loads(line)
     fields = ["seed", "mp1", "mp2", "properties", "unchecked", "unchanged", "runs", "verdict"]
-    assert list(report) == [*fields, "tolerance"]
+    assert list(report) == [*fields, "tolerance", "subjects", "changed_scenarios"]
     assert (report["properties"], report["verdict"]) == ([], "passed")
     assert tuple(report["runs"]) == COURSE_SCENARIOS
     assert report["runs"]["read"] == run_id(load_scenario(shipped()["read"]), report["seed"])
