@@ -330,7 +330,7 @@ def test_an_upload_says_when_it_replaces_another_scenario():
     [
         ({"MP1Node.cpp": "", "MP2Node.cpp": ""}, "."),
         ({"mp1/MP1Node.cpp": "", "mp2/MP1Node.cpp": "", "mp2/MP2Node.cpp": ""}, "."),
-        ({"work/mp1/MP1Node.cpp": ""}, "./work/mp1"),
+        ({"course/mp1/MP1Node.cpp": ""}, "./course/mp1"),
         ({"plot.py": "import ringscope\nraise SystemExit(3)", "store.py": OWN}, "store.py"),
         ({"store.py": OWN + BROKEN}, "store.py"),
         ({"plot.py": "import ringscope as rs\nprint(rs.Node)"}, None),
