@@ -199,6 +199,7 @@ def test_the_third_operation_and_those_on_the_invalid_key_are_expected_to_fail(
         ([Suite("ann", [PASSED])], "passed"),
         ([Suite("ann", [PASSED, OPEN])], "undecided"),
         ([], "undecided"),
+        ([Suite("ann", [PASSED]), Suite("bob", [])], "undecided"),
         ([Suite("ann", [PASSED]), Suite("bob", [], error="no log")], "failed"),
     ],
 )

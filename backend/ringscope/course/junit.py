@@ -84,7 +84,8 @@ def _verdict_of_suites(suites: Sequence[Suite]) -> GradingVerdict:
     checks = [check for suite in suites for check in suite.checks]
     if any(suite.error for suite in suites) or any(map(_has_failed, checks)):
         return "failed"
-    if checks and all(check.passed for check in checks):
+    is_each_suite_checked = bool(suites) and all(suite.checks for suite in suites)
+    if is_each_suite_checked and all(check.passed for check in checks):
         return "passed"
     return "undecided"
 
