@@ -759,6 +759,7 @@ export interface StateHash {
  *     attributes: The changes of the attributes of users' nodes.
  *     cut_off: For each attribute that changed too often, the tick at which its recording stopped.
  *     output: The lines that users' code has printed.
+ *     damage: The changes in the keys whose stored copies contradict the confirmed writes.
  */
 export interface History {
   operations: readonly OperationView[];
@@ -768,6 +769,7 @@ export interface History {
   attributes: readonly AttributeChange[];
   cut_off: Readonly<Record<string, number>>;
   output: readonly PrintedLine[];
+  damage: readonly DamageChange[];
 }
 
 /**
@@ -1653,6 +1655,7 @@ export interface RunVerdict {
  *     blame: Whether the user's faults have caused the harm: "added", "other", "uncertain" or "".
  *     restored: How many lost or unanswered keys a restart has brought back.
  *     faults: The answers for the faults that the user has added, in order of time.
+ *     misread: The damaged keys of the latest audit that `History.damage` does not list.
  */
 export interface ToleranceReport {
   result: "beyond_limits" | "broken" | "survived" | "unchecked";
@@ -1669,6 +1672,7 @@ export interface ToleranceReport {
   blame: "" | "added" | "other" | "uncertain";
   restored: number;
   faults: readonly FaultAnswer[];
+  misread: readonly MisreadKey[];
 }
 
 /**
@@ -2440,6 +2444,28 @@ export interface PrintedLine {
   tick: number;
   peer: number | null;
   text: string;
+}
+
+/**
+ * A change in the keys that have one kind of damage, at the end of `tick`.
+ *
+ * If only `total` has changed, both `added` and `restored` are empty.
+ *
+ * Attributes:
+ *     added: The keys that now have this damage.
+ *     restored: The keys that no longer have it.
+ *     positions: The position of each added key on the ring, from 0 to 1.
+ *     count: The number of keys with this damage after the change.
+ *     total: The number of keys with a confirmed write, including the deleted ones.
+ */
+export interface DamageChange {
+  tick: number;
+  kind: "returned" | "unheld" | "wrong";
+  added: readonly string[];
+  restored: readonly string[];
+  positions: readonly number[];
+  count: number;
+  total: number;
 }
 
 /**
@@ -4073,6 +4099,21 @@ export interface FaultAnswer {
   lines: readonly string[];
   began: number;
   closed: number | null;
+}
+
+/**
+ * A key for which an audit got a wrong answer, although its stored copies show no damage.
+ *
+ * Attributes:
+ *     kind: The field of `KeyCounts` that counts the key.
+ *     position: The key's position on the ring, from 0 to 1.
+ *     tick: The last tick before the audit.
+ */
+export interface MisreadKey {
+  key: string;
+  kind: "lost" | "returned" | "wrong";
+  position: number;
+  tick: number;
 }
 
 /**

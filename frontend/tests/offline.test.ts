@@ -35,6 +35,7 @@ const saved: SavedRun = {
     attributes: [],
     cut_off: {},
     output: [],
+    damage: [],
   },
   other_runs: {},
   pictures: [

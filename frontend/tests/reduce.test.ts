@@ -63,6 +63,7 @@ describe("history", () => {
     attributes: [],
     cut_off: {},
     output: [],
+    damage: [],
     ...over,
   });
 

@@ -17,7 +17,7 @@ const GREY = { ...RED, changed_premise: "expects no crash" };
 const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport> = {}): ToleranceReport => ({
   ...{ result, headline: "Answer", evidence: "evidence.", limit: "", guarantee: "", exempt: [] },
   ...{ tick: null, key: null, transaction: null, is_recovering: false },
-  ...{ keys: null, blame: "", restored: 0, faults: [], ...over },
+  ...{ keys: null, blame: "", restored: 0, faults: [], misread: [], ...over },
 });
 const gradeOf = (checks: Check[], tolerance: ToleranceReport | null = null, over = {}) =>
   ({ tick: 51, mp1: { checks: [] }, mp2: { checks }, lacking_evidence: [], tolerance, ...over }) as unknown as RunGrade;

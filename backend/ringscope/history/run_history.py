@@ -5,6 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 import msgspec
 
 from ringscope.events import AnyEvent, TickEnded
+from ringscope.history._damage import DamageChange, DamageTracker
 from ringscope.history.attributes import AttributeChange, AttributeTracker
 from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import IncidentTracker
@@ -51,6 +52,7 @@ class History(msgspec.Struct, frozen=True, gc=False):
         attributes: The changes of the attributes of users' nodes.
         cut_off: For each attribute that changed too often, the tick at which its recording stopped.
         output: The lines that users' code has printed.
+        damage: The changes in the keys whose stored copies contradict the confirmed writes.
     """
 
     operations: Sequence[OperationView]
@@ -60,6 +62,7 @@ class History(msgspec.Struct, frozen=True, gc=False):
     attributes: Sequence[AttributeChange] = ()
     cut_off: Mapping[str, int] = {}
     output: Sequence[PrintedLine] = ()
+    damage: Sequence[DamageChange] = ()
 
 
 _COLUMNS = ("sent", "received", "lost", "live", "listed", "suspected", "copies", "missing")
@@ -85,14 +88,15 @@ class HistoryBuilder:
         self._attributes = AttributeTracker(self._marks.marks)
         self._output = OutputTracker(self._marks.marks)
         self._operations = OperationTracker()
-        #: How many marks, ticks, property changes, attribute changes and lines `changes` has
-        #: returned.
-        self._returned = (0, 0, 0, 0, 0)
+        self._damage = DamageTracker(placement)
+        #: How many marks, ticks, property changes, attribute changes, lines and damage changes
+        #: `changes` has returned.
+        self._returned = (0, 0, 0, 0, 0, 0)
         self._columns: dict[str, list[int]] = {name: [] for name in _COLUMNS}
         self._start = 0
         self._trackers = EventDispatcher([
             self._membership, self._copies, self._incidents, self._marks, self._attributes,
-            self._output, self.monitor, self._operations,
+            self._output, self.monitor, self._operations, self._damage,
         ])  # fmt: skip
 
     def on_event(self, event: AnyEvent) -> None:
@@ -114,7 +118,7 @@ class HistoryBuilder:
 
     def full(self) -> History:
         """Return the complete history of the run so far."""
-        return self._history(self._operations.operations, 0, 0, 0, 0, 0)
+        return self._history(self._operations.operations, 0, 0, 0, 0, 0, 0)
 
     def changes(self) -> History:
         """Return the part of the history that is new or changed since the last call."""
@@ -126,6 +130,7 @@ class HistoryBuilder:
             len(self.monitor.changes),
             len(self._attributes.changes),
             len(self._output.lines),
+            len(self._damage.changes),
         )
         return changes
 
@@ -137,6 +142,7 @@ class HistoryBuilder:
         properties: int,
         attributes: int,
         lines: int,
+        damage: int,
     ) -> History:
         """Return a partial history, with the operations whose numbers are in `transactions`.
 
@@ -151,6 +157,7 @@ class HistoryBuilder:
             tuple(self._attributes.changes[attributes:]),
             dict(self._attributes.cut_off),
             tuple(self._output.lines[lines:]),
+            tuple(self._damage.changes[damage:]),
         )
 
     def _count(self, event: TickEnded) -> None:

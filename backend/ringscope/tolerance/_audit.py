@@ -6,11 +6,12 @@ damage is a bug. The idea is that of Jepsen's final reads.
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing
 from typing import NamedTuple
 
 from ringscope.events import AnyEvent, NodeFailed, OperationEnded, OperationStarted
+from ringscope.history._damage import find_position, list_damaged_keys
 from ringscope.history.properties import properties_of
 from ringscope.history.properties.property import DISTURBANCES
 from ringscope.scenario import Scenario
@@ -18,9 +19,9 @@ from ringscope.simulation.cluster import Cluster
 from ringscope.tolerance._experiments import Steps, advance, as_part
 from ringscope.tolerance._final_reads import FinalReads, find_read
 from ringscope.tolerance._finding import DAMAGED_KEYS, Finding
-from ringscope.tolerance._key_states import CheckedKey, OperationEvent, check_key
+from ringscope.tolerance._key_states import CheckedKey, KeyState, OperationEvent, check_key
 from ringscope.tolerance.record import RunRecord, count_before
-from ringscope.tolerance.report import KeyCounts
+from ringscope.tolerance.report import KeyCounts, MisreadKey
 from ringscope.tolerance.violation import Violation
 
 _KEYS_PER_STEP = 20
@@ -41,7 +42,7 @@ class Audit(NamedTuple):
 
     tick: int
     keys: KeyCounts = KeyCounts()
-    damaged: Mapping[str, str] = {}
+    damaged: Mapping[str, KeyState] = {}
     damage: Finding | None = None
     wrong_answers: Sequence[Violation] = ()
     error: NodeFailed | None = None
@@ -59,6 +60,17 @@ def list_written_keys(record: RunRecord, tick: int) -> list[str]:
     """Return the keys that a client has tried to write before `tick`."""
     operations = record.operations[: count_before(record.operations, tick)]
     return sorted({op.key for op in operations if type(op) is OperationStarted and op.writes})
+
+
+def list_misread_keys(audit: Audit, record: RunRecord) -> Iterator[MisreadKey]:
+    """Yield the keys for which `audit` got a wrong answer, and whose copies show no damage."""
+    if not audit.damaged:
+        return
+    visible = list_damaged_keys(record.damage_before(audit.tick), audit.tick)
+    for key, state in audit.damaged.items():
+        if key not in visible and state in ("lost", "wrong", "returned"):
+            position = find_position(key, record.scenario.placement)
+            yield MisreadKey(key, state, position, audit.tick - 1)
 
 
 def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> Steps[Audit]:

@@ -68,7 +68,7 @@ class EpisodeAnswer:
     def publish(self) -> FaultAnswer:
         """Return the answer in the form that the verdict has."""
         fields = asdict(self.report)
-        del fields["faults"]
+        del fields["faults"], fields["misread"]
         return FaultAnswer(
             **fields,
             lines=tuple(map(str, self.episode.faults)),

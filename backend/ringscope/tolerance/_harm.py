@@ -3,8 +3,9 @@
 from collections.abc import Container, Iterator, Sequence
 from functools import cached_property
 
+from ringscope.history._damage import list_damaged_keys
 from ringscope.history.properties import PropertySummary, assumptions
-from ringscope.phrasing import peer_set, verb
+from ringscope.phrasing import peer_set, pluralize, verb
 from ringscope.tolerance._audit import Audit
 from ringscope.tolerance._episodes import STATE_PROPERTIES
 from ringscope.tolerance._finding import (
@@ -164,10 +165,20 @@ class Period:
             if summary.kind == "missing-write" and len(summary.peers) >= quorum:
                 crashed = f"{peer_set(summary.peers)} {verb(len(summary.peers), 'is', 'are')} down"
                 limit = Limit("lost-replicas", f"{REASONS['lost-replicas']} ({crashed})")
-                yield _unheld(summary.key, limit)._replace(guarantee=summary.name)
+                yield self._describe_unheld(summary.key, limit)._replace(guarantee=summary.name)
         copies = self.run.record.copies_before(self.tick)
         if copies.lost and copies.is_lost_in_crash:
-            yield _unheld(copies.lost, limit_of("lost-holders"))
+            yield self._describe_unheld(copies.lost, limit_of("lost-holders"))
+
+    def _describe_unheld(self, key: str | None, limit: Limit) -> Finding:
+        changes = self.run.record.damage_before(self.tick)
+        kind = list_damaged_keys(changes, self.tick).get(key or "")
+        text = f"no running peer has the last write to key {key}."
+        if kind == "unheld":
+            last = next(change for change in reversed(changes) if change.kind == kind)
+            keys = f"{last.count:,} of {pluralize(last.total, 'key')}"
+            text = f"{keys} {verb(last.count, 'is', 'are')} on no running peer (see key {key})."
+        return Finding(UNHELD_KEYS, "beyond_limits", text, limit, key=key)
 
     def _list_timeouts(self) -> Iterator[Finding]:
         record = self.run.record
@@ -267,10 +278,6 @@ class Period:
                 if incidents.last(member, removal.tick, "returned"):
                     return f"Peer {member} had restarted"
         return None
-
-
-def _unheld(key: str | None, limit: Limit) -> Finding:
-    return Finding(UNHELD_KEYS, "beyond_limits", f"no running peer has key {key}.", limit, key=key)
 
 
 def _is_lost_in_test_crash(timeout: Unanswered) -> bool:

@@ -28,6 +28,7 @@ from ringscope.tolerance._answers import (
     report_untested,
 )
 from ringscope.tolerance._attribution import Harm, attribute, rank_harm
+from ringscope.tolerance._audit import list_misread_keys
 from ringscope.tolerance._episode_answer import EpisodeAnswer
 from ringscope.tolerance._episodes import EpisodeTracker, list_incidents
 from ringscope.tolerance._experiments import Experiments
@@ -68,13 +69,13 @@ class ToleranceJudge:
         planned = {transaction for answer in answers for transaction in answer.planned}
         period = Period(self._run, None, tick, audit, properties, planned)
         report = _WholeRun(period, answers).report() if answers else _report_own_faults(period)
-        counts = [answer.report.keys for answer in answers if answer.report.keys]
-        if audit and audit.keys.total:
-            counts.append(audit.keys)
+        audits = [*(answer.period.audit for answer in answers), audit]
+        latest = next((found for found in reversed(audits) if found and found.keys.total), None)
         return replace(
             report,
             exempt=tuple(sorted(period.exempt_names)),
-            keys=counts[-1] if counts else None,
+            keys=latest.keys if latest else None,
+            misread=tuple(list_misread_keys(latest, self._record)) if latest else (),
             restored=sum(answer.report.restored for answer in answers),
             faults=tuple(answer.publish() for answer in answers),
         )

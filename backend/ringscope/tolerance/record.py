@@ -28,6 +28,7 @@ from ringscope.events import (
     WaitChanged,
 )
 from ringscope.faults.fault import Fault
+from ringscope.history._damage import DamageChange, DamageTracker
 from ringscope.history.properties.property import DISTURBANCES, Disturbances
 from ringscope.scenario import Scenario
 from ringscope.scenario.course_driver import course_timeline
@@ -88,6 +89,8 @@ class RunRecord:
         self._copies = CopyWatcher(scenario) if is_users_store else None
         self.observers: list[EventObserver] = [self, *filter(None, [self._copies])]
         self._size = 0
+        self._damage = DamageTracker(scenario.placement)
+        self._damage_events = 0  # How many of `events` that tracker has received.
         self._unscripted = {action for action in scenario.timeline if isinstance(action, Fault)}
         self._faults = Disturbances(scenario)
         self._faults_by_count: dict[int, Disturbances] = {}
@@ -146,6 +149,16 @@ class RunRecord:
         """Return the copies after `tick` ticks. It shows no keys except for a user's ring store."""
         states = self._copies.states if self._copies else [CopiesState()]
         return states[count_before(states, tick) - 1]
+
+    def damage_before(self, tick: int) -> Sequence[DamageChange]:
+        """Return the changes in the damaged keys before `tick`, or none unless `is_complete`."""
+        if not self.is_complete(tick):
+            return []
+        # Few runs need this, so the events are only examined on demand.
+        for event in self.events[self._damage_events :]:
+            self._damage.on_event(event)
+        self._damage_events = len(self.events)
+        return self._damage.changes[: count_before(self._damage.changes, tick)]
 
     def faults_before(self, tick: int) -> Disturbances:
         """Return the faults, and the states of the peers, after `tick` ticks."""

@@ -49,6 +49,21 @@ class KeyCounts(msgspec.Struct, frozen=True):
         return sum(msgspec.structs.astuple(self))
 
 
+class MisreadKey(msgspec.Struct, frozen=True):
+    """A key for which an audit got a wrong answer, although its stored copies show no damage.
+
+    Attributes:
+        kind: The field of `KeyCounts` that counts the key.
+        position: The key's position on the ring, from 0 to 1.
+        tick: The last tick before the audit.
+    """
+
+    key: str
+    kind: Literal["lost", "wrong", "returned"]
+    position: float
+    tick: int
+
+
 class _Answer(msgspec.Struct, frozen=True):
     result: FaultTolerance
     headline: str
@@ -103,6 +118,8 @@ class ToleranceReport(_Answer, frozen=True):
         blame: Whether the user's faults have caused the harm: "added", "other", "uncertain" or "".
         restored: How many lost or unanswered keys a restart has brought back.
         faults: The answers for the faults that the user has added, in order of time.
+        misread: The damaged keys of the latest audit that `History.damage` does not list.
     """
 
     faults: tuple[FaultAnswer, ...] = ()
+    misread: tuple[MisreadKey, ...] = ()

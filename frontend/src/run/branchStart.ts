@@ -30,6 +30,7 @@ export function modelOfBranch(
     operations: operationsAt(parent.operations, fork),
     attributes: shared(parent.attributes),
     output: shared(parent.output),
+    damage: shared(parent.damage),
   };
 }
 

@@ -27,6 +27,7 @@ import { showToast } from "../ui/toasts.svelte";
 import type {
   ActionInfo,
   BranchBody,
+  DamageChange,
   FaultView,
   KeyView,
   Mark,
@@ -57,6 +58,7 @@ import { groupBy, isRole, defaultRingAttributes, type Track, tracksOf } from "./
 import { leaveBranchStart, modelOfBranch, takeBranchStart } from "./branchStart";
 import { type Challenge, challengeOf } from "./challenge";
 import { Cursor, NORMAL_SPEED, SPEEDS } from "./cursor.svelte";
+import { createDamageCache, type Damage, findKeyToFollow } from "./damage";
 import { continuedRun } from "./family";
 import { defaultFollowedKey } from "./followedKey";
 import { type Headline, headlines } from "./headline";
@@ -80,7 +82,7 @@ import { expectedFailures, nameOfCode, passedChecks } from "./results";
 import { isTestPending, scoreOf } from "./score";
 import { standings } from "./standings.svelte";
 import { statusLines } from "./status";
-import { exemptIn, findHarmedKey } from "./survival";
+import { exemptIn, findHarmedKey, reportIn } from "./survival";
 import type { OpenSource, RunSource, Topic } from "./source";
 import { RunStory } from "./runStory.svelte";
 import { servedFiles } from "./servedFiles.svelte";
@@ -190,6 +192,13 @@ export class Run extends Cursor {
   readonly grade: RunGrade | null = $derived.by(() => (this.isPastGrade ? this.keptGrade : this.shownGrade));
   /** Whether the system has survived the user's faults up to the cursor. It is null before the first such fault. */
   readonly tolerance = $derived(this.shownGrade?.tolerance ?? null);
+  /** Every change in the damaged keys, including those after the cursor. */
+  readonly damageChanges: readonly DamageChange[] = $derived(this.model.damage);
+  private readonly findDamage = createDamageCache();
+  /** The keys that are damaged at the cursor. */
+  readonly damage: Damage = $derived(
+    this.findDamage(this.damageChanges, this.shown?.tick ?? 0, reportIn(this.shownGrade), this.operations),
+  );
   /** The progress from 0 to 1 while the server checks the keys in a copy of the run, and else null. */
   readonly auditProgress = $derived(this.shownGrade?.audit_progress ?? null);
   // A string compares by value, so a new grade with the same names does not update the dependents of `exempt`.
@@ -311,12 +320,14 @@ export class Run extends Cursor {
     this.pickedKey ??
       (this.hasLook && !this.has.positions
         ? null
-        : (findHarmedKey(this.tolerance, this.operations) ?? this.defaultKey())),
+        : (findKeyToFollow(this.damage, this.operations, this.tick) ??
+          findHarmedKey(this.tolerance, this.operations) ??
+          this.defaultKey())),
   );
   /** The data needed to draw the ring at the cursor. Read this only after the first snapshot has arrived. */
   readonly moment = $derived.by(() => {
-    const { shown, info, operations, properties, expected, wrong, tracks, ringAttributes } = this;
-    return { shown: shown!, info: info!, operations, properties, expected, wrong, tracks, ringAttributes };
+    const { shown, info, operations, properties, expected, wrong, tracks, ringAttributes, damage } = this;
+    return { shown: shown!, info: info!, operations, properties, expected, wrong, tracks, ringAttributes, damage };
   });
   /** Called to navigate to a new branch. `focus` holds the parts of the focus that should change there. */
   onBranch: (branch: RunInfo, focus?: Partial<Focus>) => void = () => {};

@@ -1,6 +1,7 @@
 /** The data that the page has received about one run. The model is immutable, and `reduce` returns updated copies. */
 import type {
   AttributeChange,
+  DamageChange,
   Frame,
   History,
   Mark,
@@ -45,6 +46,8 @@ export interface RunModel {
   /** For each attribute that changes too often to record, the tick from which its changes are missing. */
   readonly cutOff: History["cut_off"];
   readonly output: readonly PrintedLine[];
+  /** Every change in the damaged keys, oldest first. */
+  readonly damage: readonly DamageChange[];
 }
 
 /** A change to the model. "seek" and "live" move the cursor, and the other types carry data from the source. */
@@ -90,6 +93,7 @@ export function emptyModel(run: string): RunModel {
     attributes: [],
     cutOff: {},
     output: [],
+    damage: [],
   };
 }
 
@@ -126,7 +130,7 @@ function applyFrame(model: RunModel, frame: Frame): RunModel {
     return frame.number <= model.number ? model : { ...model, missed: true };
   }
   const base = frame.complete
-    ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [] }
+    ? { ...model, operations: [], marks: [], series: NO_SERIES, properties: [], attributes: [], output: [], damage: [] }
     : model;
   return {
     ...base,
@@ -159,6 +163,7 @@ function applyHistory(model: RunModel, history: History): Partial<RunModel> {
     attributes: history.attributes.length ? [...model.attributes, ...history.attributes] : model.attributes,
     cutOff: Object.keys(history.cut_off).length === Object.keys(model.cutOff).length ? model.cutOff : history.cut_off,
     output: history.output.length ? [...model.output, ...history.output] : model.output,
+    damage: history.damage.length ? [...model.damage, ...history.damage] : model.damage,
   };
 }
 

@@ -15,9 +15,12 @@ const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
   unchecked: "plain",
 };
 
+/** Return the answer for the user's faults, or else the answer for the faults of a finished scenario. */
+export const reportIn = (grade: RunGrade | null): ToleranceReport | null =>
+  grade?.tolerance ?? grade?.verdict?.tolerance ?? null;
+
 /** Return the names of the violated properties for which the peers are not to blame. */
-export const exemptIn = (grade: RunGrade | null): readonly string[] =>
-  (grade?.tolerance ?? grade?.verdict?.tolerance)?.exempt ?? [];
+export const exemptIn = (grade: RunGrade | null): readonly string[] => reportIn(grade)?.exempt ?? [];
 
 /** Return the key whose harm `report` describes, so that the ring can show it. It is null after a later operation. */
 export const findHarmedKey = (report: ToleranceReport | null, operations: readonly OperationView[]): string | null =>
