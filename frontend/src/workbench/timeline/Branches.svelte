@@ -10,7 +10,7 @@
   import { branchName } from "../../run/family";
   import type { TimeAxis } from "./axis";
   import { describeBranch, layoutTree, emptyUntil, type BranchRow } from "./branches";
-  import { PHONE_WIDTH } from "./lanes";
+  import { PHONE_WIDTH } from "./track";
 
   let { run, axis }: { run: Run; axis: TimeAxis } = $props();
 

@@ -1,14 +1,36 @@
 <script lang="ts">
-  /** The points at the cursor. On a phone, Grade scrolls out of sight, so the timeline repeats its total. */
+  /** The points at the cursor. On a phone, the timeline shows them while the total in Grade is out of sight. */
   import type { Run } from "../../run/run.svelte";
   import { scoreOf } from "../../run/score";
 
   let { run }: { run: Run } = $props();
   const score = $derived(scoreOf(run.grade));
+  let isGradeInSight = $state(false);
+
+  function watchGrade(element: Element) {
+    // Another view or panel draws Grade anew, or not at all.
+    void [run.focus.tab, run.focus.panel, run.focus.why];
+    const total = document.querySelector("[data-total]");
+    isGradeInSight = false;
+    if (!total) return;
+    // The timeline covers the bottom of the window.
+    const rootMargin = `0px 0px -${element.closest("section")!.offsetHeight}px`;
+    const observer = new IntersectionObserver((entries) => (isGradeInSight = entries.at(-1)!.isIntersecting), {
+      rootMargin,
+    });
+    observer.observe(total);
+    return () => observer.disconnect();
+  }
 </script>
 
 {#if score}
-  <p class="small" class:bad={score.lost > score.inapplicable} data-score>
+  <p
+    class="small"
+    class:bad={score.lost > score.inapplicable}
+    class:unneeded={isGradeInSight}
+    data-score
+    {@attach watchGrade}
+  >
     <b>{score.won}/{score.max}</b>
     {score.open ? "so far" : "points"}
   </p>
@@ -23,5 +45,9 @@
     line-height: 1.1;
     background: var(--sunk);
     white-space: nowrap;
+  }
+  /* It keeps its place, so that the timeline does not change its size while the user scrolls. */
+  .unneeded {
+    visibility: hidden;
   }
 </style>

@@ -1,71 +1,30 @@
 <script lang="ts">
   /**
-   * The timeline at the bottom of a run's page: the playback controls, the tree of branches, and the rows of events.
+   * The timeline at the bottom of a run's page: the playback controls, the tree of branches, and the lanes of spans.
    */
   import { MediaQuery } from "svelte/reactivity";
-  import { type LossBand, lossBands, lostPoints, MARK_KINDS, type MarkKind } from "../../run/history";
-  import { hasFailed } from "../../run/operations";
-  import { checksOf } from "../../run/score";
-  import { exemptIn } from "../../run/survival";
+  import { lastTickOf } from "../../routing/routes";
+  import { MARK_KINDS, type MarkKind } from "../../run/history";
   import { scenarioLoader } from "../../run/scenarioLoader.svelte";
   import type { Run } from "../../run/run.svelte";
   import Icon from "../../ui/Icon.svelte";
   import Menu from "../../ui/Menu.svelte";
   import { ZOOM_HINT } from "../../ui/zoom.svelte";
-  import type { Lane, Mark } from "../../wire";
   import { BACKWARD, FORWARD } from "./axis";
   import Branches from "./Branches.svelte";
-  import Lanes from "./Lanes.svelte";
-  import { axisOf, type LaneMark, type LaneView, violationMarks } from "./lanes";
   import PhoneScore from "./PhoneScore.svelte";
   import PlaybackControls from "./PlaybackControls.svelte";
+  import { lanesOf, runAxisOf } from "./runLanes.svelte";
+  import Spans from "./Spans.svelte";
+  import Track from "./Track.svelte";
 
   let { run }: { run: Run } = $props();
 
   const ZOOM_FACTOR = 4;
   const isPhone = new MediaQuery("max-width: 760px");
 
-  /** The ticks in which operations failed, and the course's test expected every one of those failures. */
-  const expectedTicks = $derived.by(() => {
-    const failed = run.allOperations.filter(hasFailed);
-    const ticks = new Set(failed.map(({ ended }) => ended));
-    for (const { transaction, ended } of failed) if (!run.expected.has(transaction)) ticks.delete(ended);
-    return ticks;
-  });
-  const labelIfExpected = (mark: Mark): LaneMark =>
-    mark.lane === "unserved" && expectedTicks.has(mark.tick)
-      ? { ...mark, lane: "expected", text: `Expected: ${mark.text}` }
-      : mark;
-  const lane = (name: string, kinds: Lane[], bands: readonly LossBand[] = []): LaneView => ({
-    name,
-    marks: run.marks.filter((mark) => kinds.includes(mark.lane)).map(labelIfExpected),
-    bands,
-  });
-  const markLanes = $derived([
-    lane("Peers", ["peer", "failure", "detection"]),
-    lane(run.marks.some(({ lane }) => lane === "role") ? "Roles" : "Notes", ["role", "said"]),
-    lane("Operations", ["operation", "unserved"]),
-  ]);
-  // This lane is derived separately, because message losses change in every tick and the other marks do not.
-  const network = $derived(
-    lane("Network", ["network"], lossBands(run.model.series.start, run.model.series.sent, run.model.series.lost)),
-  );
-  const newestGrade = $derived(run.model.grade);
-  const exempt = $derived(exemptIn(newestGrade));
-  const violations: LaneView = $derived({
-    name: "Violations",
-    marks: [...violationMarks(run.marks, exempt), ...lostPoints(run.lastGrade)],
-    bands: [],
-  });
-  const lanes = $derived(
-    [...markLanes, network, violations].filter(({ marks, bands }, i) => i === 0 || marks.length + bands.length),
-  );
-  /** The last tick at which a check or fault is scheduled. If no check is scheduled, it is the run's last tick. */
-  const lastDueTick = $derived.by(() => {
-    const known = checksOf(run.lastGrade).flatMap(({ tick }) => (tick !== null && tick < run.ticks - 1 ? tick : []));
-    return known.length ? Math.max(...known, ...run.info!.faults.map(({ tick }) => tick)) : run.ticks - 1;
-  });
-  const axis = $derived(axisOf(lanes, run, lastDueTick));
+  const lanes = lanesOf(() => run);
+  const axis = runAxisOf(() => run);
   const kinds = $derived.by(() => {
     const { lists, clients } = run.has;
     const exists: Partial<Record<MarkKind, boolean>> = {
@@ -170,8 +129,18 @@
     </div>
   </div>
   <div class="tracks">
-    <Branches {run} {axis} />
-    <Lanes {lanes} time={run} {axis} />
+    <Branches {run} axis={axis.current} />
+    <Track names={lanes.current.map(({ name }) => name)} time={run} axis={axis.current} phoneLaneHeight={15}>
+      {#snippet children(frame)}
+        <Spans
+          lanes={lanes.current}
+          {frame}
+          tick={run.tick}
+          liveTick={lastTickOf(run.end)}
+          ongo={(tick) => run.goAheadTo(tick)}
+        />
+      {/snippet}
+    </Track>
   </div>
 </section>
 
@@ -219,7 +188,7 @@
   @media (max-width: 760px) {
     .timeline {
       grid-template-columns: minmax(0, 1fr);
-      padding: 0.375rem 0.5rem;
+      padding: 0.125rem 0.5rem;
     }
   }
   /* On a phone the timeline sticks to the bottom and grows upwards. The buttons come last so that they do not move. */

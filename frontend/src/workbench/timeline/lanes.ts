@@ -1,16 +1,12 @@
 /**
- * Geometry of the timeline. A lane is one row of the timeline, and a mark is the symbol for one event.
+ * Geometry of a comparison's timeline. A lane is one row, and a mark is the symbol for one event.
  *
  * All marks of one shape in a lane form a single SVG path, so that thousands of them are cheap to draw.
  */
-import { lastTickOf } from "../../routing/routes";
 import type { Cursor } from "../../run/cursor.svelte";
 import { type TimeAxis, timeAxis } from "./axis";
 import type { LossBand } from "../../run/history";
 import type { Lane, Mark } from "../../wire";
-
-/** The widest window that gets the phone layout, in pixels. The style sheets use the same value. */
-export const PHONE_WIDTH = 760;
 
 export type MarkShape = "cross" | "expected" | "diamond" | "bar" | "tick" | "flag" | "triangle";
 
@@ -100,13 +96,8 @@ export function marksNear(lanes: readonly LaneView[], tick: number, maxDistance:
     .slice(0, limit);
 }
 
-/**
- * Return a time axis for the cursor's zoom range, which compresses the ranges where the lanes have no marks.
- *
- * @param due The last tick at which a future event is expected. Future ticks up to it are not compressed.
- */
-export function axisOf(lanes: readonly LaneView[], { zoom, end }: Cursor, due = 0): TimeAxis {
+/** Return a time axis for the cursor's zoom range, which compresses the ranges where the lanes have no marks. */
+export function axisOf(lanes: readonly LaneView[], { zoom }: Cursor): TimeAxis {
   const marked = lanes.flatMap(({ marks }) => marks.map(({ tick }) => tick));
-  const live = lastTickOf(end);
-  return timeAxis([zoom.from, zoom.to], marked, live < due ? [live, due] : null);
+  return timeAxis([zoom.from, zoom.to], marked);
 }
