@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { keyCaption, operationCaption } from "../src/ring/caption";
+import type { Damage, DamageKind } from "../src/run/damage";
 import { type FollowedKey, followKey, keyOfOperation, keyOnSide, defaultFollowedKey } from "../src/run/followedKey";
 import { regroup, sidesOf } from "../src/run/split";
 import type { OperationView } from "../src/wire";
@@ -151,5 +152,50 @@ describe("a network partition", () => {
       [0.6, 0.8, 0.2],
       [0, 0.4],
     ]);
+  });
+});
+
+describe("a damaged key", () => {
+  const damage = (kind: DamageKind): Damage => ({
+    keys: new Map([["a", { key: "a", kind, position: 0.25, since: 5 }]]),
+    total: 1,
+    restored: [],
+  });
+  const stored = snapshot(30, { keys: [key("a", { holders: [1, 2, 3] })] });
+
+  it("keeps its position without any copy, and names the crashed peers that had it", () => {
+    const peers = [1, 2, 3].map((number) => peer(number, { state: "failed", known_by: 0 }));
+    // The snapshot lists only some keys, so only the damage shows that this one is missing.
+    const followed = followKey("a", snapshot(30, { peers, keys: [], key_count: 900 }), [CREATE], damage("unheld"))!;
+    expect(followed.position).toBe(0.25);
+    expect(words(keyCaption(followed))).toEqual([
+      "bad",
+      "missing",
+      "on no running peer",
+      "it was on crashed",
+      "peers 1, 2 and 3",
+    ]);
+    const read = done(2, "read", { outcome: null, ended: null });
+    const judged = { expected: new Set<number>(), wrong: new Set<number>() };
+    expect(operationCaption(read, judged, followed, 3).warning).toBe("key on no running peer");
+    expect(operationCaption({ ...read, key: "b" }, judged, followed, 3).warning).toBe("");
+  });
+
+  it.each([
+    ["wrong", done(2, "update", { value: "w" }), ["bad", "v", "old value", "the last write was w"]],
+    ["returned", done(2, "delete", { value: null }), ["bad", "v", "back after a delete"]],
+  ] as const)("has only old copies if it is %s, although all replicas agree", (kind, write, caption) => {
+    const followed = followKey("a", stored, [CREATE, write], damage(kind))!;
+    expect(states(followed)).toEqual(["1 stale v", "2 stale v", "3 stale v"]);
+    expect(words(keyCaption(followed))).toEqual(caption);
+  });
+
+  it.each([
+    ["wrong", ["bad", "wrong value", "a read gets a wrong answer"]],
+    ["lost", ["bad", "lost", "a read does not find it"]],
+  ] as const)("does not blame its copies if only a read shows that it is %s", (kind, caption) => {
+    const followed = followKey("a", stored, [CREATE], damage(kind))!;
+    expect(states(followed)).toEqual(["1 newest v", "2 newest v", "3 newest v"]);
+    expect(words(keyCaption(followed))).toEqual(caption);
   });
 });

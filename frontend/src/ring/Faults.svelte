@@ -7,7 +7,7 @@
    */
   import type { FaultView } from "../wire";
   import { iconColor, iconPath } from "../ui/faultIcons";
-  import { type Badge, type FaultDrawing, zigzag } from "./faultShapes";
+  import { type Badge, boxOfBadge, type FaultDrawing, plateWidth, zigzag } from "./faultShapes";
   import { type RingGeometry, type RingNode, polar, TURN } from "./ringLayout";
 
   let {
@@ -30,7 +30,6 @@
 
   const em = $derived(frame.em);
   const size = $derived(em / 13);
-  const widthOf = (text: string, icon = 2) => (icon + text.length * 0.57 + (text ? 0.7 : 0)) * em;
   const indexOfFault = (fault: FaultView) => faults.indexOf(fault);
 
   const peerMarks = ({ sources, targets }: Badge) =>
@@ -41,7 +40,7 @@
 </script>
 
 {#snippet plate(fault: FaultView, text: string)}
-  {@const width = widthOf(text)}
+  {@const width = plateWidth(text, em)}
   <rect class="plate" x={-width / 2} y={-0.8 * em} {width} height={1.6 * em} rx={0.8 * em} />
   <path class="sign" d={iconPath(fault.does)} transform="translate({em - width / 2} 0) scale({0.85 * size})" />
   {#if text}<text x={1.95 * em - width / 2} dy="0.35em">{text}</text>{/if}
@@ -81,12 +80,13 @@
   {/each}
   {#each drawing.badges as badge, i (i)}
     {@const { fault, text } = badge}
+    {@const { x, y } = boxOfBadge(badge, i, frame)}
     <g
       class="fault"
       data-fault-number={indexOfFault(fault)}
       data-does={fault.does}
       style:--color={iconColor(fault.does)}
-      transform="translate({frame.width - widthOf(text) / 2 - 0.5 * em} {frame.height - (1.2 + 1.85 * i) * em})"
+      transform="translate({x} {y})"
     >
       {@render plate(fault, text)}
     </g>

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** Draws each key as a short stroke inside the ring, and highlights the key range that one peer owns. */
+  import { type Damage, DAMAGE_LABELS } from "../run/damage";
   import type { FollowedKey } from "../run/followedKey";
   import { lacksCopy } from "../run/peers";
   import { arrowStep } from "../ui/keyboard";
@@ -13,6 +14,7 @@
     owners,
     keys,
     copies,
+    damage,
     selected,
     followed,
     shifted,
@@ -27,7 +29,10 @@
     keys: readonly KeyView[];
     /** Whether we know which peers hold copies. A run that is replayed from a log lacks this information. */
     copies: boolean;
-    selected: KeyView | null;
+    /** Damaged keys get no stroke, because `DamageMarks` draws them. */
+    damage: Damage;
+    /** The name of the selected key, or null. */
+    selected: string | null;
     followed: FollowedKey | null;
     /** Maps the true angle of a key to the angle at which it is drawn. See `shiftedLike`. */
     shifted: (angle: number) => number;
@@ -71,20 +76,29 @@
     drawnKeys
       .map((key) => spoke(frame, shifted(key.position * TURN), frame.rim + width / 2, frame.rim - width / 2 - inwards))
       .join("");
+  const sound = $derived(damage.keys.size ? keys.filter(({ key }) => !damage.keys.has(key)) : keys);
   const complete = $derived(
     strokes(
-      keys.filter((key) => !lacks(key)),
+      sound.filter((key) => !lacks(key)),
       0,
     ),
   );
-  const incomplete = $derived(strokes(keys.filter(lacks), width * 0.4));
+  const incomplete = $derived(strokes(sound.filter(lacks), width * 0.4));
+  const chosen = $derived(selected === null ? [] : sound.filter(({ key }) => key === selected));
+  const count = $derived(sound.length + damage.keys.size);
+
+  function describeSelection(): string {
+    if (selected === null) return "Use the arrow keys to select a key.";
+    const kind = damage.keys.get(selected)?.kind;
+    return kind ? `Key ${selected} is selected: ${DAMAGE_LABELS[kind]}.` : `Key ${selected} is selected.`;
+  }
 
   function moveByKey(event: KeyboardEvent) {
     const step = arrowStep(event);
     if (!step) return;
     event.preventDefault();
-    const order = [...keys].sort((a, b) => a.position - b.position);
-    const at = order.findIndex(({ key }) => key === selected?.key);
+    const order = [...sound, ...damage.keys.values()].sort((a, b) => (a.position ?? 1) - (b.position ?? 1));
+    const at = order.findIndex(({ key }) => key === selected);
     const next = at < 0 && step < 0 ? order.length - 1 : (at + step + order.length) % order.length;
     onselect(order[next]!.key);
   }
@@ -94,9 +108,9 @@
   <path class="range" d={range} />
   <path class="key" d={complete} />
   <path class="key lacking" d={incomplete} />
-  {#if selected}<path class="key chosen" d={strokes([selected], width)} />{/if}
+  {#if chosen.length}<path class="key chosen" d={strokes(chosen, width)} />{/if}
   {#each dots as { x, y }, i (i)}<circle class="dot" cx={x} cy={y} r={0.7 * width} />{/each}
-  {#if keys.length}
+  {#if count}
     <!-- All keys share one tab stop. The arrow keys select the next or previous key on the ring. -->
     <circle
       class="walk"
@@ -105,9 +119,7 @@
       r={frame.rim}
       role="button"
       tabindex="0"
-      aria-label="{keys.length} keys. {selected
-        ? `Key ${selected.key} is selected.`
-        : 'Use the arrow keys to select a key.'}"
+      aria-label="{count} keys. {describeSelection()}"
       onkeydown={moveByKey}
     />
   {/if}

@@ -1,5 +1,6 @@
 <script lang="ts" module>
   import type { Track } from "../run/attributes";
+  import type { Damage } from "../run/damage";
   import type { Judged } from "../run/results";
   import type { OperationView, PropertyChange, RunInfo, Snapshot } from "../wire";
 
@@ -11,6 +12,7 @@
     readonly properties: readonly PropertyChange[];
     readonly tracks: readonly Track[];
     readonly ringAttributes: readonly string[];
+    readonly damage?: Damage;
   }
 </script>
 
@@ -54,7 +56,7 @@
   const isActual = $derived(observer === null);
   const faults = $derived(isActual ? shown.faults : []);
   const split = $derived(splitOf(faults, shown.peers.length));
-  const followed = $derived(isActual && key !== null ? followKey(key, shown, operations) : null);
+  const followed = $derived(isActual && key !== null ? followKey(key, shown, operations, moment.damage) : null);
 
   /**
    * How many members have detected a recent crash. This is null if the picture has another subject: a key, an
@@ -139,6 +141,8 @@
         plain={!has.positions}
         places={shown.places}
         keys={shown.keys ?? []}
+        keyCount={shown.key_count}
+        damage={isActual ? moment.damage : undefined}
         copies={isActual && !side && !shown.unknown.includes("keys")}
         faults={split ? faults.filter((fault) => fault !== split.fault) : faults}
         messages={isActual ? shown.messages : null}
@@ -149,6 +153,7 @@
         tears={regrouped?.tears ?? []}
         {side}
         isLocalView={!isActual}
+        hasMarkLabels
         {...rest}
       />
       {#if side}<p class="small">{describe(side)}</p>{/if}

@@ -2,14 +2,13 @@
   /** Draws one reply. Only a reply that has arrived in time gets an arrow head; the others stop on their way. */
   import type { ReplyLine } from "./connectors";
   import MarkGlyph from "./MarkGlyph.svelte";
-  import { isStopped, voteMark } from "./peerMarks";
+  import { isStopped, stopOf, voteMark } from "./peerMarks";
 
   let { reply, index, em, width = 2 }: { reply: ReplyLine; index: number; em: number; width?: number } = $props();
 
   const { peer, vote, delivery, line } = $derived(reply);
   const mark = $derived(voteMark(vote));
-  /** Where a reply stops, as a fraction of its line. Neighbours differ, so that their marks do not overlap. */
-  const stop = $derived(0.45 + 0.14 * (index % 3));
+  const stop = $derived(stopOf(index));
 </script>
 
 <g

@@ -1,11 +1,12 @@
 <script lang="ts" module>
-  import type { FaultView } from "../wire";
-  import type { KeyView } from "../wire";
+  import type { DamagedKey } from "../run/damage";
+  import type { FaultView, KeyView } from "../wire";
   import type { Flight } from "./flights";
   import type { RingGeometry, RingNode, Point } from "./ringLayout";
 
   /** An element of the ring that the mouse can point at. */
-  export type RingTarget = { peer: number } | { key: KeyView } | { fault: FaultView } | { flight: Flight };
+  export type RingTarget =
+    { peer: number } | { key: KeyView } | { damaged: DamagedKey } | { fault: FaultView } | { flight: Flight };
 
   /** Peers and keys that differ between two runs. */
   export interface RingDifferences {
@@ -29,6 +30,7 @@
    */
   import type { Snippet } from "svelte";
   import type { Selection } from "../routing/routes";
+  import { type Damage, NO_DAMAGE } from "../run/damage";
   import { describeCopy, type FollowedKey } from "../run/followedKey";
   import { lacksCopy, type PeerAppearance } from "../run/peers";
   import type { Side } from "../run/split";
@@ -37,13 +39,18 @@
   import type { Hop, MessageView, NodeInfo, OperationView, PeerView, Snapshot } from "../wire";
   import Arrows from "./Arrows.svelte";
   import type { Caption } from "./caption";
+  import { layoutCaption } from "./captionLayout";
   import { type Link, links, numbered, replyLines } from "./connectors";
   import Copies from "./Copies.svelte";
-  import { layoutFaults, ON_DISCS } from "./faultShapes";
+  import { layoutCopies } from "./copyTags";
+  import DamageMarks from "./DamageMarks.svelte";
+  import { boxesOfFaults, layoutFaults, ON_DISCS } from "./faultShapes";
   import Faults from "./Faults.svelte";
-  import { flightAt } from "./flights";
+  import { flightAt, withoutBackground } from "./flights";
   import Flights from "./Flights.svelte";
+  import { damageLabels, groupDamage, keyLocator, keysLabel, lackingLabel, MARK_RADIUS } from "./keyMarks";
   import Keys from "./Keys.svelte";
+  import { placeMarkLabels } from "./labelPlacement";
   import {
     entryNameOf,
     faultEntries,
@@ -55,6 +62,8 @@
   } from "./legend/entries";
   import { reportMarksInSight } from "./legend/inSight.svelte";
   import Links from "./Links.svelte";
+  import { linkLabels, roundMarkLabels, statusLabels } from "./markLabels";
+  import MarkLabels from "./MarkLabels.svelte";
   import Middle from "./Middle.svelte";
   import {
     arc,
@@ -79,6 +88,7 @@
     isStopped,
     type PeerMark,
     rankMark,
+    stopOf,
     voteMark,
   } from "./peerMarks";
   import Peers from "./Peers.svelte";
@@ -90,6 +100,8 @@
     appearances,
     places = [],
     keys = [],
+    keyCount = 0,
+    damage = NO_DAMAGE,
     copies = true,
     faults = [],
     messages = null,
@@ -108,6 +120,7 @@
     scale = 1,
     plain = false,
     followed = null,
+    hasMarkLabels = false,
     onselect = () => {},
     tooltip = () => null,
     over,
@@ -119,6 +132,9 @@
     /** All ring positions of each peer, if there are virtual nodes. */
     places?: Snapshot["places"];
     keys?: readonly KeyView[];
+    /** The number of stored keys. A snapshot with very many keys lists only some of them in `keys`. */
+    keyCount?: number;
+    damage?: Damage | undefined;
     /** Whether we know which peers hold copies. A run that is replayed from a log lacks this information. */
     copies?: boolean;
     faults?: readonly FaultView[];
@@ -151,6 +167,8 @@
     /** Whether to omit the inner circle on which all keys are marked. */
     plain?: boolean;
     followed?: FollowedKey | null;
+    /** Whether to write beside the marks what they mean. A story does not, because it has its own labels. */
+    hasMarkLabels?: boolean;
     /** Called with the peer or key that the user selects, or with null after a click on the background. */
     onselect?: (selection: Selection | null) => void;
     /** Returns the tooltip for the element under the mouse, or null to use the default tooltip, if there is one. */
@@ -166,18 +184,21 @@
   let flights: readonly Flight[] = $state.raw([]);
 
   const peer = $derived(selected?.type === "peer" ? selected.peer : null);
-  const key = $derived((selected?.type === "key" && keys.find((key) => key.key === selected.key)) || null);
-  const ranked = $derived(operation || !key ? [] : (followed?.replicas ?? []));
+  const key = $derived(selected?.type === "key" ? selected.key : null);
+  const ranked = $derived(operation || key === null ? [] : (followed?.replicas ?? []));
   const replies = $derived(operation ? repliesOf(operation) : []);
   const isRemote = (peer: number) => side !== null && !side.peers.has(peer);
-  /** The peers to emphasise. If there are any, the other healthy peers of a small cluster are faded. */
-  const involved = $derived(
+  /** The peers that take part in the operation. The set is empty if they are unknown. */
+  const participants = $derived(
     new Set([
-      ...highlighted,
-      ...(followed?.copies.map(({ peer }) => peer) ?? []),
       ...(operation?.replicas.length ? [operation.coordinator, ...replies.map(({ peer }) => peer)] : []),
       ...path.flatMap(({ source, target }) => [source, target]),
     ]),
+  );
+  const traffic = $derived(messages && operation ? withoutBackground(messages, participants, node) : messages);
+  /** The peers to emphasise. If there are any, the other healthy peers of a small cluster are faded. */
+  const involved = $derived(
+    new Set([...highlighted, ...(followed?.copies.map(({ peer }) => peer) ?? []), ...participants]),
   );
   const drawn = $derived(
     involved.size && peers.length <= LARGE
@@ -196,8 +217,8 @@
 
   /** The status text to write next to a peer, by peer number. */
   const notes = $derived.by(() => {
-    // A removed peer needs no note, because its grey disc is clear enough. A large cluster also omits the notes of
-    // peers that have left, and omits all notes if there are too many.
+    // A removed peer gets no note, but a mark label if there is space. A large cluster also omits the notes of peers
+    // that have left, and omits all notes if there are too many.
     const large = peers.length > LARGE;
     const candidates = appearances.flatMap(({ note, status }, i): [number, string][] =>
       note && status !== "removed" && !(large && status === "left") && !isRemote(i + 1) ? [[i + 1, note]] : [],
@@ -313,9 +334,17 @@
       )
       .join(""),
   );
+  const hasKeyCircle = $derived(!plain && !isStill);
+  const hasKeys = $derived(hasKeyCircle && keys.length > 0);
+  const lackingKeys = $derived(
+    hasKeys && copies ? keys.filter((view) => lacksCopy(view) && !damage.keys.has(view.key)) : [],
+  );
+  const damageGroups = $derived(groupDamage(damage));
+  const markedGroups = $derived(hasKeyCircle ? damageGroups : []);
+  const locate = $derived(keyLocator(frame, shifted));
   const placeOf = (peer: number) => (isRemote(peer) ? null : (nodes[peer - 1] ?? null));
   const place = $derived(
-    followed?.position != null && (followed.replicas.length || node?.ring_size)
+    followed?.position != null && (followed.replicas.length || node?.ring_size || (followed.damage && !plain))
       ? markAt(followed.position, nodes, frame, 0.6 * frame.em)
       : null,
   );
@@ -332,18 +361,57 @@
   });
   const lines = $derived(operation && middle && !path.length ? replyLines(operation, nodes, frame) : []);
   const hops = $derived(links([...numbered(path), ...labelled], nodes, frame, 0.6));
+  const captionLayout = $derived(middle && layoutCaption(middle, frame));
+  const captionBoxes = $derived(captionLayout ? [...captionLayout.rows, ...captionLayout.seats] : []);
+  const discs = $derived(nodes.filter(({ isDisc }) => isDisc));
   const obstacles = $derived.by((): Box[] => {
-    const discs = nodes.filter(({ isDisc }) => isDisc);
     const signs = discs.flatMap((node) =>
       (marks.get(node.peer) ?? []).map((_, i) => boxAround(peerMarkPosition(node, i, frame), 0.7 * frame.em)),
     );
-    const captionBox = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
+    const stops = lines.flatMap(({ delivery, line }, i) =>
+      isStopped(delivery) ? boxAround(line.at(stopOf(i)), 0.7 * frame.em) : [],
+    );
     const arrows = [...lines, ...hops].flatMap(({ line }) => boxesAlong(line, frame));
     // A peer with any status other than "alive" may have an arc around its disc, which needs more space.
     const rims = discs.map((node) =>
       boxAround(node, node.r + (appearances[node.peer - 1]!.status === "alive" ? 1 : 0.4 * frame.em)),
     );
-    return [...rims, ...signs, ...labels.map(boxOfLabel), ...arrows, captionBox];
+    const damaged = markedGroups.flatMap(({ positions }) =>
+      positions.map((at) => boxAround(locate(at), MARK_RADIUS * frame.em)),
+    );
+    return [...rims, ...signs, ...stops, ...labels.map(boxOfLabel), ...arrows, ...damaged];
+  });
+  const copyLayout = $derived.by(() => {
+    // A story draws its own caption, so the tags keep the center free even if this ring has none.
+    const center = { x: frame.cx, y: frame.cy, width: 10 * frame.em, height: 7 * frame.em };
+    return followed && layoutCopies(followed, place, nodes, frame, [...obstacles, ...captionBoxes, center]);
+  });
+  /** The label of the keys that are not damaged. During an operation there is none, because they are background. */
+  const keyLabels = $derived.by(() => {
+    if (!hasKeys || operation) return [];
+    const positionsOf = (views: readonly KeyView[]) => views.map(({ position }) => position);
+    if (lackingKeys.length) return [lackingLabel(positionsOf(lackingKeys), keys.length >= keyCount, locate, frame)];
+    return markedGroups.length ? [] : [keysLabel(positionsOf(keys), keyCount, locate, frame)];
+  });
+  const markLabels = $derived.by(() => {
+    if (!hasMarkLabels) return [];
+    const wanted = [
+      ...damageLabels(markedGroups, locate, frame),
+      ...roundMarkLabels(marks, lines, operation?.ended === null, nodes, frame),
+      ...statusLabels(appearances, labels, nodes, frame),
+      ...linkLabels(drawing, frame),
+      ...keyLabels,
+    ];
+    // The menu of the followed key lies over the top left corner.
+    const menu = { x: 0, y: 0, width: 26 * frame.em, height: 4 * frame.em };
+    const taken = [
+      ...(followed && !isStill && frame.hasLabels ? [menu] : []),
+      ...obstacles,
+      ...(copyLayout?.boxes ?? []),
+      ...boxesOfFaults(drawing, frame),
+      ...[...hops, ...pointers].map(({ line }) => boxAround(line.at(0.45), frame.em)),
+    ];
+    return placeMarkLabels(wanted, taken, captionBoxes, discs, frame);
   });
 
   /** Return the element under the mouse, or else a nearby peer, key or message. This also updates `pointer`. */
@@ -368,7 +436,15 @@
       if (node) return { peer: node.peer };
     }
     if (legend) return { legend };
-    if (hasKeys && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
+    if (hasKeyCircle && Math.abs(distance - frame.rim) < 0.8 * frame.em) {
+      const placed = [...damage.keys.values()].filter(({ position }) => position !== null);
+      const damaged = nearest(
+        placed,
+        ({ position }) => shifted(position! * TURN),
+        angle,
+        (MARK_RADIUS * frame.em) / frame.rim,
+      );
+      if (damaged) return { damaged };
       const key = nearest(keys, (key) => shifted(key.position * TURN), angle, 10 / frame.rim);
       if (key) return { key };
     }
@@ -390,13 +466,12 @@
     const target = targetAt(event);
     if (target && "peer" in target) onselect({ type: "peer", peer: target.peer });
     if (target && "key" in target) onselect({ type: "key", key: target.key.key });
+    if (target && "damaged" in target) onselect({ type: "key", key: target.damaged.key });
     if (!target) onselect(null);
   }
 
   const recentMessages = new RecentMessages();
-  const hasKeys = $derived(!plain && !isStill && keys.length > 0);
   const hasGossip = $derived(!(isStill && followed));
-  const lacksCopies = $derived(hasKeys && copies && keys.some(lacksCopy));
   const entries = $derived.by(() => {
     const allMarks = [...marks.values()].flat();
     // Some replies have a line but no mark at their replica. The legend still needs their entries.
@@ -411,7 +486,8 @@
         unknown: lines.some(({ delivery }) => delivery === "unknown"),
         seats: middle?.seats.length,
         keys: hasKeys,
-        lacking: lacksCopies,
+        lacking: lackingKeys.length,
+        ...Object.fromEntries(markedGroups.map(({ shape }) => [shape, true])),
         positions: hasKeys && places?.length && (focal !== null || followed),
         path: hops.length,
         pointers: appearances.some(({ pointers }) => pointers),
@@ -440,7 +516,9 @@
   }
 
   const tip = $derived.by(() => pointed && (("legend" in pointed ? null : tooltip(pointed)) ?? explain(pointed)));
-  const clickable = $derived.by(() => !isStill && pointed !== null && ("peer" in pointed || "key" in pointed));
+  const clickable = $derived.by(
+    () => !isStill && pointed !== null && ["peer", "key", "damaged"].some((kind) => kind in pointed!),
+  );
 </script>
 
 <svelte:window onpointerdowncapture={() => (pointed = null)} />
@@ -457,7 +535,7 @@
       onpointerleave={leave}
       onclick={click}
     >
-      {#if messages}<Flights {frame} {nodes} {messages} {node} {tick} {plain} {hasGossip} bind:flights />{/if}
+      {#if traffic}<Flights {frame} {nodes} messages={traffic} {node} {tick} {plain} {hasGossip} bind:flights />{/if}
       <svg
         {width}
         {height}
@@ -470,7 +548,7 @@
           <circle class="track" cx={frame.cx} cy={frame.cy} r={frame.radius} stroke-width={0.4 * frame.em} />
         {/if}
         <path class="way" data-legend="way" d={way} stroke-width={0.5 * frame.em} />
-        {#if !plain && !isStill}
+        {#if hasKeyCircle}
           <Keys
             {frame}
             {nodes}
@@ -478,6 +556,7 @@
             {owners}
             {keys}
             {copies}
+            {damage}
             selected={key}
             {followed}
             {shifted}
@@ -497,7 +576,10 @@
         />
         <Links links={pointers} {frame} kind="pointers" />
         <Links links={hops} {frame} kind="path" />
-        {#if middle}<Middle caption={middle} {operation} {lines} {frame} />{/if}
+        {#if middle && captionLayout}
+          <Middle tone={middle.tone} layout={captionLayout} {operation} {lines} em={frame.em} />
+        {/if}
+        <DamageMarks groups={markedGroups} {locate} em={frame.em} />
         <Peers
           {frame}
           {nodes}
@@ -511,16 +593,18 @@
           selected={peer}
           onselect={(peer) => onselect({ type: "peer", peer })}
         />
-        {#if followed}<Copies {followed} {place} {nodes} {frame} {obstacles} />{/if}
+        {#if followed && copyLayout}<Copies {followed} {place} layout={copyLayout} em={frame.em} />{/if}
+        <MarkLabels labels={markLabels} em={frame.em} />
       </svg>
     </div>
     {#if middle}
       <p class="visually-hidden">
-        {[middle.subject, middle.main, ...middle.details].join(", ")}.
+        {[middle.subject, middle.main, ...middle.details, middle.warning].filter(Boolean).join(", ")}.
         {path.map(({ source, target }) => `From peer ${source} to peer ${target}.`).join(" ")}
         {followed?.copies.map(describeCopy).join(" ")}
       </p>
     {/if}
+    {#if damageGroups.length}<p class="visually-hidden">{damageGroups.map(({ text }) => text).join(". ")}.</p>{/if}
     {@render over?.({ frame, placeOf })}
     {#if tip}<Tooltip x={pointer.x} y={pointer.y} {width} title={tip.title} text={tip.text} />{/if}
   {/if}

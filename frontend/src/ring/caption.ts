@@ -1,4 +1,5 @@
 /** Builds the text in the middle of the ring, which describes an operation, the followed key or a crash. */
+import { DAMAGE_LABELS, type DamageKind } from "../run/damage";
 import type { Detection } from "../run/detection";
 import type { FollowedKey } from "../run/followedKey";
 import { failureReason, quorumSoFar, votes } from "../run/history";
@@ -8,12 +9,15 @@ import { neededReplies, peersWith } from "../run/replies";
 import type { Judged } from "../run/results";
 import type { OperationView } from "../wire";
 import { describePath } from "./connectors";
+import { DAMAGE_PHRASES } from "./keyMarks";
 
 /** The text in the middle of the ring: a small `subject` line, a large `main` line, and `details` below. */
 export interface Caption {
   readonly subject: string;
   readonly main: string;
   readonly details: readonly string[];
+  /** A last line in red, about damage to the key of an operation. */
+  readonly warning?: string;
   readonly tone: "plain" | "good" | "doubtful" | "bad" | "wrong";
   /** The circles that show the progress of the quorum. Each is a peer whose reply arrived, or null if missing. */
   readonly seats: readonly (number | null)[];
@@ -41,7 +45,8 @@ export function operationCaption(
   const isAnotherTick = ended !== null && (ended > now || now - ended > AFTERGLOW_TICKS);
   const when = isAnotherTick ? [`${ended > now ? "later, " : ""}at tick ${ended}`] : [];
   const path = operation.path?.length ? [describePath(operation.path)] : [];
-  const common = { subject: requestOf(operation), seats };
+  const damage = followed?.key === operation.key ? followed.damage : null;
+  const common = { subject: requestOf(operation), seats, warning: damage ? `key ${DAMAGE_PHRASES[damage]}` : "" };
   if (!outcome) {
     const underway = peersWith(operation, "underway").length;
     const arriving = underway ? [`${underway} on the way`] : [];
@@ -54,7 +59,8 @@ export function operationCaption(
   if (judged.wrong.has(transaction)) {
     const newest = followed?.key === operation.key && !operation.request ? followed.value : null;
     const other = newest !== null && newest !== value && !stores ? [`the newest is ${newest}`] : [];
-    return { ...common, main: `✕ ${result}`, details: [OUTCOME_WORDS.wrong.label, ...other, ...when], tone: "wrong" };
+    const details = [OUTCOME_WORDS.wrong.label, ...other, ...when];
+    return { ...common, main: `✕ ${result}`, details, warning: "", tone: "wrong" };
   }
   const where = [...path, ...(when.length ? when : [`through peer ${operation.coordinator}`])];
   if (outcome === "success") return { ...common, main: `✓ ${result}`, details: where, tone: "good" };
@@ -102,6 +108,29 @@ function describeRepair({ copies, writtenTo }: FollowedKey): string[] {
     : [];
 }
 
+/** Return the main line and the details of the caption for a damaged key. */
+function describeDamagedKey({ copies, value, written }: FollowedKey, damage: DamageKind): [string, ...string[]] {
+  if (damage === "lost") return ["lost", "a read does not find it"];
+  if (damage === "returned") return [value ?? "back", DAMAGE_LABELS.returned];
+  if (damage === "wrong") {
+    const isOld = value !== null && written !== undefined && !copies.some(({ state }) => state === "newest");
+    return isOld
+      ? [value, "old value", `the last write was ${written}`]
+      : ["wrong value", "a read gets a wrong answer"];
+  }
+  const crashed = copies.filter(({ state }) => state === "gone").map(({ peer }) => peer);
+  const holders = crashed.length
+    ? [
+        "it was on crashed",
+        namePeers(
+          crashed.sort((a, b) => a - b),
+          3,
+        ),
+      ]
+    : [];
+  return ["missing", DAMAGE_LABELS.unheld, ...holders];
+}
+
 /** Return the caption with the followed key's value and the state of its copies. */
 export function keyCaption(followed: FollowedKey): Caption {
   const { key, fate, value, replicas, copies, repairs } = followed;
@@ -112,7 +141,8 @@ export function keyCaption(followed: FollowedKey): Caption {
     tone,
     seats: [],
   });
-  if (fate === "missing") return caption("bad", "missing", "no running peer", "has a copy");
+  if (followed.damage) return caption("bad", ...describeDamagedKey(followed, followed.damage));
+  if (fate === "missing") return caption("bad", ...describeDamagedKey(followed, "unheld"));
   if (fate === "unwritten") return caption("doubtful", "not stored", "its create failed");
   if (fate === "deleted") return caption("plain", "deleted");
   const held = copies.filter(({ state }) => state === "newest" || state === "stale");

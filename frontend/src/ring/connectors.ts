@@ -4,7 +4,7 @@ import { repliesOf, type Reply } from "../run/replies";
 import { type Hop, MAX_PATH, type OperationView } from "../wire";
 import { along, type RingGeometry, type RingNode, toPolar, type Point, polar, TURN } from "./ringLayout";
 
-interface Connector {
+export interface Connector {
   readonly path: string;
   /** Return the point at a fraction of the line, from 0 (start) to 1 (end). */
   at(share: number): Point;

@@ -7,6 +7,7 @@
 import type { FaultImpact, FaultView } from "../wire";
 import type { LinkGroup } from "../wire";
 import { along, bend, curve, type RingGeometry, type RingNode, type Point, polar } from "./ringLayout";
+import type { Box } from "./tags";
 
 /** A fault that affects more links than this is drawn as a badge instead of as chords. */
 export const MAX_CHORDS = 40;
@@ -219,4 +220,31 @@ function chordOf(
 function directedPoint(line: Parameters<typeof along>[0], t: number): DirectedPoint {
   const [at, ahead] = [along(line, t), along(line, t + 0.01)];
   return { ...at, degrees: (Math.atan2(ahead.y - at.y, ahead.x - at.x) * 180) / Math.PI };
+}
+
+/** Return the width in pixels of a plate with a fault's icon and `text`. */
+export const plateWidth = (text: string, em: number): number => (2 + text.length * 0.57 + (text ? 0.7 : 0)) * em;
+
+/** Return the box of the badge with this index. The badges are stacked in the bottom right corner. */
+export function boxOfBadge({ text }: Badge, index: number, frame: RingGeometry): Box {
+  const { em } = frame;
+  const width = plateWidth(text, em);
+  return {
+    x: frame.width - width / 2 - 0.5 * em,
+    y: frame.height - (1.2 + 1.85 * index) * em,
+    width,
+    height: 1.6 * em,
+  };
+}
+
+/** Return the areas that the icons and badges of the faults cover. */
+export function boxesOfFaults({ chords, badges }: FaultDrawing, frame: RingGeometry): Box[] {
+  const { em } = frame;
+  const icons = chords.map(({ fault, icon, hasIcon }) => ({
+    x: icon.x,
+    y: icon.y,
+    width: hasIcon ? plateWidth(fault.label, em) : em,
+    height: 1.6 * em,
+  }));
+  return [...icons, ...badges.map((badge, i) => boxOfBadge(badge, i, frame))];
 }

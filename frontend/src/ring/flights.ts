@@ -58,6 +58,35 @@ export function createFlights(
   return flights;
 }
 
+/**
+ * Return the messages that may belong to an operation, without background traffic such as gossip and repairs.
+ *
+ * A snapshot does not record the operation of a message, so we keep the messages among the operation's `peers`. If
+ * `peers` is empty, they are unknown, and all other messages are kept.
+ */
+export function withoutBackground(
+  messages: MessageView,
+  peers: ReadonlySet<number>,
+  node: NodeInfo | null,
+): MessageView {
+  const { kinds, sources, targets, fates, membership } = messages;
+  const kept = kinds.flatMap((kind, i) => {
+    const role = roleOf(kind, node, i < membership);
+    const isBackground = i < membership || role === "gossip" || role === "repair";
+    const isAmongPeers = !peers.size || (peers.has(sources[i]!) && peers.has(targets[i]!));
+    return isAmongPeers && !isBackground ? [i] : [];
+  });
+  const pick = <T>(column: readonly T[]) => kept.map((i) => column[i]!);
+  return {
+    kinds: pick(kinds),
+    sources: pick(sources),
+    targets: pick(targets),
+    fates: pick(fates),
+    every: 1,
+    membership: 0,
+  };
+}
+
 /** The fraction of its curve at which a lost or cut message stops. */
 const STOP_FRACTION = 0.62;
 /** The fraction of its curve at which a delayed message waits. */

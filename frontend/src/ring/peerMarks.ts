@@ -53,6 +53,9 @@ export const voteMark = (vote: Vote): PeerMark => ({
 /** Return whether the line of a reply stops on its way. Its mark is then at the line's end, and not at the replica. */
 export const isStopped = (delivery: Delivery): boolean => !["arrived", "unsent", "unknown"].includes(delivery);
 
+/** Return where the reply with this index stops, as a fraction of its line. Neighbours differ, to keep marks apart. */
+export const stopOf = (index: number): number => 0.45 + 0.14 * (index % 3);
+
 /** Return the mark that shows a replica's number in the replica set. The primary has rank 1. */
 export const rankMark = (rank: number): PeerMark => ({ name: "rank", legend: "rank", text: String(rank), ...ACCENT });
 

@@ -316,6 +316,8 @@ export interface PeerLabel {
   /** The peer's number if it does not fit into the disc, or else an empty string. */
   readonly number: string;
   readonly lines: readonly string[];
+  /** Whether `lines` include the peer's status text. */
+  readonly hasNote: boolean;
   readonly x: number;
   /** The vertical center of the first line. */
   readonly y: number;
@@ -380,7 +382,9 @@ export function placeLabels(
     frame,
   );
   // If there are too many labels, some are pushed beyond the top edge. We drop those.
-  return [...left, ...right].filter(({ y, height }) => y >= height / 2).map((box) => labelOf(box, frame));
+  return [...left, ...right]
+    .filter(({ y, height }) => y >= height / 2)
+    .map((box) => ({ ...labelOf(box, frame), hasNote: frame.hasLabels && Boolean(notes.get(box.node.peer)) }));
 }
 
 /** Split a long text into two lines of similar length. */
@@ -432,9 +436,9 @@ function resolveOverlaps(boxes: Box[], frame: RingGeometry): Box[] {
   }
   for (const box of sorted) box.x = besideRing(box, frame);
   for (const box of sorted) box.x = besideDisc(box);
-  // Drop a note that these moves have pushed onto another label. The shape of its disc shows the same status.
+  // Drop a note or a number that these moves have pushed onto another label. The peer's disc shows the same status.
   const isHidden = (box: Box, i: number) => sorted.slice(0, i).some((above) => overlap(above, box));
-  return sorted.filter((box, i) => box.number || box.isBold || !isHidden(box, i));
+  return sorted.filter((box, i) => (box.number && box.lines.length) || box.isBold || !isHidden(box, i));
 }
 
 /** Return an x coordinate that keeps a vertically moved box outside the circle of discs. */
@@ -461,7 +465,10 @@ function overlap(a: Box, b: Box): boolean {
   return !apart && from(a) < from(b) + b.width && from(b) < from(a) + a.width;
 }
 
-function labelOf({ node, number, lines, isBold, x, y, height, anchor }: Box, frame: RingGeometry): PeerLabel {
+function labelOf(
+  { node, number, lines, isBold, x, y, height, anchor }: Box,
+  frame: RingGeometry,
+): Omit<PeerLabel, "hasNote"> {
   const home = polar(frame, node.shown, reachOf(node, frame));
   const edge = polar(frame, node.shown, frame.radius + node.r + 2);
   const leader = { x1: edge.x, y1: edge.y, x2: x + (anchor === "end" ? 3 : -3), y2: y };

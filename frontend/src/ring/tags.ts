@@ -17,7 +17,7 @@ export interface Tag extends Box {
 }
 
 /** The directions to try, as offsets from the preferred direction in fractions of a full turn. */
-const TURNS = [0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5, 6, -6, 7, -7, 8].map((step) => step / 16);
+export const TURNS = [0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5, 6, -6, 7, -7, 8].map((step) => step / 16);
 /** The extra distances to try between a tag and its circle, in em. */
 const SHIFTS = [0, 0.5, 1];
 /** The minimum distance from a tag to its circle and to the edge of the picture, in pixels. */
@@ -44,7 +44,7 @@ export const sharedArea = (a: Box, b: Box): number =>
   Math.max(0, Math.min(a.height, b.height, (a.height + b.height) / 2 - Math.abs(a.y - b.y)));
 
 /** Return the distance from a box to the edge of a circle. */
-const gapTo = (box: Box, { x, y, r }: Point & { readonly r: number }): number =>
+export const gapTo = (box: Box, { x, y, r }: Point & { readonly r: number }): number =>
   Math.hypot(Math.max(0, Math.abs(x - box.x) - box.width / 2), Math.max(0, Math.abs(y - box.y) - box.height / 2)) - r;
 
 /**
@@ -85,7 +85,8 @@ export function placeTags<T extends Tag>(
   });
 }
 
-function beside({ x, y, r, width, height }: Tag, angle: number, frame: RingGeometry): Box {
+/** Return the box of a tag that touches its circle in the direction `angle`, moved into the picture if necessary. */
+export function beside({ x, y, r, width, height }: Tag, angle: number, frame: RingGeometry): Box {
   const [across, up] = [Math.abs(Math.sin(angle)), Math.abs(Math.cos(angle))];
   const reach = Math.min((width / 2 + r + GAP) / across, (height / 2 + r + GAP) / up);
   const at = polar({ cx: x, cy: y }, angle, reach);

@@ -1,5 +1,6 @@
 /** The ring highlights the copies of one key, the *followed* key. This module picks that key and finds its copies. */
 import type { KeyView, OperationView, Repair, Snapshot } from "../wire";
+import { type Damage, type DamagedKey, type DamageKind, NO_DAMAGE } from "./damage";
 import { confirmedKeys } from "./history";
 import { hasFailed, meaningOf } from "./operations";
 import { crashedReplicas, isUp } from "./peers";
@@ -30,6 +31,10 @@ export interface FollowedKey {
   readonly repairs: readonly Repair[];
   /** The peers to which a client's operation wrote the newest value. The list is empty if they are unknown. */
   readonly writtenTo: readonly number[];
+  /** What is wrong with the key. It is absent if the key is not damaged. */
+  readonly damage?: DamageKind;
+  /** For a damaged key, the value of the last confirmed write. It is absent after a delete. */
+  readonly written?: string | undefined;
 }
 
 /** At least this many consecutive operations of the same kind in one tick count as a batch. */
@@ -72,10 +77,49 @@ function findWorstFailure(operations: readonly OperationView[]): OperationView |
 }
 
 /** Return the state and the copies of the key `name` in a snapshot, or null if there is nothing to show for it. */
-export function followKey(name: string, shown: Snapshot, operations: readonly OperationView[]): FollowedKey | null {
-  const view = shown.keys?.find(({ key }) => key === name);
+export function followKey(
+  name: string,
+  shown: Snapshot,
+  operations: readonly OperationView[],
+  damage: Damage = NO_DAMAGE,
+): FollowedKey | null {
   const keyOperations = operations.filter(({ key }) => key === name);
-  const write = keyOperations.findLast((operation) => operation.outcome === "success" && meaningOf(operation).writes);
+  const stored = findStoredKey(name, shown, keyOperations);
+  const damaged = damage.keys.get(name);
+  return damaged ? withDamage(stored, damaged, shown, keyOperations) : stored;
+}
+
+const findLastWrite = (keyOperations: readonly OperationView[]): OperationView | undefined =>
+  keyOperations.findLast((operation) => operation.outcome === "success" && meaningOf(operation).writes);
+
+/** Return a damaged key with its position, even if it has no copy, and with the copies of replaced values as stale. */
+function withDamage(
+  stored: FollowedKey | null,
+  { key, kind, position }: DamagedKey,
+  shown: Snapshot,
+  keyOperations: readonly OperationView[],
+): FollowedKey {
+  const write = findLastWrite(keyOperations);
+  const written = write && meaningOf(write).stores ? (write.value ?? undefined) : undefined;
+  if (stored?.fate !== "stored") {
+    const copies = kind === "unheld" ? crashedHolders(keyOperations, write, shown) : [];
+    const absent = { value: null, replicas: [], repairs: [], writtenTo: [] };
+    return { ...absent, key, fate: "missing", position, copies, damage: kind, written };
+  }
+  // The peers' newest value may be one that a client has replaced. A value that no client wrote may just be encoded.
+  const earlierWrites = keyOperations.filter(
+    (operation) => meaningOf(operation).stores && write && operation.started < write.started,
+  );
+  const isReplaced = stored.value !== written && earlierWrites.some(({ value }) => value === stored.value);
+  const copies = stored.copies.map((copy): Copy =>
+    isReplaced && copy.state === "newest" ? { ...copy, state: "stale" } : copy,
+  );
+  return { ...stored, copies, damage: kind, written };
+}
+
+function findStoredKey(name: string, shown: Snapshot, keyOperations: readonly OperationView[]): FollowedKey | null {
+  const view = shown.keys?.find(({ key }) => key === name);
+  const write = findLastWrite(keyOperations);
   const crashed = crashedHolders(keyOperations, write, shown);
   const isKnown = !shown.unknown.includes("keys");
   if (view) {
@@ -171,6 +215,16 @@ export function keyOfOperation(followed: FollowedKey, operation: OperationView):
   const copies = followed.copies.filter(({ peer, state }) => state !== "missing" || replicas.includes(peer));
   return { ...followed, replicas, copies };
 }
+
+const DAMAGE_SENTENCES: Readonly<Record<DamageKind, string>> = {
+  unheld: "Missing: no running peer has a copy, although a client was told that the key was stored.",
+  lost: "Lost: a read does not find the key, although a client was told that it was stored.",
+  wrong: "Wrong value: a read would not return the last write.",
+  returned: "Back after a delete: the key exists, although a client was told that it was deleted.",
+};
+
+/** Describe the damage of one key in one sentence. */
+export const describeKeyDamage = ({ kind }: DamagedKey): string => DAMAGE_SENTENCES[kind];
 
 /** Describe a peer's copy in one sentence, for screen readers. */
 export function describeCopy({ peer, state, value }: Copy): string {

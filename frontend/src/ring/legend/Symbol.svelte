@@ -1,6 +1,7 @@
 <script lang="ts">
   /** Draws a small version of one of the ring's symbols for the legend. */
   import FaultIcon from "../../ui/FaultIcon.svelte";
+  import { DAMAGE_SIGNS } from "../keyMarks";
   import MarkGlyph from "../MarkGlyph.svelte";
   import PeerGlyph from "../PeerGlyph.svelte";
   import type { LegendSymbol, Shape } from "./entries";
@@ -22,6 +23,10 @@
     unknown: "M-9 0H9",
     keys: "M-5-4V4M0-4V4M5-4V4",
     lacking: "M0-6V6",
+    "key-missing": `M0 0${DAMAGE_SIGNS["key-missing"]}`,
+    "key-wrong": `M0 0${DAMAGE_SIGNS["key-wrong"]}`,
+    "key-returned": `M0 0${DAMAGE_SIGNS["key-returned"]}`,
+    "key-restored": `M0 0${DAMAGE_SIGNS["key-restored"]}`,
     positions: DOT,
     path: ARROW,
     pointers: ARROW,
@@ -101,6 +106,16 @@
   .arrow {
     --fill: currentColor;
   }
+  .key-wrong,
+  .key-returned {
+    --fill: var(--failed-soft);
+  }
+  .key-restored {
+    color: var(--alive);
+  }
+  .key-missing,
+  .key-wrong,
+  .key-returned,
   .lost {
     color: var(--failed);
   }

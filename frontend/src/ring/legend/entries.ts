@@ -21,7 +21,7 @@ export interface LegendEntry {
   /** The unique name of the entry. An element of the ring refers to it in its `data-legend` attribute. */
   readonly name: string;
   readonly label: string;
-  /** The text of the entry's tooltip. */
+  /** What the symbol means. It is also the tooltip of the symbol on the ring. */
   readonly help: string;
   readonly symbol: LegendSymbol;
 }
@@ -78,7 +78,7 @@ const SHAPES = {
     "This arc goes clockwise from the key to its last replica. The peers on this arc should hold the key.",
   ],
   newest: ["value", "The value that this peer holds for the key. It is the newest value."],
-  stale: ["old value", "This peer holds an old value for the key. Another peer has a newer value."],
+  stale: ["old value", "This peer holds an old value for the key. A newer write has replaced it."],
   missing: ["no copy", "This peer is a replica of the key, but has no copy of it."],
   gone: ["value at a crashed peer", "The value that this peer held when it crashed."],
   repair: ["repair", "A copy is on its way to a replica that lacks it."],
@@ -89,6 +89,16 @@ const SHAPES = {
   unknown: ["arrival unknown", "This replica has logged a result. The run does not record whether its reply arrived."],
   keys: ["keys", "Each short line is one key, at its position on the ring. Click a line to follow that key."],
   lacking: ["key lacks a copy", "A replica of this key has no copy, or has an old copy."],
+  "key-missing": [
+    "missing key",
+    "A client was told that this key is stored. Now no running peer has it, or a read does not find it.",
+  ],
+  "key-wrong": [
+    "wrong value",
+    "This key has a value that a later write has replaced, or a read of it gets a wrong answer.",
+  ],
+  "key-returned": ["back after a delete", "A client was told that this key is deleted, but the key exists again."],
+  "key-restored": ["restored key", "This key was damaged a short time ago, and is no longer damaged."],
   positions: ["virtual node", "Each peer has several positions on the ring. This mark is one of them."],
   path: ["message", "A message involved in the event shown. The numbers give the order of the hops."],
   pointers: [
@@ -117,6 +127,9 @@ const FAULTS: Readonly<Partial<Record<FaultImpact, Words>>> = {
   skews: ["wrong clock", "The clock of this peer is wrong by the number of ticks shown."],
   crashes: ["future crashes", "An active fault will crash peers later."],
 };
+
+/** Return the short name of a fault's effect, such as "cut link", or undefined if `does` is no such effect. */
+export const faultName = (does: string): string | undefined => FAULTS[does as FaultImpact]?.[0];
 
 const entry = (name: string, [label, help]: Words, symbol: LegendSymbol): LegendEntry => ({
   name,

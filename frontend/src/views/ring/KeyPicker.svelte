@@ -1,14 +1,21 @@
 <script lang="ts">
   /** A menu that shows which key the ring follows, and lets the user choose another key. */
+  import { DAMAGE_LABELS } from "../../run/damage";
   import type { Run } from "../../run/run.svelte";
 
   let { run }: { run: Run } = $props();
 
   /** Whether the menu has been hovered or focused. There can be hundreds of keys, so we list them only from then on. */
   let isWanted = $state(false);
-  const names = $derived(
-    new Set([...(run.pickedKey === null ? [] : [run.pickedKey]), ...(isWanted ? run.keys.map(({ key }) => key) : [])]),
-  );
+  const names = $derived.by(() => {
+    const listed = isWanted ? [...run.damage.keys.keys(), ...run.keys.map(({ key }) => key)] : [];
+    return new Set(run.pickedKey === null ? listed : [run.pickedKey, ...listed]);
+  });
+
+  function labelOf(name: string): string {
+    const kind = run.damage.keys.get(name)?.kind;
+    return kind ? `${name} (${DAMAGE_LABELS[kind]})` : name;
+  }
 
   function pick(name: string) {
     run.focus.follow = name || null;
@@ -20,13 +27,14 @@
   Following
   <select
     aria-label="Following the key"
+    class:damaged={run.followedKey !== null && run.damage.keys.has(run.followedKey)}
     value={run.pickedKey ?? ""}
     onfocus={() => (isWanted = true)}
     onpointerenter={() => (isWanted = true)}
     onchange={(event) => pick(event.currentTarget.value)}
   >
     <option value="">{run.pickedKey === null ? run.followedKey : "the key in use"}</option>
-    {#each names as name (name)}<option value={name}>{name}</option>{/each}
+    {#each names as name (name)}<option value={name}>{labelOf(name)}</option>{/each}
   </select>
 </label>
 
@@ -43,6 +51,13 @@
     background: none;
     color: var(--accent);
     font-weight: 600;
+    text-overflow: ellipsis;
     field-sizing: content;
+  }
+  label > .damaged {
+    color: var(--failed);
+  }
+  option {
+    color: var(--text);
   }
 </style>

@@ -1,6 +1,7 @@
 <script lang="ts">
-  /** Shows the contents of the ring as three tables: peers, active faults and keys. */
+  /** Shows the contents of the ring as tables: peers, active faults and keys, of which the damaged ones come first. */
   import { attributeAt } from "../../run/attributes";
+  import { describeKeyDamage } from "../../run/followedKey";
   import { address, crashedReplicas, peerAppearances as looksOf } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import Table, { type Column } from "../../ui/Table.svelte";
@@ -39,13 +40,26 @@
     { title: "Until", kind: "number", text: ({ until }) => until ?? "the end" },
     { title: "Line", kind: "mono", text: ({ line }) => line },
   ];
-  const KEYS: Column<KeyView>[] = [
+  /** A key's name, and its copies unless the snapshot has none. */
+  type KeyRow = { readonly key: string; readonly view: KeyView | undefined };
+  const keyRows = $derived.by((): KeyRow[] => {
+    const views = new Map(run.keys.map((view) => [view.key, view]));
+    const names = new Set([...run.damage.keys.keys(), ...views.keys()]);
+    return [...names].map((key) => ({ key, view: views.get(key) }));
+  });
+
+  function describeRow({ key, view }: KeyRow): string {
+    const damaged = run.damage.keys.get(key);
+    return damaged ? describeKeyDamage(damaged) : describeKey(view!, run.unknown, crashedReplicas(view!, shown));
+  }
+
+  const KEYS: Column<KeyRow>[] = [
     { title: "Key", kind: "mono", text: ({ key }) => key, open: ({ key }) => run.selectKey(key) },
-    { title: "Value", kind: "mono", text: ({ value }) => value },
-    { title: "Replicas", text: ({ replicas }) => replicas.join(" ") },
-    { title: "Newest on", text: ({ holders }) => holders.join(" ") },
-    { title: "Stale on", text: ({ stale }) => stale.join(" ") || "–" },
-    { title: "Description", text: (key) => describeKey(key, run.unknown, crashedReplicas(key, shown)) },
+    { title: "Value", kind: "mono", text: ({ view }) => view?.value ?? "–" },
+    { title: "Replicas", text: ({ view }) => view?.replicas.join(" ") ?? "–" },
+    { title: "Newest on", text: ({ view }) => view?.holders.join(" ") ?? "–" },
+    { title: "Stale on", text: ({ view }) => view?.stale.join(" ") || "–" },
+    { title: "Description", text: describeRow, tone: ({ key }) => (run.damage.keys.has(key) ? "bad" : "") },
   ];
   const hiddenTitles = $derived([
     ...(run.has.positions ? [] : ["Position", "Copies"]),
@@ -80,11 +94,11 @@
     most={1000}
   />
   <Table caption="Active faults at tick {run.tick}" columns={FAULTS} rows={run.faults} />
-  {#if run.has.clients || run.keys.length}
+  {#if run.has.clients || keyRows.length}
     <Table
       caption="Keys at tick {run.tick}"
       columns={KEYS.filter(isShown)}
-      rows={run.keys}
+      rows={keyRows}
       most={300}
       empty="No keys are stored yet."
     />

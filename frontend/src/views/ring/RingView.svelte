@@ -131,7 +131,7 @@
   .below {
     grid-area: legend;
     align-self: center;
-    padding: 0.125rem 0.25rem;
+    padding-inline: 0.25rem;
   }
   .cells {
     display: grid;
@@ -155,11 +155,6 @@
       max-height: none;
       padding: 2rem min(1rem, 1.25cqw) 0 0;
       font-size: clamp(var(--small), 1.75cqw, 1.125rem);
-    }
-  }
-  @container (max-height: 23rem) {
-    .below {
-      --legend-lines: 1;
     }
   }
   @container (max-width: 30rem) {

@@ -4,6 +4,7 @@
   import Picture from "../../ring/Picture.svelte";
   import type { RingDifferences, RingPositions, RingTarget } from "../../ring/Ring.svelte";
   import type { Selection } from "../../routing/routes";
+  import { describeKeyDamage } from "../../run/followedKey";
   import { address, crashedReplicas } from "../../run/peers";
   import { describeKey, describeMessage, describePeer, positionText } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
@@ -43,11 +44,16 @@
         text: describePeer(peer, shown.peers, run.unknown, run.node),
       };
     }
-    if ("key" in pointed)
+    if ("damaged" in pointed) return { title: `Key ${pointed.damaged.key}`, text: describeKeyDamage(pointed.damaged) };
+    if ("key" in pointed) {
+      const damaged = run.damage.keys.get(pointed.key.key);
       return {
         title: `Key ${pointed.key.key} = ${pointed.key.value}${positionSuffix(pointed.key)}`,
-        text: describeKey(pointed.key, run.unknown, crashedReplicas(pointed.key, shown)),
+        text: damaged
+          ? describeKeyDamage(damaged)
+          : describeKey(pointed.key, run.unknown, crashedReplicas(pointed.key, shown)),
       };
+    }
     if ("fault" in pointed) return { title: pointed.fault.says, text: pointed.fault.line };
     const { kind, source, target, fate } = pointed.flight;
     return { title: kind, text: describeMessage(kind, source, target, fate) };

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** Details of the selected key: its value, its replicas, the state of each copy, and its recent operations. */
+  import { describeCopy, describeKeyDamage, followKey } from "../../run/followedKey";
   import { crashedReplicas } from "../../run/peers";
   import type { Run } from "../../run/run.svelte";
   import { describeAbsence, describeKey, joinWords, outcomeText } from "../../run/phrasing";
@@ -15,6 +16,9 @@
       .slice(-MAX_RECENT_OPERATIONS)
       .reverse(),
   );
+  const damaged = $derived(run.damage.keys.get(name));
+  /** The copies of a damaged key. Unlike `key`, they include crashed holders, and know which values were replaced. */
+  const damagedCopies = $derived(damaged ? followKey(name, run.shown!, run.operations, run.damage)!.copies : []);
   const isKnown = $derived(!run.unknown.has("keys"));
   const crashed = $derived(key ? crashedReplicas(key, run.shown!) : []);
   const otherHolders = $derived(
@@ -25,7 +29,8 @@
     key && isKnown && run.operation?.replicas.some((peer) => !key.replicas.includes(peer)) ? run.operation : null,
   );
 
-  function describeCopy(peer: number): [words: string, tone: string] {
+  function describeHolder(peer: number): [words: string, tone: string] {
+    if (damagedCopies.some((copy) => copy.peer === peer && copy.state === "stale")) return ["old value", "bad"];
     if (key!.holders.includes(peer)) return ["has a copy", "good"];
     if (key!.stale.includes(peer)) return ["stale", "doubtful"];
     if (crashed.includes(peer)) return ["crashed", "doubtful"];
@@ -34,15 +39,16 @@
 </script>
 
 <h2>Key <span class="mono">{name}</span></h2>
+{#if damaged}<p class="bad small">{describeKeyDamage(damaged)}</p>{/if}
 {#if key}
   <p class="small"><span class="quiet">Value</span> <code class="wrap">{key.value}</code></p>
-  <p class="quiet small">{describeKey(key, run.unknown, crashed)}</p>
+  {#if !damaged}<p class="quiet small">{describeKey(key, run.unknown, crashed)}</p>{/if}
   {#if run.has.ring && isKnown}<h3 class="small">
       Actual replica set{crashed.length ? "" : ", among the live peers"}
     </h3>{/if}
   <ol>
     {#each run.has.ring ? key.replicas : otherHolders as peer, rank (peer)}
-      {@const [words, tone] = describeCopy(peer)}
+      {@const [words, tone] = describeHolder(peer)}
       <li>
         <span class="rank" aria-hidden="true">{run.has.ring ? rank + 1 : "•"}</span>
         <button class="link" onclick={() => run.selectPeer(peer)}>Peer {peer}</button>
@@ -68,6 +74,8 @@
         : ""}.
     </p>
   {/if}
+{:else if damaged}
+  <p class="quiet small">{damagedCopies.map(describeCopy).join(" ")}</p>
 {:else if run.node && run.keys.length === run.shown!.key_count}
   <p class="quiet small">No running peer has this key in its <code>store</code> at tick {run.tick}.</p>
 {:else}
