@@ -235,13 +235,20 @@ def branch(
             ),
         ),
     ] = 0,
+    without: Annotated[
+        tuple[str, ...], Meta(description="`AT` lines to leave out, as in the answer for a fault")
+    ] = (),
 ) -> RunInfo:
     """Create a paused run that shares its first `tick` ticks with an existing run.
 
-    If `line` is given, these actions are injected into the new run at that tick.
+    If `line` is given, these actions are injected into the new run at that tick. The new run lacks
+    all actions that were injected from that tick on, or only the actions in `without`.
     """
     caller = server.caller
-    return server.runs.branch(run, tick, line, label, caller.address, caller.owner, ticks).info()
+    session = server.runs.branch(
+        run, tick, line, label, caller.address, caller.owner, ticks, without
+    )
+    return session.info()
 
 
 @rest("GET /api/runs/<run>/family")

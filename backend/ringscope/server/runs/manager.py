@@ -6,7 +6,7 @@ reached. At the limit of stored runs, the client with the most runs loses its ol
 The runs of guests are also limited by their size.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from functools import reduce
 from operator import attrgetter
@@ -24,6 +24,7 @@ from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
 from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.runs._undo import remove_actions
 from ringscope.server.runs.eviction import choose_evicted
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
@@ -220,16 +221,19 @@ class RunManager:
         client: str = "",
         owner: str = "",
         ticks: int = 0,
+        without: Sequence[str] = (),
     ) -> Session:
         """Create a new run that shares its first `tick` ticks with `run`, and is paused there.
 
-        The branch does not inherit actions that were injected in `tick` or later.
+        The branch does not inherit actions that were injected in `tick` or later, unless `without`
+        is given.
 
         Args:
             line: Actions to inject into the branch at `tick`, if any.
             client: The address of the caller.
             owner: The caller's guest key, or an empty string for a client with the token.
             ticks: The minimum length of the branch, which lets it continue past the parent's end.
+            without: The `AT` lines to leave out. The branch then inherits all other actions.
         """
         parent = self._parse(self._stored(run))
         check_code(parent.inputs.scenario, trusted=not owner)
@@ -240,7 +244,10 @@ class RunManager:
                 "use `ringscope run` for longer runs",
                 "too-large",
             )
-        inputs = parent.inputs.truncated(tick).lengthened(ticks)
+        if without:
+            inputs = remove_actions(parent.inputs, without, tick).lengthened(ticks)
+        else:
+            inputs = parent.inputs.truncated(tick).lengthened(ticks)
         stored = replace(
             parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
             created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
