@@ -1989,12 +1989,15 @@ export interface Report {
  *     headline: The answer in a few words, without a full stop.
  *     detail: The evidence or the reason. It names the tested code, except for faults.
  *     parts: Further lines, such as the answer for each added fault.
+ *     brief: The headline without the points, for a page that shows them elsewhere. It is empty
+ *         if `headline` has no points.
  */
 export interface ResultLine {
   label: "" | "Course points" | "Faults" | "Guarantees";
   headline: string;
   detail: string;
   parts: readonly string[];
+  brief: string;
 }
 
 /**
@@ -4081,6 +4084,7 @@ export interface KeyCounts {
  *     lines: The faults, as `AT` lines.
  *     began: The tick of the first fault.
  *     closed: The tick in which the answer became final, or null if it has not.
+ *     name: The faults in a few words, such as "crash of peer 9". It is empty if none had effect.
  */
 export interface FaultAnswer {
   result: "beyond_limits" | "broken" | "survived" | "unchecked";
@@ -4099,6 +4103,7 @@ export interface FaultAnswer {
   lines: readonly string[];
   began: number;
   closed: number | null;
+  name: string;
 }
 
 /**
@@ -5012,13 +5017,15 @@ export interface ActBody {
 /**
  * Create a paused run that shares its first `tick` ticks with an existing run.
  *
- * If `line` is given, these actions are injected into the new run at that tick.
+ * If `line` is given, these actions are injected into the new run at that tick. The new run lacks
+ * all actions that were injected from that tick on, or only the actions in `without`.
  */
 export interface BranchBody {
   tick: number;
   line?: string | readonly string[];
   label?: string;
   ticks?: number;
+  without?: readonly string[];
 }
 
 /** Get the state and history of a scenario after `tick` ticks, without storing a run. */

@@ -87,8 +87,8 @@ it("the tone of a passed run reflects its worst known problem", () => {
   );
 });
 
-it("the verdict of a log replay shows only the points", () => {
-  expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: All checks have passed: 9 of 9 points.");
+it("the verdict of a log replay shows only the checks", () => {
+  expect(verdict({ ...graded(true), verdict: null }, [3], [])).toBe("good: All checks have passed.");
   expect(verdict({ ...UNGRADED, verdict: null }, [3], [])).toBe("good: Finished.");
 });
 
@@ -122,7 +122,7 @@ it("an incomplete grade is shown as neither passed nor failed", () => {
   );
   expect(failedChecks(graded(null))).toBeNull();
   expect(failedChecks(graded(false))).toMatchObject({
-    text: "The check “Read it” has failed: 9 points lost.",
+    text: "The check “Read it” has failed.",
     why: "check=read.3.1",
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { failureSince } from "../src/run/aftermath";
+import { type Damage, NO_DAMAGE } from "../src/run/damage";
 import { headlines } from "../src/run/headline";
 import { lostPoints, propertiesAt } from "../src/run/history";
-import { describePoints } from "../src/run/results";
 import { type StatusInput, statusLines } from "../src/run/status";
-import { describeNewestFault, exemptIn, findHarmedKey } from "../src/run/survival";
+import { arrangeAnswers, describeSurvival, exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
-import type { Check, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
+import type { Check, FaultAnswer, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
 import { violationMarks } from "../src/workbench/timeline/lanes";
 import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 
@@ -19,6 +19,13 @@ const report = (result: ToleranceReport["result"], over: Partial<ToleranceReport
   ...{ tick: null, key: null, transaction: null, is_recovering: false },
   ...{ keys: null, blame: "", restored: 0, faults: [], misread: [], ...over },
 });
+const answer = (result: FaultAnswer["result"], began = 10): FaultAnswer => ({
+  ...report(result),
+  ...{ lines: [`AT ${began} FAIL 3`], began, closed: null, name: "crash of peer 3" },
+});
+/** Return the answer for a run in which the user has added one fault. */
+const afterFault = (result: FaultAnswer["result"], over: Partial<ToleranceReport> = {}) =>
+  report(result, { faults: [answer(result)], ...over });
 const gradeOf = (checks: Check[], tolerance: ToleranceReport | null = null, over = {}) =>
   ({ tick: 51, mp1: { checks: [] }, mp2: { checks }, lacking_evidence: [], tolerance, ...over }) as unknown as RunGrade;
 const change = (name: string, standing: PropertyChange["standing"]): PropertyChange => ({
@@ -34,11 +41,12 @@ const JUDGED = { expected: new Set<number>(), wrong: new Set<number>() };
 
 function linesOf(grade: RunGrade, properties: PropertyChange[] = [], over: Partial<StatusInput> = {}) {
   const state = { shown: CRASHED, operations: [], ...JUDGED, exempt: new Set(exemptIn(grade)), ...over };
-  const isScripted = grade.mp2.checks.length > 0 && !grade.tolerance;
+  const isNarrated = grade.mp2.checks.length > 0;
+  const narration = { isNarrated, isScripted: isNarrated && !grade.tolerance };
   return statusLines({
-    ...{ grade, keptGrade: null, hasEnded: false, hasOwnFaults: false, subject: "", ...state },
+    ...{ grade, keptGrade: null, hasEnded: false, hasOwnFaults: false, subject: "", damage: NO_DAMAGE, ...state },
     rows: propertiesAt(properties, 51),
-    headlines: headlines({ ...state, properties, isScripted, keys: [], marks: [], node: null, role: undefined }),
+    headlines: headlines({ ...state, properties, ...narration, keys: [], marks: [], node: null, role: undefined }),
   });
 }
 const tonesOf = (...input: Parameters<typeof linesOf>) => linesOf(...input).map(({ tone }) => tone);
@@ -68,22 +76,54 @@ it("joining is not amber in any scenario", () => {
 });
 
 describe("after a user's fault", () => {
-  it.each([
-    ["survived", "good"],
-    ["beyond_limits", "doubtful"],
-    ["broken", "bad"],
-    ["unchecked", "plain"],
-  ] as const)("%s leads in the tone %s", (result, tone) => {
-    for (const when of [{}, { hasEnded: true }, { keptGrade: gradeOf([check({ passed: true })]) }])
-      expect(linesOf(gradeOf([GREY], report(result)), [], when)[0]).toMatchObject({
-        text: "Answer:",
-        detail: "evidence.",
-        tone,
-      });
+  const [narration] = linesOf(gradeOf([check()]));
+  const lost = { kind: "unheld", position: 0, since: 45 } as const;
+  const damage: Damage = { keys: new Map(["a", "b"].map((key) => [key, { key, ...lost }])), total: 9, restored: [] };
+
+  it.each(["survived", "beyond_limits", "unchecked"] as const)("%s leaves the headline to the test", (result) => {
+    expect(linesOf(gradeOf([check()], afterFault(result)))[0]).toEqual(narration);
   });
 
-  it("the recovery shows its progress", () => {
-    expect(linesOf(gradeOf([], report("unchecked", { is_recovering: true })))[0]!.detail).toContain("1 of 2");
+  it("a bug leads, and the test follows it", () => {
+    expect(linesOf(gradeOf([check()], afterFault("broken")))[0]).toMatchObject({ tone: "bad", test: narration });
+  });
+
+  it.each([
+    ["survived", "doubtful"],
+    ["beyond_limits", "doubtful"],
+    ["broken", "bad"],
+  ] as const)("damaged keys lead beside the answer %s, in the tone %s", (result, tone) => {
+    expect(linesOf(gradeOf([check()], afterFault(result)), [], { damage })[0]).toEqual({
+      ...{ text: "2 of 9 keys are on no running peer.", key: "a", tone, test: narration },
+    });
+  });
+
+  it("a test that does not apply or has failed is still named", () => {
+    expect(linesOf(gradeOf([GREY], afterFault("survived")))[0]).toMatchObject({ text: narration!.text, tone: "plain" });
+    expect(linesOf(gradeOf([RED], afterFault("survived")))[0]).toMatchObject({
+      ...{ tone: "bad", why: "check=read.1", test: { text: narration!.text } },
+    });
+  });
+
+  it("a crash of the user in the tick of the test is not called part of the test", () => {
+    expect(narration!.detail).toContain("Peer 3");
+    const tolerance = report("unchecked", { faults: [answer("unchecked", 45)] });
+    expect(linesOf(gradeOf([check()], tolerance))[0]!.detail).not.toContain("Peer 3");
+  });
+
+  it("a problem at the end of the run leads if no answer for a fault has it", () => {
+    const verdict = { outcome: "passed", answers: [{ label: "Course points", brief: "Passed" }] };
+    const leadOf = (tolerance: ToleranceReport) =>
+      linesOf(gradeOf([check({ passed: true })], tolerance, { final: true, verdict }), [], { hasEnded: true })[0];
+    expect(leadOf(afterFault("survived"))).toMatchObject({ text: "Passed.", tone: "good" });
+    expect(leadOf(report("unchecked", { faults: [answer("survived")] }))).toMatchObject({
+      ...{ tolerance: "unchecked", test: { text: "Passed." } },
+    });
+  });
+
+  it("the answer shows the progress of the recovery", () => {
+    const recovering = { ...answer("unchecked"), is_recovering: true };
+    expect(describeSurvival(recovering, [], linesOf(gradeOf([]))).detail).toContain("1 of 2");
   });
 
   it("a grey check and an exempt property make nothing red, and do not pause the run", () => {
@@ -93,18 +133,12 @@ describe("after a user's fault", () => {
     expect(tonesOf(grade, [change("agreement", "violated")])).toContain("bad");
     expect(feedEvents(marks, [], [], { ...JUDGED, exempt: new Set(["accuracy"]) })[0]!.tone).toBe("plain");
     expect(violationMarks(marks, ["accuracy"])[0]!.lane).toBe("expected");
-    expect([describePoints(grade)!.tone, lostPoints(grade), failureSince(0, grade, true)]).toEqual(["plain", [], null]);
+    expect([lostPoints(grade), failureSince(0, grade, true)]).toEqual([[], null]);
   });
 
   it("the ring follows the harmed key until the next operation", () => {
     const harm = report("beyond_limits", { key: "b", tick: 40 });
     expect([30, 41].map((started) => findHarmedKey(harm, [operation(1, { started })]))).toEqual(["b", null]);
-  });
-
-  it("a red check is not hidden by a green bar", () => {
-    const grade = gradeOf([RED], report("survived"));
-    expect(linesOf(grade)[0]).toMatchObject({ tone: "plain", why: "check=read.1" });
-    expect(describePoints(grade)!.tone).toBe("bad");
   });
 
   it("the run pauses at a red check, at harm that costs points, and at a broken guarantee", () => {
@@ -120,16 +154,11 @@ it("a scenario with its own faults leads with the answer that the server puts fi
     return linesOf(gradeOf([], null, { final: true, verdict }), [], { hasEnded: true, hasOwnFaults: true })[0];
   };
   expect(lead("passed", "")).toMatchObject({ text: "Passed.", detail: "Answer: evidence." });
-  expect(lead("failed", "Faults")).toMatchObject({ label: "Faults", text: "Answer:" });
+  expect(lead("failed", "Faults")).toMatchObject({ tolerance: "survived", text: "Answer:" });
 });
 
-it("earlier harm does not hide the answer for the newest fault", () => {
-  const span = { lines: [], began: 10, closed: 40 };
-  const harm = { ...report("beyond_limits"), ...span };
-  const survival = { ...report("survived", { headline: "Second" }), ...span };
-  expect(describeNewestFault(report("beyond_limits", { faults: [harm] }))).toBeNull();
-  expect(describeNewestFault(report("beyond_limits", { faults: [harm, survival] }))).toMatchObject({
-    text: "Second",
-    tone: "good",
-  });
+it("the newest answer gets the card, and the worst earlier one is named", () => {
+  const results = ["survived", "broken", "beyond_limits", "survived", "unchecked"] as const;
+  const { cards, named, others } = arrangeAnswers(results.map(answer), 1);
+  expect([cards, named, others].map((place) => place.map(({ began }) => began))).toEqual([[4], [1], [2, 3, 0]]);
 });

@@ -30,7 +30,7 @@ def drops_a_conf_and_sees_it_pass(page: Page, hurry: bool = True) -> None:
     }""")
     if hurry:
         page.get_by_label("Speed").select_option("0")
-    expect(status).to_contain_text("Passed (40 of 40 points).")
+    expect(status).to_contain_text("Passed all 6 checks.")
     assert not {"bad", "doubtful"} & {*page.evaluate("[...tones]")}, "the course's test is calm"
 
     in_sight = (

@@ -7,7 +7,7 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import ROOT
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import expect_text, visit
+from tests.browser.workbench import expect_text, info, visit
 
 from ringscope.benchmarks.browser import ask
 
@@ -60,7 +60,7 @@ def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page
 
     page.evaluate(DELIVER_THEM)
 
-    expect(status(page)).to_contain_text("Passed (40 of 40 points).")
+    expect(status(page)).to_contain_text("Passed all 6 checks.")
 
 
 @pytest.mark.slow
@@ -72,7 +72,7 @@ def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_
     page.get_by_role("button", name="Crash", exact=True).click()
     expect(status(page)).to_contain_text("Survived your crash of peer 9: removed by all")
     expect_text(page, "paused", exact=True)
-    expect(page.locator("[data-points]")).to_have_text("Course points: 40 of 40")
+    expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
     assert findings(page) == []
 
     page.get_by_role("link", name="Ringscope").click()
@@ -92,9 +92,9 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
 
     page.get_by_role("button", name="Skip to the end").click()
     expect(page.locator("[data-finished]")).to_be_visible()
-    points = "Course points: 10 of 30, 2 checks do not apply"
-    expect(page.locator("[data-points]")).to_have_text(points)
-    expect(status(page)).to_have_attribute("data-tone", "good")
+    expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
+    expect(status(page)).to_contain_text("1 of 3 checks passed, 2 checks do not apply")
+    expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
     expect(page.locator("[data-tone=bad], [data-verdict=failed], .marks.flag")).to_have_count(0)
 
     for tick, result in (261, None), (262, "unchecked"), (400, "survived"):
@@ -123,8 +123,8 @@ def test_an_own_key_and_a_crash_cost_no_points_and_the_key_of_the_test_has_a_war
     expect(status(page)).to_contain_text("Survived your crash of peer 3")
 
     page.get_by_role("button", name="Skip to the end").click()
-    expect(page.locator("[data-points]")).to_have_text("Course points: 40 of 40")
-    expect(status(page)).to_contain_text(re.compile("Faults: Survived.* 101 of 101 keys intact"))
+    expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
+    expect(status(page)).to_contain_text(re.compile("Survived.* 101 of 101 keys intact"))
 
 
 @pytest.mark.slow
@@ -156,8 +156,29 @@ def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at
     page.keyboard.press("End")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
     assert status(page).bounding_box() == before
-    for text in status(page).locator(".text, .detail, .points").all():
+    for text in status(page).locator(".words, article .text").all():
         assert text.evaluate("text => text.scrollHeight - text.clientHeight") <= 2
+
+
+@pytest.mark.slow
+def test_lost_keys_lead_until_they_are_back_and_each_fault_has_its_undo(page, run_at):
+    crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\n"
+    visit(page, run_at(149, f"{main_job.READ_CONF}\n{crashes}"))
+    expect(status(page).locator(".words .text")).to_have_text(
+        "13 of 100 keys are on no running peer."
+    )
+    expect(status(page).locator("[data-test]")).to_contain_text("first test starts at tick 150")
+    status(page).get_by_role("button", name="Restart peer 2").click()
+    page.get_by_role("button", name="Skip to the end").click()
+    expect(status(page).get_by_role("article")).to_contain_text("brought 13 keys back")
+    expect(status(page)).not_to_contain_text("no running peer")
+    assert page.get_by_text(re.compile(r"\b40 ?(of|/) ?40\b")).filter(visible=True).count() == 1
+
+    status(page).get_by_role("button", name="Your crash of peers 2, 5 and 10").click()
+    assert findings(page) == []
+    status(page).locator("[data-answer=beyond_limits]").get_by_role("button", name="Undo").click()
+    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "119")
+    assert "AT " not in info(page)["conf"]
 
 
 def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_page, post):

@@ -130,7 +130,7 @@ def plays_a_scenario_before_the_engine(page: Page, address: str) -> None:
     page.keyboard.press("Home")
     expect(page.locator("[data-total]")).to_have_text("40 points possible")
     page.keyboard.press("End")
-    expect(page.get_by_role("region", name="Status")).to_contain_text("Passed (40 of 40 points).")
+    expect(page.get_by_role("region", name="Status")).to_contain_text("Passed all 6 checks.")
     press(page, "Story")
     expect(page.locator(".story [data-peer]").first).to_be_visible()
     expect(page.get_by_role("progressbar", name="Loading the engine")).to_be_visible()

@@ -98,7 +98,6 @@ def test_undecided_checks_are_shown_as_pending_without_points(page: Page, run_at
     undecided = page.locator("li.pending", has=page.locator("[data-check]"))
     expect(undecided).to_have_count(6)
     expect(page.locator("[data-total]")).to_have_text("40 points possible")
-    expect(page.locator("[data-score]")).to_have_count(0)
 
 
 def test_the_cursor_is_dragged_to_the_past_and_back(page: Page, run_at: RunAt) -> None:

@@ -37,7 +37,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
         reduced_motion="reduce",
     )
     peer = page.locator('[data-peer="8"]')
-    expect(status(page)).to_contain_text("good: Passed (40 of 40 points).")
+    expect(status(page)).to_contain_text("good: Passed all 6 checks.")
     expect(part(page, "events")).to_contain_text("Read of banut succeeds")
     for name in "members", "events", "grade":
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
@@ -73,7 +73,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     action(page, "Crash").click()
     expect(peer).not_to_have_attribute("data-status", "alive")
     expect_text(page, "The graded part ended at tick 699.")
-    expect(page.locator("[data-score]")).to_have_text("40/40 points")
+    expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
     assert peer.locator(".target").evaluate(DIAMETER) >= 340
 
     page.get_by_role("button", name="More faults", exact=True).click()

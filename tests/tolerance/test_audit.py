@@ -67,6 +67,23 @@ def test_keys_that_no_client_reads_are_counted(node, timeline, result, keys):
     assert (report.result, report.keys) == (result, keys)
 
 
+@pytest.mark.parametrize(
+    ("node", "misread"), [(Mirror, {"jam": "wrong", "tea": "wrong"}), (OneCopy, {})]
+)
+def test_damaged_keys_are_named_unless_their_copies_show_the_damage(node, misread):
+    report = report_on(TWO_KEYS + AMNESIA, node=node)
+    assert {found.key: found.kind for found in report.misread} == misread
+
+
+def test_keys_that_went_down_with_their_peers_are_counted_before_the_audit():
+    crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2"
+    engine = RunEngine(RunInputs.of(rs.load("read", crashes)), "run")
+    engine.advance(122)
+    report = engine.grade(122, False).tolerance
+    assert (report.keys, report.misread) == (None, ())
+    assert "13 of 100 keys" in report.evidence
+
+
 def test_the_answer_claims_nothing_about_copies_that_it_has_not_seen():
     assert "copies not checked" in report_on(TWO_KEYS, "AT 30 FAIL 1", node=Mirror).evidence
 

@@ -36,12 +36,15 @@ class ResultLine(msgspec.Struct, frozen=True):
         headline: The answer in a few words, without a full stop.
         detail: The evidence or the reason. It names the tested code, except for faults.
         parts: Further lines, such as the answer for each added fault.
+        brief: The headline without the points, for a page that shows them elsewhere. It is empty
+            if `headline` has no points.
     """
 
     label: Literal["", "Faults", "Course points", "Guarantees"]
     headline: str
     detail: str = ""
     parts: tuple[str, ...] = ()
+    brief: str = ""
 
     @property
     def title(self) -> str:
@@ -62,7 +65,25 @@ def describe_result(reports: Sequence[Report]) -> list[ResultLine]:
         return [*faults, _with_subjects(_describe_checks(reports), reports)]
     check = deciding_check(worst)
     detail = describe_check(worst, check) if check else " ".join(list_notes(reports))
-    return [_with_subjects(ResultLine("", describe_outcome(reports), detail), reports), *faults]
+    line = ResultLine("", describe_outcome(reports), detail, brief=_describe_briefly(reports))
+    return [_with_subjects(line, reports), *faults]
+
+
+def _describe_briefly(reports: Sequence[Report]) -> str:
+    worst = worst_of(reports)
+    graded = [*worst.mp1.checks, *worst.mp2.checks]
+    if not graded:
+        return ""
+    outcome = describe_outcome(reports, with_points=False)
+    return _count_passed_checks(graded) if outcome == "Passed" else outcome
+
+
+def _count_passed_checks(checks: Sequence[Check]) -> str:
+    passed = sum(check.passed is True for check in checks)
+    if passed == len(checks):
+        return "Passed the check" if passed == 1 else f"Passed all {passed} checks"
+    clauses = [f"{passed} of {pluralize(len(checks), 'check')} passed", *count_lost_checks(checks)]
+    return ", ".join(clauses)
 
 
 def _with_subjects(line: ResultLine, reports: Sequence[Report]) -> ResultLine:
@@ -105,9 +126,8 @@ def _describe_checks(reports: Sequence[Report]) -> ResultLine:
         return ResultLine("Guarantees", _count_guarantees(report) + seed, " ".join(detail))
     points = f"{sum(check.points for check in graded)} of {sum(check.max for check in graded)}"
     headline = ", ".join([points + seed, *count_lost_checks(graded)])
-    return ResultLine(
-        "Course points", headline, " ".join([explain_premises(graded), *failed[:1]]).strip()
-    )
+    reasons = " ".join([explain_premises(graded), *failed[:1]]).strip()
+    return ResultLine("Course points", headline, reasons, brief=_count_passed_checks(graded))
 
 
 def _is_broken(report: Report) -> bool:

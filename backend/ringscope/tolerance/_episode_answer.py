@@ -74,6 +74,7 @@ class EpisodeAnswer:
             lines=tuple(map(str, self.episode.faults)),
             began=self.episode.began,
             closed=self.episode.tick - 1 if self.episode.is_closed else None,
+            name=name_faults(self.incidents) if self.incidents else "",
         )
 
     def _report(self) -> ToleranceReport:

@@ -94,11 +94,13 @@ class FaultAnswer(_Answer, frozen=True, kw_only=True):
         lines: The faults, as `AT` lines.
         began: The tick of the first fault.
         closed: The tick in which the answer became final, or null if it has not.
+        name: The faults in a few words, such as "crash of peer 9". It is empty if none had effect.
     """
 
     lines: tuple[str, ...]
     began: int
     closed: int | None
+    name: str = ""
 
 
 class ToleranceReport(_Answer, frozen=True):

@@ -5,8 +5,10 @@
  * all keys after a fault, also finds damage that the copies hide (`MisreadKey`).
  */
 import type { DamageChange, MisreadKey, OperationView, ToleranceReport } from "../wire";
+import { groupBy } from "./attributes";
+import type { Headline } from "./headline";
 import { AFTERGLOW_TICKS, meaningOf } from "./operations";
-import { plural } from "./phrasing";
+import { joinWords, plural } from "./phrasing";
 
 export type DamageKind = DamageChange["kind"] | MisreadKey["kind"];
 
@@ -20,7 +22,7 @@ export interface DamagedKey {
 }
 
 export interface Damage {
-  /** The damaged keys, the oldest damage first. */
+  /** The damaged keys. The first is the example that the page follows. */
   readonly keys: ReadonlyMap<string, DamagedKey>;
   /** The number of keys that clients have written. It is only known while some are damaged. */
   readonly total: number;
@@ -62,6 +64,15 @@ export function describeDamage(kind: DamageKind, count: number, total: number): 
 export function describeRestored(kind: DamageKind, count: number): string {
   const [one, several] = RESTORED_WORDS[kind];
   return `${plural(count, "key")} ${count === 1 ? one : several}`;
+}
+
+/** Return one headline that counts the keys of each kind of damage, or no headline if there is no damage. */
+export function damageHeadlines({ keys, total }: Damage, tone: Headline["tone"]): Headline[] {
+  const [example] = keys.values();
+  if (!example) return [];
+  const groups = [...groupBy([...keys.values()], ({ kind }) => kind)];
+  const clauses = groups.map(([kind, { length }]) => describeDamage(kind, length, total));
+  return [{ text: `${joinWords(clauses)}.`, tone, key: example.key }];
 }
 
 /** Return the damage after `changes` and the audit's `misread` keys. Restorations before `recentTick` are omitted. */
@@ -119,11 +130,14 @@ export function createDamageCache() {
     const countBefore = (end: number) => all.findLastIndex((change) => change.tick < end) + 1;
     const recentTick = tick - RESTORED_TICKS;
     const misread = dropRewritten(report?.misread ?? [], operations);
-    const current = [countBefore(tick), countBefore(recentTick), misread.length, misread[0]?.tick].join();
+    const current = [countBefore(tick), countBefore(recentTick), misread.length, misread[0]?.tick, report?.key].join();
     if (current !== signature) {
       signature = current;
       const auditedTotal = Object.values(report?.keys ?? {}).reduce((sum, count) => sum + count, 0);
       damage = collectDamage(all.slice(0, countBefore(tick)), recentTick, misread, auditedTotal);
+      // The ring should show the key that the answer for the fault names.
+      const named = report?.key && damage.keys.get(report.key);
+      if (named) damage = { ...damage, keys: new Map([[named.key, named], ...damage.keys]) };
     }
     return damage;
   };

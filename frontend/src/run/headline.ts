@@ -45,16 +45,18 @@ export interface HeadlineInput {
   readonly lacking?: readonly string[] | undefined;
   /** Whether the run is a test of the course, and all faults so far belong to that test. */
   readonly isScripted?: boolean;
+  /** Whether the status bar narrates a test of the course. The answer for a user's fault then reports its recovery. */
+  readonly isNarrated?: boolean;
   /** The names of the violated properties for which the peers are not to blame. They are never "bad". */
   readonly exempt?: ReadonlySet<string>;
 }
 
 export interface Headline {
-  /** What `text` is an answer to, if the page shows two answers. */
-  readonly label?: string;
   readonly text: string;
   /** A second line in smaller type, such as the evidence for `text`. */
   readonly detail?: string;
+  /** The line on the course's test, if this headline has taken its place. */
+  readonly test?: Headline;
   /** A shorter text, for narrow spaces or pages that show the full text elsewhere. It may be empty. */
   readonly brief?: string;
   /** "bad" is drawn in red, and is only for a failed check or guarantee. A fault or a timeout alone is "doubtful". */
@@ -103,7 +105,7 @@ export function headlines(input: HeadlineInput): Headline[] {
   const violatedRow = (name: string) => (rows.get(name)?.standing === "violated" ? rows.get(name)! : null);
   const isBlamed = (name: string) => violatedRow(name) !== null && !input.exempt?.has(name);
   // Without an unplanned fault, joining, waiting and repairing are normal. If they take too long, a property fails.
-  const isRoutine = input.isScripted || !hasHadFault(input);
+  const isRoutine = input.isScripted || input.isNarrated || !hasHadFault(input);
   const asRoutine = (line: Headline): Headline =>
     isRoutine && line.tone === "doubtful" ? { ...line, tone: "plain" } : line;
   const isExpected = ({ transaction }: OperationView) => input.expected?.has(transaction);

@@ -1,5 +1,5 @@
 /** Summarises a run's result in headlines: its points, the status of its properties, and its final verdict. */
-import type { Check, OperationView, RunGrade, RunInfo } from "../wire";
+import type { Check, OperationView, ResultLine, RunGrade, RunInfo } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { hasFailed } from "./operations";
@@ -59,30 +59,12 @@ export function failedChecks(grade: RunGrade | null, end: number | null = null):
     failed.length > 1
       ? `${failed.length} checks have failed, starting with “${first.title}”`
       : `The check “${first.title}” has failed`;
-  const { lost, inapplicable } = scoreOf(grade)!;
   return {
-    text: `${which}: ${plural(lost - inapplicable, "point")} lost.`,
+    text: `${which}.`,
     tone: "bad",
     tick: first.result_at ?? first.tick ?? undefined,
     why: whyCheck(first, end),
   };
-}
-
-/**
- * Return the answer that stands beside the answer on faults, or null if there is none.
- *
- * A finished run has it in its verdict. Until then, it is the sum of the checks that have a result.
- */
-export function describePoints(grade: RunGrade | null): Headline | null {
-  const tone = checksIn(grade, "failed").length ? "bad" : "plain";
-  const answer = grade?.verdict?.answers.find(({ label }) => label === "Course points" || label === "Guarantees");
-  if (answer) return { label: answer.label, text: answer.headline, detail: answer.detail, tone };
-  const score = scoreOf(grade);
-  if (!score) return null;
-  const clauses = [`${score.won} of ${score.max}${score.open ? " so far" : ""}`];
-  const count = checksIn(grade, "inapplicable").length;
-  if (count) clauses.push(`${plural(count, "check")} ${count > 1 ? "do" : "does"} not apply`);
-  return { label: "Course points", text: clauses.join(", "), tone };
 }
 
 /** Return a short name for the code of a run, to start a sentence with. The verdict's detail has its exact version. */
@@ -100,7 +82,7 @@ export function passedChecks(grade: RunGrade | null, subject = ""): Headline | n
   // A provisional result can still change.
   if (!score || score.won < score.max || checksOf(grade).some(({ passed }) => passed === null)) return null;
   const passed = subject ? `${subject} has passed all checks` : "All checks have passed";
-  return { text: `${passed}: ${score.won} of ${score.max} points.`, tone: "good" };
+  return { text: `${passed}.`, tone: "good" };
 }
 
 /** Return the start of a clause about properties, such as "accuracy was" or "3 guarantees were". */
@@ -166,6 +148,12 @@ function describeWorstFlaw(
   );
 }
 
+/** Return the first sentence of an answer. It leaves the points to the Grade panel. */
+function titleOf({ label, headline, brief }: ResultLine): string {
+  if (brief) return `${brief}.`;
+  return label ? `${label}: ${headline}.` : `${headline}.`;
+}
+
 /**
  * Return the headline for a finished run. The server writes its words, and the worst problem sets its tone and links.
  *
@@ -184,9 +172,10 @@ export function verdictOf(
   if (!grade.verdict) return failed ?? passedChecks(grade, subject) ?? { text: "Finished.", tone: "good" };
 
   const { outcome, summary, answers } = grade.verdict;
-  const [answer] = answers;
+  // The answer on faults has its own place in the status bar.
+  const answer = answers.find(({ label }) => label !== "Faults");
   // An older release has stored only the summary.
-  const text = [subject, answer?.label, answer ? `${answer.headline}.` : summary].filter(Boolean).join(": ");
+  const text = [subject, answer ? titleOf(answer) : summary].filter(Boolean).join(": ");
   const violations = rows.filter(({ standing }) => standing === "violated");
   const blamed = describeViolations(violations.filter(({ name }) => !exemptIn(grade).includes(name)));
   const exempt = describeViolations(violations);

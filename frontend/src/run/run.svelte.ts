@@ -28,6 +28,7 @@ import type {
   ActionInfo,
   BranchBody,
   DamageChange,
+  FaultAnswer,
   FaultView,
   KeyView,
   Mark,
@@ -253,6 +254,7 @@ export class Run extends Cursor {
       isMembershipTest,
       awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.shownGrade, started),
       isScripted: this.hasTest && !this.tolerance,
+      isNarrated: this.hasTest && !this.isPastGrade,
       lacking: this.grade?.lacking_evidence,
     };
     return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });
@@ -278,6 +280,7 @@ export class Run extends Cursor {
       subject,
       rows: this.verdicts,
       headlines: this.headlines,
+      damage: this.damage,
       grade: this.shownGrade,
       keptGrade: this.isPastGrade ? this.keptGrade : null,
       hasOwnFaults: !this.hasTest && Boolean(this.info?.faults.length),
@@ -817,6 +820,12 @@ export class Run extends Cursor {
     }
     const undone = injected.filter(({ tick }) => tick === last.tick).map(({ text }) => text);
     await this.branch(last.tick, `without ${undone.join(", ")}`.slice(0, MAX_LABEL_LENGTH));
+  }
+
+  /** Open a paused branch that forks just before the faults of `answer`. It lacks them, and has all other actions. */
+  undoFaults({ lines, began }: FaultAnswer): Promise<RunInfo | null> {
+    const label = `without ${lines.map((line) => line.replace(/^AT \d+ /, "")).join(", ")}`.slice(0, MAX_LABEL_LENGTH);
+    return this.openBranch({ tick: began, label, without: lines, ticks: this.lengthOfBranch(began) });
   }
 
   /** Create a paused branch at snapshot `tick`, and open it. Resolves to null if that is rejected. */

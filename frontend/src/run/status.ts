@@ -1,19 +1,24 @@
 /**
  * Chooses the lines of the status bar. They depend only on the run's state at the cursor.
  *
- * The leading line is the first of these that exists:
+ * The bar tells the story of the course's test. The answers for the user's faults stand beside it (survival.ts). The
+ * leading line is the first of these that exists:
  *
- * 1. After a user's fault, whether the system has survived (survival.ts).
- * 2. The verdict, or the checks that have failed (results.ts).
- * 3. A problem (headline.ts).
- * 4. The course's current test (testHeadline.ts).
+ * 1. Damaged keys (damage.ts).
+ * 2. A bug that the answer on faults has found, unless another line reports a failure.
+ * 3. The verdict, or the checks that have failed (results.ts).
+ * 4. A problem (headline.ts).
+ * 5. The course's current test (testHeadline.ts).
+ *
+ * If damage or a problem leads, the current test or the verdict becomes its second line.
  */
-import type { OperationView, RunGrade, Snapshot, ToleranceReport } from "../wire";
+import type { OperationView, RunGrade, Snapshot } from "../wire";
+import { type Damage, damageHeadlines } from "./damage";
 import { type Headline, isTrouble } from "./headline";
 import type { PropertyRow } from "./history";
 import { failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
 import { scoreOf } from "./score";
-import { describeEachFault, describeSurvival, findLeadingReport, withSurvival } from "./survival";
+import { describeSurvival, findLeadingReport, reportIn, withSurvival } from "./survival";
 import { describeCurrentTest } from "./testHeadline";
 
 export interface StatusInput extends Judged {
@@ -21,6 +26,7 @@ export interface StatusInput extends Judged {
   readonly operations: readonly OperationView[];
   readonly rows: readonly PropertyRow[];
   readonly headlines: readonly Headline[];
+  readonly damage: Damage;
   /** The grade of the snapshot `shown`. */
   readonly grade: RunGrade | null;
   /** The final grade of the graded part, if `shown` is past its end. Its points count instead of those in `grade`. */
@@ -36,36 +42,71 @@ export interface StatusInput extends Judged {
 
 /** Return the lines of the status bar, with the leading line first. */
 export function statusLines(input: StatusInput): readonly Headline[] {
-  const { shown, operations, rows, headlines, grade, keptGrade, subject } = input;
-  const leading = findLeadingReport(grade);
-  if (leading) return linesAfterFault(leading, input);
-  // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
-  if (input.hasEnded && (!keptGrade || scoreOf(grade)?.won === scoreOf(keptGrade)?.won)) {
-    const found = verdictOf(grade, operations, input, rows, subject);
-    const score = input.hasObstacle && found.tone !== "bad" && grade?.final && scoreOf(grade);
-    const verdict: Headline = score
-      ? { text: `${subject || "Finished"}: ${score.won} of ${score.max} points, not confirmed.`, tone: "doubtful" }
-      : found;
-    const report = grade?.verdict?.tolerance;
-    const [first, ...rest] = withVerdict(verdict, headlines);
-    return [report && input.hasOwnFaults ? withSurvival(first!, report) : first!, ...rest];
-  }
-  if (keptGrade) return headlines;
-  // The grade of a replayed log belongs to the end of the log.
-  const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");
-  const result = failedChecks(grade) ?? (canPass && !input.hasObstacle ? passedChecks(grade, subject) : null);
-  if (result) return withVerdict(result, headlines);
-  const test = describeCurrentTest(grade, shown, operations);
-  if (!test) return headlines;
-  return [...headlines.filter(isTrouble), test, ...headlines.filter((line) => !isTrouble(line))];
+  const { lines, story } = tellStory(input);
+  const [first, ...rest] = withHarm(lines, input);
+  if (!first) return [];
+  if (!story || first === story) return [first, ...rest];
+  return [{ ...first, test: story }, ...rest.filter((line) => line !== story)];
 }
 
-function linesAfterFault(report: ToleranceReport, { rows, headlines, grade, keptGrade }: StatusInput): Headline[] {
-  const answer = describeSurvival(report, rows, headlines);
-  const failed = failedChecks(keptGrade ?? grade, keptGrade?.tick);
-  const faults = describeEachFault(report);
-  if (!failed) return [answer, ...faults, ...headlines];
-  // A green bar would hide a check that has failed through the code's own fault.
-  const tone = answer.tone === "good" ? "plain" : answer.tone;
-  return [{ why: failed.why!, ...answer, tone }, ...faults, failed, ...headlines];
+/** Return the lines on the run itself. `story` is the one among them that tells how far the course's test is. */
+function tellStory(input: StatusInput): { lines: readonly Headline[]; story: Headline | null } {
+  const { shown, operations, headlines, grade, keptGrade, subject } = input;
+  // The final verdict covers the whole run, so we omit it if its points differ from those in `keptGrade`.
+  if (input.hasEnded && (!keptGrade || scoreOf(grade)?.won === scoreOf(keptGrade)?.won)) {
+    const verdict = describeEnd(input);
+    return { lines: withVerdict(verdict, headlines), story: verdict };
+  }
+  if (keptGrade) {
+    const failed = failedChecks(keptGrade, keptGrade.tick);
+    return { lines: failed ? withVerdict(failed, headlines) : headlines, story: null };
+  }
+  // The grade of a replayed log belongs to the end of the log.
+  const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");
+  const passed = canPass && !input.hasObstacle ? passedChecks(grade, subject) : null;
+  if (passed) {
+    // A pass does not hide what a user's later fault does to the clients.
+    const harm = grade?.tolerance ? headlines.filter(isTrouble) : [];
+    const others = headlines.filter((line) => !harm.includes(line));
+    return { lines: [...harm, ...withVerdict(passed, others)], story: passed };
+  }
+  const test = describeCurrentTest(grade, shown, operations);
+  const lines = test
+    ? [...headlines.filter(isTrouble), test, ...headlines.filter((line) => !isTrouble(line))]
+    : headlines;
+  return { lines: withVerdict(failedChecks(grade), lines), story: test };
 }
+
+function describeEnd(input: StatusInput): Headline {
+  const { grade, operations, rows, subject } = input;
+  let verdict = verdictOf(grade, operations, input, rows, subject);
+  if (input.hasObstacle && verdict.tone !== "bad" && grade?.final && scoreOf(grade))
+    verdict = { text: `${subject || "Finished"}: the points are not confirmed.`, tone: "doubtful" };
+  const report = grade?.verdict?.tolerance;
+  // The user's faults have their own answers beside the verdict.
+  const isSecondLine = report && input.hasOwnFaults && !report.faults.length && !findLeadingReport(grade);
+  return isSecondLine ? withSurvival(verdict, report) : verdict;
+}
+
+/** Return `lines` after the damaged keys, and after the answer on faults if that must lead. */
+function withHarm(lines: readonly Headline[], input: StatusInput): readonly Headline[] {
+  const isBug = reportIn(input.grade)?.result === "broken" || lines.some(isViolationOfData);
+  const damaged = damageHeadlines(input.damage, isBug ? "bad" : "doubtful");
+  // An error in the user's code may explain everything else.
+  const errors = lines.filter(({ covers }) => covers?.includes("code"));
+  const others = lines.filter((line) => !errors.includes(line));
+  const hasRedLead = [...errors, ...damaged, ...others][0]?.tone === "bad";
+  return [...errors, ...damaged, ...describeLeadingAnswer(input, hasRedLead), ...others];
+}
+
+function describeLeadingAnswer({ grade, rows, headlines }: StatusInput, hasRedLead: boolean): Headline[] {
+  const report = findLeadingReport(grade);
+  if (!report) return [];
+  const answer = describeSurvival(report, rows, headlines);
+  const isOnCard = report.faults.at(-1)?.headline === report.headline;
+  if (!isOnCard) return [answer];
+  return hasRedLead ? [] : [{ ...answer, text: `${report.headline}.`, detail: "" }];
+}
+
+const isViolationOfData = ({ tone, covers = [] }: Headline): boolean =>
+  tone === "bad" && (covers.includes("durability") || covers.includes("consistency"));

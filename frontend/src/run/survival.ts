@@ -3,12 +3,14 @@
  *
  * The server decides the result and writes the words, so that the page and the shell always agree.
  */
-import type { OperationView, RunGrade, ToleranceReport } from "../wire";
+import type { FaultAnswer, OperationView, RunGrade, ToleranceReport } from "../wire";
 import type { Headline } from "./headline";
 import type { PropertyRow } from "./history";
 import { whyOperation, whyViolated } from "./questions";
 
-const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
+type Answer = ToleranceReport | FaultAnswer;
+
+export const TONES: Record<ToleranceReport["result"], Headline["tone"]> = {
   survived: "good",
   beyond_limits: "doubtful",
   broken: "bad",
@@ -26,7 +28,7 @@ export const exemptIn = (grade: RunGrade | null): readonly string[] => reportIn(
 export const findHarmedKey = (report: ToleranceReport | null, operations: readonly OperationView[]): string | null =>
   report?.key && report.tick !== null && (operations.at(-1)?.started ?? 0) <= report.tick ? report.key : null;
 
-function findQuestion({ guarantee, transaction }: ToleranceReport, rows: readonly PropertyRow[]): string | undefined {
+function findQuestion({ guarantee, transaction }: Answer, rows: readonly PropertyRow[]): string | undefined {
   // An exception needs no explanation, because its text names the line of code.
   const isExplained = rows.some(
     ({ name, standing }) => name === guarantee && standing === "violated" && name !== "code",
@@ -35,21 +37,14 @@ function findQuestion({ guarantee, transaction }: ToleranceReport, rows: readonl
   return transaction === null ? undefined : whyOperation(transaction);
 }
 
-/** Return the headline for `report`. During the recovery, it also shows the progress that `lines` report. */
-export function describeSurvival(
-  report: ToleranceReport,
-  rows: readonly PropertyRow[],
-  lines: readonly Headline[],
-): Headline {
-  const { result, headline, evidence, guarantee, tick, key, is_recovering } = report;
-  const progress = is_recovering && (lines.find(({ cures }) => cures) ?? lines.find(({ isProgress }) => isProgress));
-  // If the answer is about a blocked store, its evidence already names the awaited peers.
-  const isNew = progress && !(progress.cures && progress.covers?.includes(guarantee));
-  const why = findQuestion(report, rows);
+/** Return the headline for `answer`. During the recovery, it also shows the progress that `lines` report. */
+export function describeSurvival(answer: Answer, rows: readonly PropertyRow[], lines: readonly Headline[]): Headline {
+  const { result, headline, evidence, guarantee, tick, key, is_recovering } = answer;
+  const progress = is_recovering && lines.find(({ isProgress }) => isProgress);
+  const why = findQuestion(answer, rows);
   return {
-    label: "Faults",
     text: `${headline}:`,
-    detail: isNew ? `${evidence} ${progress.text}` : evidence,
+    detail: progress ? `${evidence} ${progress.text}` : evidence,
     tone: TONES[result],
     tolerance: result,
     tick: tick ?? undefined,
@@ -60,29 +55,40 @@ export function describeSurvival(
   };
 }
 
-/** Return the answer on faults if it leads the result: after a user's fault, or if it disagrees with the checks. */
+/**
+ * Return the answer for the whole run if it must lead the status bar, and otherwise null.
+ *
+ * After a user's fault, it leads if it reports a bug, or a problem that the answer for no single fault has. Otherwise
+ * it leads if it disagrees with the checks.
+ */
 export function findLeadingReport(grade: RunGrade | null): ToleranceReport | null {
-  const verdict = grade?.verdict;
-  return grade?.tolerance ?? (verdict?.answers[0]?.label === "Faults" ? verdict.tolerance : null);
+  const report = grade?.tolerance;
+  if (!report) return grade?.verdict?.answers[0]?.label === "Faults" ? grade.verdict.tolerance : null;
+  if (report.result === "broken") return report;
+  const isTold = report.result === "survived" || report.faults.some(({ result }) => result === report.result);
+  // Harm by the scenario's own faults has its own headlines while it lasts.
+  return !isTold && grade.final ? report : null;
 }
 
-/** Return the answer for each of the user's faults, the newest first, unless `report` says the same. */
-export function describeEachFault(report: ToleranceReport): Headline[] {
-  const others = report.faults.filter(({ headline }) => headline !== report.headline);
-  return others.toReversed().map(({ result, headline, evidence, tick, key, began }) => ({
-    text: `${headline}:`,
-    detail: evidence,
-    tone: TONES[result],
-    tick: tick ?? began,
-    key,
-  }));
-}
+const WORST_FIRST: readonly Answer["result"][] = ["broken", "beyond_limits", "unchecked", "survived"];
+/** The status bar has room for this many short lines on earlier faults. */
+const MAX_EARLIER_LINES = 2;
 
-/** Return the answer for the user's newest fault, or null if the answer for the whole run implies it. */
-export function describeNewestFault(report: ToleranceReport | null): Headline | null {
-  const newest = report?.faults.at(-1);
-  if (!report || !newest || newest.headline === report.headline || report.result === "survived") return null;
-  return { text: newest.headline, detail: newest.evidence, tone: TONES[newest.result] };
+/**
+ * Share out `answers` among the places in the status bar.
+ *
+ * The newest `cardCount` answers get `cards`. Of the earlier ones, the worst are `named`, and the `others` are counted.
+ */
+export function arrangeAnswers(
+  answers: readonly FaultAnswer[],
+  cardCount: number,
+): Record<"cards" | "named" | "others", FaultAnswer[]> {
+  const cards = answers.slice(-cardCount);
+  const earlier = answers.slice(0, -cardCount);
+  if (earlier.length <= MAX_EARLIER_LINES) return { cards, named: earlier, others: [] };
+  const rankOf = ({ result }: FaultAnswer) => WORST_FIRST.indexOf(result);
+  const ranked = earlier.toReversed().sort((a, b) => rankOf(a) - rankOf(b));
+  return { cards, named: ranked.slice(0, MAX_EARLIER_LINES - 1), others: ranked.slice(MAX_EARLIER_LINES - 1) };
 }
 
 /** Return the verdict of a scenario that has its own faults, with `report` as its second line. */

@@ -1,14 +1,14 @@
 /**
- * The headline of a course scenario in which nothing is wrong. It names the current test, and then its success.
+ * The headline that narrates a course scenario. It names the current test, and then its result.
  *
  * The text changes only when the next test starts, so that the user has time to read it.
  */
 import type { Check, OperationView, PeerView, RunGrade, Snapshot } from "../wire";
 import { type Headline, peersAre } from "./headline";
 import { endingOf, hasFailed, OUTCOME_WORDS } from "./operations";
-import { joinWords } from "./phrasing";
+import { joinWords, namePeers } from "./phrasing";
 import { whyOperation } from "./questions";
-import { checksOf, stateOf } from "./score";
+import { checksOf, shortTitleOf, stateOf } from "./score";
 
 /** Return the headline for the test that started last, or null if the grade does not say when its tests start. */
 export function describeCurrentTest(
@@ -28,24 +28,44 @@ export function describeCurrentTest(
       detail: "Until then, the peers join and get ready.",
       tone: "plain",
     };
-  if (current.some((test) => stateOf(test) === "failed" || stateOf(test) === "inapplicable")) return null;
   const numbers = joinWords(current.map((test) => tests.indexOf(test) + 1));
-  const titles = current.map(({ title }) => `${title}.`).join(" ");
+  // The checks of a membership test all start with its name, which the first title has said.
+  const titles = current.map((test, index) => `${index ? shortTitleOf(test) : test.title}.`).join(" ");
   const text = `${current.length > 1 ? "Tests" : "Test"} ${numbers} of ${tests.length}: ${titles}`;
-  if (current.some((test) => stateOf(test) === "pending"))
-    return { text, detail: describeWait(start, shown.peers), tone: "plain" };
+  const crashed = listCrashedByTest(start, shown.peers, grade!);
+  const state = describeUnlessPassed(current);
+  if (state) return { text, detail: describeCrash(crashed) + state, tone: "plain" };
   const tested = operations.filter(
     ({ kind, started, ended }) => started === start && ended !== null && current[0]!.id.startsWith(`${kind}.`),
   );
-  return { text, tone: "good", ...describeSuccess(current, tested) };
+  return { text, tone: "good", ...describeSuccess(current, tested, crashed) };
 }
 
-function describeWait(start: number, peers: readonly PeerView[]): string {
-  const crashed = peers.filter(({ state, since }) => state === "failed" && since === start);
-  return `${crashed.length ? `${peersAre(crashed)} down, as part of the test. ` : ""}Waiting for the result.`;
+/** Return the peers that the test has crashed at its `start`. A user's fault in that tick makes them unknown. */
+function listCrashedByTest(start: number, peers: readonly PeerView[], { tolerance }: RunGrade): PeerView[] {
+  const addedLines = tolerance?.faults.flatMap(({ lines }) => lines) ?? [];
+  if (addedLines.some((line) => line.startsWith(`AT ${start} `))) return [];
+  return peers.filter(({ state, since }) => state === "failed" && since === start);
 }
 
-function describeSuccess(tests: readonly Check[], tested: readonly OperationView[]): Pick<Headline, "detail" | "why"> {
+function describeCrash(crashed: readonly PeerView[]): string {
+  return crashed.length ? `${peersAre(crashed)} down, as part of the test. ` : "";
+}
+
+/** Return a sentence on the state of `tests`, or null if all of them have passed. */
+function describeUnlessPassed(tests: readonly Check[]): string | null {
+  const failed = tests.find((test) => stateOf(test) === "failed");
+  if (failed) return tests.length > 1 ? `“${shortTitleOf(failed)}” has failed.` : "It has failed.";
+  const changed = tests.find((test) => stateOf(test) === "inapplicable");
+  if (changed) return `It does not apply, because it ${changed.changed_premise}.`;
+  return tests.some((test) => stateOf(test) === "pending") ? "Waiting for the result." : null;
+}
+
+function describeSuccess(
+  tests: readonly Check[],
+  tested: readonly OperationView[],
+  crashed: readonly PeerView[],
+): Pick<Headline, "detail" | "why"> {
   if (tested.length !== tests.length) {
     const tick = Math.max(...tests.map(({ result_at }) => result_at!));
     const open = tests.find(({ passed }) => passed === null);
@@ -56,6 +76,7 @@ function describeSuccess(tests: readonly Check[], tested: readonly OperationView
     (operation) =>
       `the ${operation.kind} of ${operation.key} ${OUTCOME_WORDS[endingOf(operation)].past} at tick ${operation.ended}`,
   );
+  if (crashed.length) endings.unshift(`the test crashed ${namePeers(crashed.map(({ peer }) => peer))}`);
   const aside = tested.some(hasFailed) ? " This is expected in the course's test." : "";
   return { detail: `Passed: ${endings.join(", and ")}.${aside}`, why: whyOperation(tested[0]!.transaction) };
 }

@@ -1,5 +1,5 @@
 <script lang="ts" module>
-  export type VerdictState = "passed" | "failed" | "pending" | "inapplicable";
+  export type VerdictState = "passed" | "failed" | "pending" | "inapplicable" | "doubtful";
 </script>
 
 <script lang="ts">
@@ -8,10 +8,10 @@
 
   /** `word` is the result as screen readers announce it. */
   let { state, word = state }: { state: VerdictState; word?: string } = $props();
-  const icon = $derived(({ passed: "check", failed: "cross", pending: "dots", inapplicable: "dash" } as const)[state]);
+  const ICONS = { passed: "check", failed: "cross", pending: "dots", inapplicable: "dash", doubtful: "alert" } as const;
 </script>
 
-<span class="sign {state}"><Icon name={icon} size={0.875} /><span class="visually-hidden">{word}:</span></span>
+<span class="sign {state}"><Icon name={ICONS[state]} size={0.875} /><span class="visually-hidden">{word}:</span></span>
 
 <style>
   .sign {
@@ -28,6 +28,10 @@
   .failed {
     background: var(--failed-soft);
     color: var(--failed);
+  }
+  .doubtful {
+    background: var(--suspect-soft);
+    color: var(--suspect-text);
   }
   .inapplicable {
     border: 1px solid var(--quiet);

@@ -2,21 +2,24 @@
   /**
    * The status bar of a run.
    *
-   * It shows the most important status message (a "headline") with its evidence. Next to it, it shows
-   * the pending actions, or suggests an action.
+   * It shows the most important status message (a "headline") with its evidence. Next to it, it shows the pending
+   * actions or suggests an action, and has the answers for the user's faults.
    */
   import { tick } from "svelte";
   import { type Headline, isTrouble } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { plural } from "../run/phrasing";
-  import { describePoints, withVerdict } from "../run/results";
+  import { withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
-  import { describeNewestFault } from "../run/survival";
+  import { describeSurvival } from "../run/survival";
   import Icon from "../ui/Icon.svelte";
   import Sentence from "../ui/Sentence.svelte";
-  import Verdict from "../ui/Verdict.svelte";
   import Cures from "./Cures.svelte";
+  import FaultAnswers from "./FaultAnswers.svelte";
+  import FaultCard from "./FaultCard.svelte";
+  import HeadlineLink from "./HeadlineLink.svelte";
+  import HeadlineSign from "./HeadlineSign.svelte";
   import { isRepeatedClick } from "./shortcuts";
 
   /** `verdict` is the result of the open exercise, or null. It takes priority over the run's own verdict. */
@@ -37,20 +40,24 @@
     ...withVerdict(verdict, run.status),
   ]);
   const first = $derived(lines[0]!);
-  const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed || run.tolerance !== null));
-  /** The course's points. Without a user's fault, the headline itself is about the course's tests. */
-  const points = $derived(lines.some(({ label }) => label) && describePoints(run.grade));
-  const newestFault = $derived(describeNewestFault(run.tolerance));
-  const canUndo = $derived(
-    run.isSimulated &&
-      !run.pendingActions.length &&
-      run.info!.injected.some(({ tick, is_fault }) => is_fault && tick < run.cursor),
-  );
-  /** The lines that a click unfolds. They repeat a first line with evidence, which a narrow bar may have cut off. */
-  const further = $derived(first.tolerance ? lines : lines.slice(1));
+  const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed));
+  const answers = $derived(run.tolerance?.faults ?? []);
+  /** The answer for the whole run, if it says something that the bar does not. */
+  const wholeRun = $derived.by(() => {
+    const report = run.tolerance;
+    const isTold = lines.some(({ tolerance }) => tolerance) || answers.some(({ result }) => result === report?.result);
+    return report && !isTold ? [describeSurvival(report, run.verdicts, [])] : [];
+  });
+  /** The lines that a click unfolds. They repeat the first lines if a narrow bar may have cut them off. */
+  const further = $derived([
+    ...(first.tolerance || first.test || answers.length ? [first] : []),
+    ...(first.test ? [first.test] : []),
+    ...wholeRun,
+    ...lines.slice(1),
+  ]);
   const furtherLabel = $derived.by(() => {
     // A count of routine notes would change every few ticks, and draw attention for no reason.
-    if (first.detail || !further.some(isTrouble)) return "Details";
+    if (first.detail || further.includes(first) || !further.some(isTrouble)) return "Details";
     return isPassed ? plural(further.length, "note") : `and ${further.length} more`;
   });
   const suggestion = $derived(run.focus.suggestions[0]);
@@ -58,8 +65,6 @@
   const cures = $derived(
     lines.find((headline) => headline.cures && !(suggestion && headline.covers?.includes("durability")))?.cures,
   );
-  const VERDICTS = { good: "passed", doubtful: "pending", plain: "pending", bad: "failed" } as const;
-  const WORDS = { good: "good", doubtful: "attention", plain: "note", bad: "problem" };
 
   const textOf = ({ text, brief }: Headline): string => (areErrorsShownElsewhere && brief) || text;
   const fullTextOf = (headline: Headline): string => [textOf(headline), headline.detail].join(" ").trimEnd();
@@ -69,72 +74,41 @@
     await tick();
     document.querySelector<HTMLElement>("[data-suggestion]")?.focus();
   }
-
-  /** Whether a headline has a "Why?" explanation. Other headlines can only link to their tick, key or peer. */
-  const hasExplanation = ({ why }: Headline): boolean => why !== undefined && run.canAnswer("why", why);
-
-  /** Open the explanation of a headline. If it has none, go to its peer, key and tick. */
-  function show(headline: Headline) {
-    const { why, tick, key, peer, covers } = headline;
-    open = false;
-    if (hasExplanation(headline)) return run.askWhy(why!);
-    if (peer) run.inspectPeer(peer);
-    if (key) run.selectKey(key);
-    if (covers?.includes("consistency") && run.canAnswer("consistency")) run.focus.tab = "history";
-    if (tick !== undefined) run.goToMark(tick);
-  }
 </script>
 
-{#snippet sign({ tone }: Headline)}
-  <Verdict state={VERDICTS[tone]} word={WORDS[tone]} />
-{/snippet}
-
-{#snippet question(headline: Headline)}
-  {#if hasExplanation(headline) || headline.tick !== undefined || headline.key}
-    {@const word = hasExplanation(headline) ? "Why?" : "Show"}
-    <button class="why small" aria-label="{word} {fullTextOf(headline)}" onclick={() => show(headline)}>{word}</button>
-  {/if}
+{#snippet evidence(headline: Headline)}
+  <HeadlineLink {run} {headline} subject={fullTextOf(headline)} onfollow={() => (open = false)} />
 {/snippet}
 
 <section
   class="status {first.tone}"
   class:passed={isPassed}
+  class:shared={answers.length}
   data-tone={first.tone}
-  data-tolerance={first.tolerance}
+  data-tolerance={run.tolerance?.result ?? first.tolerance}
   aria-label="Status"
 >
-  <div class="first" class:detailed={first.detail} class:error={first.covers?.includes("code")}>
-    {@render sign(first)}
-    <div class="answer">
-      {#if first.label}<span class="label small">{first.label}:</span>{/if}
+  <div class="first" class:detailed={first.detail || first.test} class:error={first.covers?.includes("code")}>
+    <HeadlineSign tone={first.tone} />
+    <div class="words">
       <span class="text" title={first.text}><Sentence text={textOf(first)} /></span>
+      <div class="details small">
+        {#if first.detail}<p class="detail" title={first.detail}><Sentence text={first.detail} /></p>{/if}
+        {#if first.test}
+          <p class="detail" data-test title={fullTextOf(first.test)}><Sentence text={fullTextOf(first.test)} /></p>
+        {/if}
+      </div>
     </div>
-    {#if first.detail}<p class="detail small" title={first.detail}><Sentence text={first.detail} /></p>{/if}
     <div class="line buttons">
       {#if run.auditProgress !== null}
         <span class="small" data-audit>Checking keys: {Math.floor(100 * run.auditProgress)} %</span>
       {/if}
-      {@render question(first)}
-      {#if canUndo}
-        <button class="link" title="Undo the last action (Ctrl Z)" onclick={() => run.undo()}>Undo</button>
-      {/if}
+      {@render evidence(first)}
       {#if further.length}
         <button class="link" aria-expanded={open} onclick={() => (open = !open)}>{furtherLabel}</button>
       {/if}
     </div>
-    {#if points}
-      <p class="points small" data-points={points.tone} title="{points.text}. {points.detail ?? ''}">
-        <span class="label">{points.label}:</span>
-        <strong>{points.text}</strong>
-      </p>
-    {/if}
   </div>
-  {#if newestFault}
-    <p class="line newest small" data-newest-fault={newestFault.tone} title={newestFault.detail}>
-      {@render sign(newestFault)}
-      <span class="text">{newestFault.text}</span>
-    </p>
-  {/if}
   {#if run.pendingActions.length}
     <div class="line planned">
       <span class="text">
@@ -164,13 +138,17 @@
   {:else if run.challenge && !verdict}
     <button class="primary" onclick={takeChallenge}>Now make it fail</button>
   {/if}
+  {#if answers.length}<FaultAnswers {run} {answers} bind:isOpen={open} />{/if}
   {#if open && further.length}
     <ul class="raised">
+      {#each answers.toReversed() as answer (answer.began)}
+        <li><FaultCard {run} {answer} onfollow={() => (open = false)} /></li>
+      {/each}
       {#each further as headline, i (i)}
         <li class="line">
-          {@render sign(headline)}
+          <HeadlineSign tone={headline.tone} />
           <span class="text"><Sentence text={fullTextOf(headline)} /></span>
-          {@render question(headline)}
+          {@render evidence(headline)}
         </li>
       {/each}
     </ul>
@@ -182,9 +160,10 @@
     position: relative;
     z-index: 13;
     display: flex;
-    gap: 0.25rem 1.5rem;
+    gap: 0.25rem 1rem;
     align-items: center;
     /* This fits a headline and two lines of evidence, so that the ring keeps its size when they appear. */
+    --bar-lines: 3;
     min-height: 3.625rem;
     padding: 0 1rem;
     border-bottom: 1px solid var(--line);
@@ -219,35 +198,25 @@
   .first {
     display: grid;
     flex: 1;
-    grid-template: "sign text buttons points" "sign detail detail detail" / auto minmax(0, max-content) 1fr max-content;
+    grid-template: "sign text buttons" "sign detail detail" / auto minmax(0, max-content) 1fr;
     gap: 0 0.625rem;
     align-items: center;
     min-width: 0;
+  }
+  .words {
+    display: contents;
   }
   .text,
   .detail {
     line-height: 1.15;
     overflow-wrap: anywhere;
   }
-  .answer {
-    display: flex;
-    grid-area: text;
-    gap: 0.375rem;
-    align-items: baseline;
-  }
-  .label,
-  .newest :global(.sign) {
-    flex: none;
-  }
-  .newest {
-    max-width: 13rem;
-    font-weight: 600;
-  }
   .first .text {
+    grid-area: text;
     font-size: 1rem;
     font-weight: 600;
   }
-  .detail {
+  .details {
     grid-area: detail;
   }
   .buttons {
@@ -255,30 +224,14 @@
     min-width: max-content;
     min-height: 1.5rem;
   }
-  /* The headline and its evidence form one sentence, which the buttons must not interrupt. */
-  [data-tolerance] .buttons {
-    justify-content: end;
-  }
   .buttons button {
     min-height: 1.5rem;
     padding-block: 0;
     font-size: var(--small);
   }
-  .points {
-    grid-area: points;
-    /* A long list of checks must not push the answer on faults out of the bar. */
-    max-width: 24rem;
-    line-height: 1;
-    text-align: right;
-  }
-  [data-points="bad"] {
-    color: var(--failed);
-    font-weight: 600;
-  }
   /* Errors are shown in full, because the user needs all of the text to fix the code. */
   @media (min-width: 761px) {
     .first:not(.error) :is(.text, .detail),
-    .points,
     .planned .text {
       display: -webkit-box;
       overflow: hidden;
@@ -289,8 +242,10 @@
     .detailed .text {
       --lines: 1;
     }
-    .detail,
-    .points {
+    .detail {
+      --lines: 1;
+    }
+    .detail:only-child {
       --lines: 2;
     }
     .planned {
@@ -301,19 +256,55 @@
     .detailed .text {
       font-size: var(--body);
     }
-    .points {
-      max-width: 12.5rem;
+  }
+  /* Beside the answers, the headline wraps instead of being cut off, and its second line gets the remaining space. */
+  @media (min-width: 761px) {
+    .shared .first {
+      grid-template: "sign text buttons" / auto minmax(0, max-content) 1fr;
+    }
+    .shared .first:not(.error) .words {
+      display: -webkit-box;
+      overflow: hidden;
+      -webkit-box-orient: vertical;
+      -webkit-line-clamp: var(--bar-lines);
+      line-clamp: var(--bar-lines);
+    }
+    .shared .first .words :is(.text, .detail),
+    .shared .error .words {
+      display: block;
+      overflow: visible;
+    }
+    .shared .words {
+      grid-area: text;
+    }
+    .shared .first .text {
+      font-size: var(--body);
+    }
+    .shared .buttons {
+      flex-direction: column;
+      gap: 0;
+      justify-self: start;
+    }
+  }
+  @media (761px <= width <= 1200px) {
+    .status {
+      --bar-lines: 4;
+      min-height: 4.375rem;
+    }
+    .shared {
+      column-gap: 0.5rem;
+      padding-inline: 0.5rem;
+    }
+    .shared > .primary,
+    .shared :global(.cures button) {
+      max-width: min-content;
+      min-width: 6.75rem;
+      line-height: 1.1;
+      white-space: normal;
     }
   }
   button {
     flex: none;
-  }
-  .why {
-    border-color: var(--accent);
-    border-radius: 1rem;
-    background: var(--surface);
-    color: var(--accent);
-    font-weight: 600;
   }
   ul {
     position: absolute;
@@ -327,6 +318,7 @@
   }
   @media (max-width: 760px) {
     .status {
+      --bar-lines: 4;
       flex-wrap: wrap;
       padding: 0.375rem 0.5rem;
     }
@@ -345,20 +337,6 @@
       flex-direction: column;
       gap: 0;
       align-items: end;
-    }
-    .newest {
-      max-width: none;
-    }
-    /* Evidence is long, so it gets the whole width. */
-    [data-tolerance] .first {
-      grid-template: "sign text text" "detail detail detail" 1fr "buttons buttons points" / auto 1fr auto;
-      row-gap: 0.125rem;
-      min-height: 7rem;
-    }
-    [data-tolerance] .buttons {
-      flex-direction: row;
-      justify-content: start;
-      gap: 0.5rem;
     }
   }
 </style>

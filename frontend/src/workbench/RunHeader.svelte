@@ -1,10 +1,8 @@
 <script lang="ts">
-  /** The header of a run's page. It shows the scenario, the code that the peers run, the run's state and its points. */
-  import { MediaQuery } from "svelte/reactivity";
+  /** The header of a run's page. It shows the scenario, the code that the peers run, and the run's state. */
   import FindFailure from "../hunt/FindFailure.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
-  import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { fileOpener } from "../run/userFiles";
   import ChooseFiles from "../ui/ChooseFiles.svelte";
@@ -18,12 +16,7 @@
   let { run }: { run: Run } = $props();
   /** Scenes are numbered from 1. This value opens the story at the scene of the current tick. */
   const SCENE_AT_CURSOR = 0;
-  /** On a phone, the timeline shows the score. */
-  const isPhone = new MediaQuery("max-width: 760px");
   const info = $derived(run.info);
-  const score = $derived(scoreOf(run.lastGrade));
-  /** Whether the score includes checks that are still undecided at the tick on screen. */
-  const isAhead = $derived(run.inPast && !run.isReplay && Boolean(scoreOf(run.grade)?.open));
   const isOffline = $derived(run.source.offline);
   const isOwn = $derived(servedFiles.isOwn(info));
   const code = $derived.by(() => {
@@ -73,20 +66,6 @@
       {#if !(state === "finished" && run.inPast && !run.isReplay)}<span class="pill small {state}">
           {stateLabel}
         </span>{/if}
-      <!-- The score is normally hidden here, because the status bar and the grade panel show it. -->
-      {#if score && !isPhone.current && !score.open && (isAhead || run.keptGrade || run.focus.why !== null || run.focus.story !== null)}
-        <button
-          class="score"
-          class:full={!isAhead && !score.lost && run.properties.every(({ standing }) => standing !== "violated")}
-          class:lost={!isAhead && score.lost > score.inapplicable}
-          data-score
-          title="The final grade"
-          onclick={() => (run.goToEnd(), (run.focus.tab = "grade"))}
-        >
-          {#if isAhead}<span class="small ahead">at the end</span>{/if}
-          <b>{score.won}/{score.max}</b> <span class="small">points</span>
-        </button>
-      {/if}
       {#if !isOffline}<OlderRules {info} />{/if}
       {#if info.label && !info.of_lesson}<span class="quiet one-line label" title={info.label}>
           {info.label}
@@ -177,20 +156,8 @@
     color: var(--accent);
     font-weight: 600;
   }
-  .score {
-    min-height: 1.625rem;
-    padding: 0 0.625rem;
-    border-radius: 1rem;
-  }
-  .full,
-  .lost {
-    border-color: transparent;
-  }
   .pill {
     padding: 0.0625rem 0.5rem;
-  }
-  .full {
-    background: var(--alive-soft);
   }
   .broken,
   .lost {
