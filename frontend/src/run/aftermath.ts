@@ -66,7 +66,7 @@ export function failureSince(since: number, grade: RunGrade | null, isGraded: bo
  * For an operation, that is when it has ended. For a fault, it is at the first failure, or else when the group has
  * recovered and, if `isGraded`, all checks have a result.
  */
-export function isPlayedOut({ tick, is_fault }: ActionInfo, model: RunModel, isGraded: boolean): boolean {
+export function isPlayedOut({ tick, until, is_fault }: ActionInfo, model: RunModel, isGraded: boolean): boolean {
   const { live, info, operations, properties, grade } = model;
   if (!live || !info) return false;
   if (!is_fault)
@@ -75,6 +75,8 @@ export function isPlayedOut({ tick, is_fault }: ActionInfo, model: RunModel, isG
   if (grade && grade.tick <= live.tick && failureSince(tick, grade, isGraded) !== null) return true;
   if (isGraded && scoreOf(grade)?.open) return false;
   const patience = patienceOf(info);
-  if (grade?.tolerance?.faults.at(-1)?.is_recovering && live.tick < tick + MAX_PATIENCES * patience) return false;
+  const isRecovering = grade?.tolerance?.faults.at(-1)?.is_recovering;
+  // A fault that ends by itself always gets an answer. Another fault may stay undecided until the user ends it.
+  if (isRecovering && (until !== null || live.tick < tick + MAX_PATIENCES * patience)) return false;
   return settledAt(tick, properties, patience, live.tick) !== null;
 }

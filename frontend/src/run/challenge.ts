@@ -15,22 +15,46 @@ export interface Challenge {
 /** The replicas crash this many ticks before the operation, which is too soon for other peers to repair the key. */
 const HEAD_START_TICKS = 5;
 
+/** The course's membership test crashes its peers in this tick. */
+const TEST_CRASH_TICK = 100;
+/** The split starts this many times `t_cleanup` after that crash, so that the two faults do not mix. */
+const PAUSE_CLEANUPS = 2.5;
+/** The split lasts this many times `t_cleanup`, because a user's code may have a longer timeout. */
+const SPLIT_CLEANUPS = 5;
+/** After the split, the answer can take this many times `t_cleanup`, if the peers never find each other again. */
+const RECOVERY_CLEANUPS = 10;
+/** The membership test may crash half of the peers, and a split needs two. */
+const MIN_PEERS_TO_SPLIT = 4;
+
+/**
+ * Suggest a split that makes live peers remove each other, or return null if the run is too short for an answer.
+ *
+ * The split ends by itself, because the answer to a lasting split is always "Not decided".
+ */
+function suggestSplit({ peers, ticks, t_cleanup }: RunInfo): Challenge | null {
+  const tick = TEST_CRASH_TICK + Math.ceil(PAUSE_CLEANUPS * t_cleanup);
+  const duration = SPLIT_CLEANUPS * t_cleanup;
+  if (peers < MIN_PEERS_TO_SPLIT || tick + duration + RECOVERY_CLEANUPS * t_cleanup > ticks) return null;
+  const text = `Split the network for ${duration} ticks, so that live peers are removed`;
+  return { tick, key: null, suggestion: { text, line: `PARTITION HALVES UNTIL ${tick + duration}` } };
+}
+
 /**
  * Suggest a fault that should make the run fail, or return null if there is none to suggest.
  *
- * The fault crashes enough replicas of the tested key to leave it without a quorum. In a membership test, or a graded
- * run that tests no key, it cuts off the introducer instead, so that the other peers cannot list it.
+ * The fault crashes enough replicas of the tested key to leave it without a quorum. In a membership test, it splits
+ * the network instead.
  */
 export function challengeOf(info: RunInfo, operations: readonly OperationView[], grade: RunGrade): Challenge | null {
   const { tested_key: key, replicas, read_quorum, write_quorum, peers } = info;
-  const cut = { text: "Cut off peer 1, the introducer", line: "CUT BETWEEN 1 AND OTHERS" };
-  const cutOff = peers > 1 ? { tick: 1, key: null, suggestion: cut } : null;
-  if (grade.mp1.checks.length) return cutOff;
-  const successes = conceptsOf(info.node).ring
-    ? operations.filter((operation) => operation.key === key && operation.outcome === "success")
-    : [];
+  if (grade.mp1.checks.length) return suggestSplit(info);
+  if (!conceptsOf(info.node).ring) return null;
+  // We do not know how many replicas a workload's own request needs, so its timeout could not be explained.
+  const successes = operations.filter(
+    (operation) => operation.key === key && operation.outcome === "success" && !operation.request,
+  );
   const target = successes.find((operation) => meaningOf(operation).needs_key) ?? successes[0];
-  if (key === null || !target) return grade.mp2.checks.length ? cutOff : null;
+  if (key === null || !target) return null;
   const count = replicas - (meaningOf(target).writes ? write_quorum : read_quorum) + 1;
   if (count >= peers) return null;
   const text = `Crash ${count} of the ${replicas} ${target === successes[0] ? "peers that will store" : "replicas of"} ${key}`;
