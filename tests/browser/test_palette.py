@@ -49,7 +49,9 @@ FORMS: list[tuple[str, dict[str, str], str]] = [
 def open_palette(page: Page) -> Locator:
     """Open the palette, and return its button that shows all faults."""
     page.get_by_role("button", name="More faults", exact=True).press("Enter")
-    return page.get_by_role("button", name=re.compile(r"^\d+ more faults"))
+    show_all = page.get_by_role("button", name=re.compile(r"^\d+ more faults"))
+    expect(show_all).to_be_visible()
+    return show_all
 
 
 def chosen(page: Page, name: str) -> Locator:
@@ -113,6 +115,16 @@ def there_are_at_least_fifteen_kinds_each_with_a_demo(page: Page) -> None:
     expect(form).to_contain_text("wireless")
     form.get_by_role("button", name="Run the demo").click()
     expect(page).to_have_title(re.compile("lossy-writes"))
+
+
+def test_the_menu_moves_no_panel_and_closes_on_a_click_outside(page: Page) -> None:
+    panels = [page.get_by_role("region", name=name) for name in ("Events", "Membership")]
+    boxes = [panel.bounding_box() for panel in panels]
+    expect(chosen(page, "cut-link")).to_be_visible()
+    assert [panel.bounding_box() for panel in panels] == boxes
+    page.get_by_label("Operation to send").click()
+    expect(page.get_by_role("region", name="Faults", exact=True)).to_have_count(0)
+    expect(page.get_by_label("Operation to send")).to_be_focused()
 
 
 def test_five_faults_are_injected_by_keyboard(page: Page) -> None:

@@ -1,14 +1,27 @@
 <script lang="ts">
-  /** Buttons that inject the most common faults with one click, and a button that opens the full list of faults. */
+  /** Buttons that inject the most common faults with one click, and a button that opens the menu of all faults. */
+  import { onDestroy } from "svelte";
   import { plural } from "../run/phrasing";
   import { splitOf } from "../run/split";
   import type { Run } from "../run/run.svelte";
   import Icon from "../ui/Icon.svelte";
   import type { FaultView } from "../wire";
+  import FaultMenu from "./FaultMenu.svelte";
   import { chooseVictim, findPeersGoingDown } from "./formValues";
+  import { palette } from "./palette.svelte";
   import { withPremiseWarning } from "./premiseWarning";
 
   let { run }: { run: Run } = $props();
+
+  let opener: HTMLElement | undefined = $state();
+
+  // A link can open the menu. The menu then leaves the address, because it is no part of the view.
+  $effect(() => {
+    if (run.focus.panel !== "faults") return;
+    run.focus.panel = null;
+    palette.isOpen = true;
+  });
+  onDestroy(() => (palette.isOpen = false));
 
   /**
    * The faults that last until they are ended. Each has one button, which starts the fault or ends it if it is active.
@@ -81,16 +94,19 @@
   {/each}
   <button
     aria-label="More faults"
-    aria-expanded={run.focus.panel === "faults"}
-    onclick={() => Object.assign(run.focus, { panel: run.focus.panel === "faults" ? null : "faults", why: null })}
+    aria-expanded={palette.isOpen}
+    onclick={() => (palette.isOpen = !palette.isOpen)}
+    bind:this={opener}
   >
     <span>More</span><Icon name="down" size={0.75} />
   </button>
+  {#if palette.isOpen && opener}<FaultMenu {run} {opener} />{/if}
 </div>
 
 <style>
   .row {
     --gap: 0.25rem;
+    position: relative;
   }
   button {
     gap: 0.125rem;

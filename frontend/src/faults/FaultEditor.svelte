@@ -6,6 +6,7 @@
   import type { Run } from "../run/run.svelte";
   import { servedFiles } from "../run/servedFiles.svelte";
   import type { FaultForm, FaultField } from "../wire";
+  import { palette } from "./palette.svelte";
   import { premiseWarning } from "./premiseWarning";
 
   let { run, fault }: { run: Run; fault: FaultForm } = $props();
@@ -42,7 +43,8 @@
     if (!isValid) return;
     // An accepted action closes the form, so its derived values must not be read afterwards.
     const sent = line;
-    rejectedLine = (await run.act(sent)) ? null : sent;
+    if (await run.act(sent)) palette.isOpen = false;
+    else rejectedLine = sent;
   }
 </script>
 
@@ -111,16 +113,14 @@
   .fields:empty {
     display: none;
   }
-  /* Inject stays in sight if the sidebar is lower than the form. */
-  @media (min-width: 761px) {
-    .primary {
-      position: sticky;
-      bottom: 0.25rem;
-      box-shadow: 0 0 0 0.25rem var(--raised);
-    }
-    input {
-      scroll-margin-bottom: 3rem;
-    }
+  /* Inject stays in sight if the menu is lower than the form. */
+  .primary {
+    position: sticky;
+    bottom: 0.25rem;
+    box-shadow: 0 0 0 0.25rem var(--raised);
+  }
+  input {
+    scroll-margin-bottom: 3rem;
   }
   .wide {
     grid-column: 1 / -1;

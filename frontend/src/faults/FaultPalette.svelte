@@ -134,8 +134,12 @@
     display: grid;
     gap: 0.25rem;
   }
+  .link {
+    justify-self: start;
+    margin-inline: 0.5rem;
+  }
   h3 {
-    padding-top: 0.25rem;
+    padding: 0.25rem 0.5rem 0;
     color: var(--quiet);
     font-size: var(--small);
   }

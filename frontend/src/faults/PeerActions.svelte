@@ -24,13 +24,12 @@
     withPremiseWarning(`Adds AT ${run.cursor} ${line}${run.inPast || run.isOver ? ", in a branch" : ""}`, line, run);
 
   onMount(() => void palette.load());
-  onDestroy(() => run.focus.panel !== "faults" && run.release());
+  onDestroy(() => !palette.isOpen && run.release());
 
   function choose(event: Event & { currentTarget: HTMLSelectElement }) {
     const name = event.currentTarget.value;
     event.currentTarget.value = "";
     run.hold();
-    Object.assign(run.focus, { panel: "faults", why: null });
     palette.show(name);
   }
 </script>

@@ -5,6 +5,8 @@ import type { FaultForm, Problem } from "../wire";
 class Palette {
   faults: readonly FaultForm[] = $state.raw([]);
   problem: Problem | null = $state.raw(null);
+  /** Whether the menu that contains the list is open. */
+  isOpen = $state(false);
   /** The name of the fault whose form is open, or null. */
   chosen: string | null = $state(null);
   /** True from a call of `show` until the palette starts to reveal the fault's form. */
@@ -22,8 +24,9 @@ class Palette {
     }
   }
 
-  /** Open the form of the named fault, and make the palette scroll to it and focus it. */
+  /** Open the menu at the form of the named fault, and make the palette scroll to it and focus it. */
   show(name: string): void {
+    this.isOpen = true;
     this.chosen = name;
     this.revealRequested = true;
   }

@@ -4,7 +4,6 @@
   import { MediaQuery } from "svelte/reactivity";
   import ActiveFaults from "../faults/ActiveFaults.svelte";
   import FaultBar from "../faults/FaultBar.svelte";
-  import FaultPalette from "../faults/FaultPalette.svelte";
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { splitOf } from "../run/split";
@@ -51,7 +50,7 @@
   const panel = $derived.by(() => {
     if (!ready) return null;
     if (run.focus.why !== null && run.canAnswer("why", run.focus.why)) return "why";
-    return run.focus.panel === "scenario" || (run.focus.panel === "faults" && run.isSimulated) ? run.focus.panel : null;
+    return run.focus.panel === "scenario" ? "scenario" : null;
   });
   /** Whether a "Why?" explanation fills the page. It does not if a table or a diagram other than the ring is open. */
   const isStage = $derived(
@@ -75,7 +74,7 @@
       isLow: isLow.current,
       isPhone: isPhone.current,
       hasExercise: card !== undefined,
-      isLeftCovered: panel !== null && run.focus.panel !== null,
+      isLeftCovered: panel !== null && run.focus.panel === "scenario",
       hasTest: run.hasTest,
       needsWideRing,
       hasLists: run.has.lists,
@@ -140,8 +139,6 @@
         <div class="panel">
           {#if panel === "why"}
             <WhyPanel {run} {isStage} onclose={() => run.closeWhy()} />
-          {:else if panel === "faults"}
-            <SidePanel title="Faults" onclose={closePanel}><FaultPalette {run} /></SidePanel>
           {:else}
             <SidePanel title={run.isReplay ? "Log" : "Scenario"} onclose={closePanel}>{@render source()}</SidePanel>
           {/if}
