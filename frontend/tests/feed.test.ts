@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
-import { chooseLines, feedEvents, feedLines } from "../src/views/events/feed";
-import type { ActionInfo, Mark, OperationView, PropertyChange } from "../src/wire";
+import { findAddedFaults } from "../src/views/events/addedFaults";
+import { chooseLines, type FeedEvent, feedEvents, feedLines } from "../src/views/events/feed";
+import type { ActionInfo, DamageChange, Mark, OperationView, PropertyChange } from "../src/wire";
 import { mark, operation } from "./fixtures";
 
 function lines(marks: Mark[], operations: OperationView[], expected: number[] = [], wrong: number[] = []): string[] {
@@ -149,4 +150,77 @@ describe("a list that has no room for all lines", () => {
     expect(ticks(14, 2)).toEqual([80, 70, 60, 30, 24, 12, 5]);
     expect(ticks(99)).toHaveLength(all.length);
   });
+});
+
+const describeAll = (events: FeedEvent[]) =>
+  feedLines(events, events.length).map(({ tick, text, tone }) => `${tick} ${tone}: ${text}`);
+
+it("the feed has one line for all guarantees that are not promised, with their plain names", () => {
+  const violated = (tick: number, detail: string) => mark(tick, { kind: "violated", lane: "property", detail });
+  const marks = [violated(20, "accuracy"), violated(30, "consistency"), violated(90, "replicas")];
+  expect(describeAll(feedEvents(marks, [], [], { ...NOT_JUDGED, exempt: new Set(["accuracy", "replicas"]) }))).toEqual([
+    "90 plain: Not promised under these faults: “No live peer is removed”, “Keys are on their replicas”",
+    "30 bad: Consistency is violated",
+  ]);
+});
+
+describe("damaged keys", () => {
+  const change = (tick: number, added: string, restored: string, count: number, kind = "unheld") =>
+    ({ tick, kind, added: [...added], restored: [...restored], positions: [], count, total: 100 }) as DamageChange;
+  const eventsOf = (damage: DamageChange[], marks: Mark[] = [], properties: PropertyChange[] = []) =>
+    feedEvents(marks, [], properties, NOT_JUDGED, [], damage);
+
+  it("get one line for neighbouring ticks, and another when they are back", () => {
+    const damage = [change(10, "ab", "", 2), change(11, "c", "", 3), change(40, "", "a", 2), change(42, "", "bc", 0)];
+    expect(describeAll(eventsOf(damage))).toEqual([
+      "42 good: 3 keys are back",
+      "11 bad: 3 of 100 keys are on no running peer",
+    ]);
+  });
+
+  it("stay red while only some are back", () => {
+    expect(describeAll(eventsOf([change(10, "abc", "", 3), change(40, "", "a", 2)]))[0]).toBe(
+      "40 bad: 1 key is back, but 2 of 100 keys are on no running peer",
+    );
+  });
+
+  it("are not called back if they return with a wrong value", () => {
+    const damage = [change(10, "a", "", 1), change(40, "", "a", 0), change(40, "a", "", 1, "wrong")];
+    expect(describeAll(eventsOf(damage))).toEqual([
+      "40 bad: 1 of 100 keys has a wrong value",
+      "10 bad: 1 of 100 keys is on no running peer",
+    ]);
+  });
+
+  it("replace the line about a value on crashed peers, and the line about the repair", () => {
+    const wait = mark(10, { kind: "wait", detail: "durability" });
+    const repair = [
+      { tick: 11, name: "replicas", standing: "open" },
+      { tick: 35, name: "replicas", standing: "holds" },
+    ] as PropertyChange[];
+    const texts = (damage: DamageChange[]) => eventsOf(damage, [wait], repair).map(({ text }) => text);
+    expect(texts([])).toEqual(["A written value exists only on crashed peers", "The copies are repaired"]);
+    expect(texts([change(10, "ab", "", 2)])).toEqual(["2 of 100 keys are on no running peer"]);
+  });
+
+  it("stay in a list that has no room", () => {
+    const events = eventsOf([change(10, "a", "", 1)], [mark(50, { kind: "suspected", lane: "detection", peer: 1 })]);
+    expect(chooseLines(feedLines(events, 2), 0, () => 1).map(({ tick }) => tick)).toEqual([50, 10]);
+  });
+});
+
+it("the feed calls a crash the user's if the answers name its line, unless the test may have caused it", () => {
+  const faults = [
+    { tick: 120, verb: "FAIL", text: "FAIL 3", peers: [3] },
+    { tick: 140, verb: "FAIL RANDOM", text: "FAIL RANDOM", peers: [] },
+    { tick: 175, verb: "FAIL RANDOM", text: "FAIL RANDOM", peers: [] },
+  ] as unknown as ActionInfo[];
+  const added = findAddedFaults(faults, ["AT 120 FAIL 3", "AT 140 FAIL RANDOM", "AT 175 FAIL RANDOM"], [120, 175]);
+  const marks = [crash(120, 2), crash(120, 3), crash(140, 4), crash(175, 5), crash(175, 6)];
+  expect(describeAll(feedEvents(marks, [], [], NOT_JUDGED, [], [], added))).toEqual([
+    "175 fault: Peers 5 and 6 crash",
+    "140 fault: You crash peer 4",
+    "120 fault: You crash peer 3",
+    "120 fault: Peer 2 crashes",
+  ]);
 });

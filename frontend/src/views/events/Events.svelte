@@ -6,10 +6,13 @@
   import { answerOf, endingOf, hasFailed, meaningOf, OUTCOME_WORDS } from "../../run/operations";
   import { plural } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
+  import { checksOf } from "../../run/score";
+  import { reportIn } from "../../run/survival";
   import Sentence from "../../ui/Sentence.svelte";
   import { scale } from "../../ui/theme.svelte";
   import WhyButton from "../../why/WhyButton.svelte";
   import type { OperationView } from "../../wire";
+  import { findAddedFaults } from "./addedFaults";
   import { chooseLines, type FeedLine, feedEvents, feedLines, eventOfOperation } from "./feed";
   import OperationField from "./OperationField.svelte";
 
@@ -37,13 +40,25 @@
   const searchText = $derived(compact ? "" : run.focus.words.trim());
   // This is a separate derived value, so that the events are not collected again when other parts of `run.info` change.
   const injected = $derived(run.info!.injected);
+  const answeredLines = $derived((reportIn(run.model.grade)?.faults ?? []).flatMap(({ lines }) => lines));
+  // A number compares by value, so the events are not collected again for each new grade.
+  const answeredCount = $derived(answeredLines.length);
+  const added = $derived.by(() => {
+    void answeredCount;
+    return untrack(() => {
+      const testTicks = checksOf(run.model.grade).flatMap(({ starts_at }) => starts_at ?? []);
+      return findAddedFaults(run.info!.faults, answeredLines, testTicks);
+    });
+  });
   const events = $derived(
     onlyOperations
       ? feedEvents([], run.allOperations, [], run)
-      : feedEvents(run.marks, run.allOperations, run.properties, run, injected),
+      : feedEvents(run.marks, run.allOperations, run.properties, run, injected, run.damageChanges, added),
   );
   const count = $derived(events.findLastIndex(({ tick }) => tick < run.shown!.tick) + 1);
-  const past = $derived(feedLines(events, count));
+  const isDamaged = $derived(run.damage.keys.size > 0);
+  // While keys are damaged, even an earlier repair would read like an all-clear.
+  const past = $derived(feedLines(events, count).filter(({ isRepair }) => !(isRepair && isDamaged)));
   const all = $derived.by(() => {
     const chosen = (test: (operation: OperationView) => boolean) =>
       run.operations.filter(test).map((operation) => eventOfOperation(operation, run));
@@ -144,6 +159,7 @@
         <li
           class="small"
           class:chosen={operation && operation.transaction === run.operation?.transaction}
+          class:whole={tone === "bad" || line.isExempt}
           class:pinned={compact && line === newestUserLine}
           data-tone={tone}
           onfocusin={() => ([focusedKey, focusedTransaction] = [keys[i]!, line.operation?.transaction])}
@@ -287,7 +303,7 @@
     color: var(--accent);
     text-align: right;
   }
-  .compact li:not([data-tone="bad"]) .text {
+  .compact li:not(.whole) .text {
     display: -webkit-box;
     overflow: hidden;
     -webkit-box-orient: vertical;

@@ -1,7 +1,7 @@
 /**
  * Turns a run's history into the lines of the event list.
  *
- * 1. `feedEvents` converts timeline marks, operations and property changes into events with a text.
+ * 1. `feedEvents` converts timeline marks, operations, property changes and damage into events with a text.
  * 2. `feedLines` merges similar events that are close in time into one line, which is called a crowd.
  * 3. `chooseLines` selects the most important lines that fit into the available space.
  */
@@ -11,7 +11,10 @@ import { type Ending, endingOf, OUTCOME_WORDS } from "../../run/operations";
 import { capitalize, namePeers } from "../../run/phrasing";
 import type { Judged } from "../../run/results";
 import { whyOperation } from "../../run/questions";
-import type { ActionInfo, Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
+import type { ActionInfo, DamageChange, Lane, Mark, MarkKind, OperationView, PropertyChange } from "../../wire";
+import { PROMISES } from "../grade/promises";
+import { isOfAddedFault, NO_ADDED_FAULTS } from "./addedFaults";
+import { damageEvents, findDamageKinds } from "./damageEvents";
 
 /** One line of the event list. It describes a single event or a group of similar events. */
 export interface FeedLine {
@@ -29,7 +32,13 @@ export interface FeedLine {
   readonly isCrowd?: boolean;
   /** Whether this is a fault or the end of a fault. Such lines explain the others, so `chooseLines` prefers them. */
   readonly isFault?: boolean;
-  /** Whether the user injected this action during the run. */
+  /** Whether the line says that keys are damaged or restored. `chooseLines` keeps it like a fault. */
+  readonly isDamage?: boolean;
+  /** Whether the line says that the copies are repaired. */
+  readonly isRepair?: boolean;
+  /** Whether the line lists the violated guarantees for which the peers are not to blame. */
+  readonly isExempt?: boolean;
+  /** Whether the user has added this action. */
   readonly isOwn?: boolean;
 }
 
@@ -41,7 +50,7 @@ export interface FeedEvent extends FeedLine {
   readonly least: number;
   /** Returns the text of the merged line. */
   readonly many: (events: readonly FeedEvent[]) => string;
-  /** The peer that the event is about, or for an operation, its kind. */
+  /** The peer that the event is about, the kind of its operation, or the name of its guarantee. */
   readonly subject: string | number | null;
 }
 
@@ -49,6 +58,8 @@ export interface FeedEvent extends FeedLine {
 const MAX_GAP_TICKS = 5;
 /** A line names at most this many peers. If there are more, it gives only their number. */
 const MAX_NAMED = 4;
+/** The server may report a damaged key this many ticks after its guarantee has changed. */
+const DAMAGE_DELAY_TICKS = 5;
 /** A repair is reported only if copies were missing for this many ticks. A shorter gap is a write in progress. */
 const MIN_REPAIR_TICKS = 8;
 
@@ -183,8 +194,28 @@ export function eventOfOperation(
   };
 }
 
-/** Yield an event for the tick in which all peers have joined, and one for each completed repair. */
-function* recoveryEvents(properties: readonly PropertyChange[]): Iterable<FeedEvent> {
+/** Return the event for a violated guarantee for which the peers are not to blame. All of these share one line. */
+function eventOfExemption({ tick, detail, why }: Mark): FeedEvent {
+  const many = (all: readonly Pick<FeedEvent, "subject">[]) => {
+    const names = new Set(all.map(({ subject }) => `“${subject}”`));
+    return `Not promised under these faults: ${[...names].join(", ")}`;
+  };
+  const subject = PROMISES[detail] ?? capitalize(detail);
+  return {
+    tick,
+    why,
+    subject,
+    text: many([{ subject }]),
+    tone: "plain",
+    kind: "exempt",
+    isExempt: true,
+    least: 2,
+    many,
+  };
+}
+
+/** Yield an event for the tick in which all peers have joined, and one for each repair that has left no damage. */
+function* recoveryEvents(properties: readonly PropertyChange[], damage: readonly DamageChange[]): Iterable<FeedEvent> {
   const event = (tick: number, text: string): FeedEvent => ({
     tick: tick - 1,
     text,
@@ -202,10 +233,17 @@ function* recoveryEvents(properties: readonly PropertyChange[]): Iterable<FeedEv
   let since: number | null = null;
   for (const { name, tick, standing, kind } of properties) {
     if (name !== "replicas") continue;
-    if (standing === "holds" && since !== null && tick - since >= MIN_REPAIR_TICKS)
-      yield event(tick, tick < lostAt ? "The copies are repaired" : "The keys that were not lost are repaired");
+    const hasRecovered = standing === "holds" && since !== null && tick - since >= MIN_REPAIR_TICKS;
+    if (hasRecovered && tick < lostAt && !findDamageKinds(damage, tick - 1).length)
+      yield { ...event(tick, "The copies are repaired"), isRepair: true };
     since = standing === "holds" || kind === "unchecked" ? null : (since ?? tick);
   }
+}
+
+/** Return whether `mark` says that a value is only on crashed peers, and a line about damage says so with a number. */
+function repeatsDamage({ tick, kind, detail }: Mark, damage: readonly DamageChange[]): boolean {
+  if (kind !== "wait" || detail !== "durability") return false;
+  return [tick, tick + DAMAGE_DELAY_TICKS].some((end) => findDamageKinds(damage, end).includes("unheld"));
 }
 
 /** Return all events of a run, in order of time. */
@@ -215,8 +253,10 @@ export function feedEvents(
   properties: readonly PropertyChange[],
   judged: Judged,
   injected: readonly ActionInfo[] = [],
+  damage: readonly DamageChange[] = [],
+  added = NO_ADDED_FAULTS,
 ): FeedEvent[] {
-  const userActions = groupBy(injected, ({ tick }) => tick);
+  const userActions = groupBy([...injected, ...added.actions], ({ tick }) => tick);
   // If a peer calls `Node.say` in the tick in which its role changes, its text replaces our generic line.
   const speakers = new Set(marks.flatMap(({ lane, tick, peer }) => (lane === "said" ? `${tick} ${peer}` : [])));
   const markEvents = marks
@@ -224,24 +264,25 @@ export function feedEvents(
       ({ lane, tick, peer }) =>
         lane !== "operation" && lane !== "unserved" && !(lane === "role" && speakers.has(`${tick} ${peer}`)),
     )
+    .filter((mark) => !repeatsDamage(mark, damage))
     .map((mark): FeedEvent => {
-      const event = eventOfMark(mark, properties, userActions);
-      return mark.kind === "violated" && judged.exempt?.has(mark.detail)
-        ? { ...event, text: `${capitalize(mark.detail)} is not promised under these faults`, tone: "plain" }
-        : event;
+      if (mark.kind === "violated" && judged.exempt?.has(mark.detail)) return eventOfExemption(mark);
+      const isAdded = isOfAddedFault(mark, added);
+      return eventOfMark(isAdded ? { ...mark, injected: true } : mark, properties, userActions);
     });
   const ends = operations
     .filter(({ ended }) => ended !== null)
     .map((operation) => eventOfOperation(operation, judged, isOwnOperation(operation, userActions)));
   // Within a tick, sort operations with the same outcome together, so that they can share a line.
   ends.sort((a, b) => a.tick - b.tick || a.kind.localeCompare(b.kind));
-  return [...markEvents, ...ends, ...recoveryEvents(properties)].sort((a, b) => a.tick - b.tick);
+  const events = [...markEvents, ...ends, ...recoveryEvents(properties, damage), ...damageEvents(damage)];
+  return events.sort((a, b) => a.tick - b.tick);
 }
 
 /**
  * Return the lines for the first `count` events, the newest first, with similar events merged.
  *
- * A merged line has the "Why?" question of its first event and the tick of its last event.
+ * A merged line has the "Why?" question of its first event and the tick and the tone of its last event.
  */
 export function feedLines(events: readonly FeedEvent[], count: number): FeedLine[] {
   /** The groups of similar events. Each group has its newest event first. */
@@ -250,12 +291,13 @@ export function feedLines(events: readonly FeedEvent[], count: number): FeedLine
   for (let i = count - 1; i >= 0; i--) {
     const event = events[i]!;
     const crowd = open.get(event.kind);
-    if (crowd && crowd.at(-1)!.tick - event.tick <= MAX_GAP_TICKS) crowd.push(event);
+    if (crowd && (event.isExempt || crowd.at(-1)!.tick - event.tick <= MAX_GAP_TICKS)) crowd.push(event);
     else open.set(event.kind, (crowds[crowds.length] = [event]));
   }
   const lineOf = (crowd: FeedEvent[]): FeedLine => ({
     ...crowd.at(-1)!,
     tick: crowd[0]!.tick,
+    tone: crowd[0]!.tone,
     isCrowd: true,
     text: crowd.at(-1)!.many(crowd.toReversed()),
   });
@@ -264,7 +306,7 @@ export function feedLines(events: readonly FeedEvent[], count: number): FeedLine
 }
 
 /**
- * How many of the user's actions, and how many other faults, are always listed. Churn can cause thousands of faults.
+ * How many of the user's actions, other faults and lines about damage are always listed. Churn can cause thousands.
  */
 const MAX_KEPT = 50;
 /** At most this many red lines get priority, so that there is still space for newer events. */
@@ -274,9 +316,9 @@ const MAX_RED = 4;
  * Select the most important lines whose total size fits into `capacity`, and return them in their original order.
  *
  * `lines` must be sorted newest first, and `sizeOf` returns the size of one line. The user's actions, the faults, the
- * newest line and the operation with the focus are selected even if they do not fit. The remaining space is filled in
- * this order: the newest red operation, the newest operation, other red lines, the newest operation without an answer,
- * and then all other lines.
+ * damage, the newest line and the operation with the focus are selected even if they do not fit. The remaining space is
+ * filled in this order: the newest red operation, the newest operation, other red lines, the newest operation without
+ * an answer, and then all other lines.
  */
 export function chooseLines(
   lines: readonly FeedLine[],
@@ -287,6 +329,7 @@ export function chooseLines(
   const chosen = new Set([
     ...lines.filter(({ isOwn }) => isOwn).slice(0, MAX_KEPT),
     ...lines.filter(({ isFault, isOwn }) => isFault && !isOwn).slice(0, MAX_KEPT),
+    ...lines.filter(({ isDamage }) => isDamage).slice(0, MAX_KEPT),
     ...lines.slice(0, 1),
     // Removing this line would take the focus away from a keyboard user.
     ...lines.filter(({ operation }) => operation && operation.transaction === focusedTransaction),

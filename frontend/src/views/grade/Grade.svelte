@@ -1,6 +1,7 @@
 <script lang="ts">
   /** Shows the run's points, checks and guarantees as of the cursor. A click on a check goes to its test. */
   import { ASSIGNMENTS, ASSIGNMENT_IDS } from "../../run/submissions";
+  import { plural } from "../../run/phrasing";
   import { propertiesResult, whyCheck } from "../../run/results";
   import { checksOf, pointsOf, scoreOf, shortTitleOf, stateOf } from "../../run/score";
   import type { Run } from "../../run/run.svelte";
@@ -32,7 +33,13 @@
     return grade?.final ? "Final" : "So far";
   });
   const isUndecided = $derived(checksOf(grade).every((check) => stateOf(check) === "pending"));
-  const guarantees = $derived(propertiesResult(run.verdicts, run.exempt));
+  const guarantees = $derived.by(() => {
+    const result = propertiesResult(run.verdicts, run.exempt);
+    const damaged = run.damage.keys.size;
+    if (!result || !damaged || result.tone === "bad") return result;
+    // Guarantees can hold although keys are damaged, and "all hold" would then be a false all-clear.
+    return { tone: "bad", text: `${plural(damaged, "key")} damaged` };
+  });
   const next = $derived(checksOf(grade).find((check) => stateOf(check) === "pending"));
   /** The points that failed checks have lost. Only these are red. */
   const failedPoints = $derived(score ? score.lost - score.inapplicable : 0);
@@ -73,7 +80,7 @@
         {#if isUndecided}
           <b class="quiet">{score.max}</b> points possible
         {:else if score.open}
-          <b>{score.won}</b> points so far{#if score.lost}, <span class:bad={failedPoints}>{score.lost} lost</span>{/if}
+          <b>{score.won}</b> points so far{#if failedPoints}, <span class="bad">{failedPoints} lost</span>{/if}
         {:else}
           <b class:bad={failedPoints} class:good={!score.lost}>{score.won}</b> of {score.max} points
         {/if}

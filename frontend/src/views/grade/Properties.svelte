@@ -1,10 +1,12 @@
 <script lang="ts">
   /** Lists the guarantees (called properties in the code), and whether each holds at the cursor. */
   import { type PropertyRow, statusOf } from "../../run/history";
+  import { plural } from "../../run/phrasing";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import { whyViolated } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
+  import { PROMISES } from "./promises";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
@@ -19,20 +21,22 @@
   const isExempt = ({ name, standing, before }: PropertyRow): boolean =>
     (standing === "violated" || before) && run.exempt.has(name);
 
-  /**
-   * A plain description of each guarantee for the compact list. A guarantee that is not listed here shows its title.
-   */
-  const PROMISES: Readonly<Record<string, string>> = {
-    replicas: "Keys are on their replicas",
-    durability: "No confirmed write is lost",
-    consistency: "Clients get right answers",
-    completeness: "Lists match the live peers",
-    accuracy: "No live peer is removed",
-    agreement: "All peers see the same ring",
-    progress: "Clients get answers in time",
-    convergence: "All copies become equal",
-    detection: "Crashes are noticed in time",
-  };
+  /** The guarantees about stored copies. They can hold although keys are damaged, as they skip keys without a copy. */
+  const OF_COPIES = ["replicas", "convergence", "durability"];
+  /** Return whether a guarantee holds although keys are damaged. It must then not look like an all-clear. */
+  const overlooksDamage = ({ name, standing, before }: PropertyRow): boolean =>
+    run.damage.keys.size > 0 && OF_COPIES.includes(name) && standing === "holds" && !before;
+
+  function styleOf(row: PropertyRow): keyof typeof STYLES {
+    if (isExempt(row) || overlooksDamage(row)) return "exempt";
+    return row.before ? "violated" : row.standing;
+  }
+
+  function wordOf(row: PropertyRow): string {
+    if (isExempt(row)) return "violated, as expected after these faults";
+    if (overlooksDamage(row)) return `except for ${plural(run.damage.keys.size, "damaged key")}`;
+    return row.before ? "was violated" : statusOf(row);
+  }
 
   /** The guarantee with the earliest deadline, among those that still have time to recover. */
   const next = $derived(
@@ -44,15 +48,16 @@
     if (isExempt(row)) return `expected effect at ${row.changedAt - 1}`;
     if (row.standing === "violated" || row.before) return `${row.before ? "was " : ""}violated at ${row.changedAt - 1}`;
     if (row.deadline !== null) return `due by ${row.deadline}`;
-    return statusOf(row);
+    return wordOf(row);
   }
 
-  /** Return a guarantee's name. A violated guarantee uses its technical title, to match the events and "Why?". */
-  const nameOf = ({ name, title, standing, before }: PropertyRow): string =>
-    (compact && standing !== "violated" && !before && PROMISES[name]) || title;
+  /** Return a guarantee's name. For a bug, that is its technical title, to match the events and "Why?". */
+  const nameOf = (row: PropertyRow): string =>
+    (compact && styleOf(row) !== "violated" && PROMISES[row.name]) || row.title;
 
   function textOf(row: PropertyRow): string {
     if (compact && (row.standing !== "violated" || isExempt(row) || isInHeadline(row))) return "";
+    if (overlooksDamage(row)) return "This guarantee holds for the other keys.";
     const earlier = row.before ? ` It was violated before, first at tick ${row.changedAt - 1}.` : "";
     return `${(compact && row.brief) || row.text}${earlier}`;
   }
@@ -77,15 +82,10 @@
 <div data-panel="properties">
   <ul>
     {#each run.verdicts as row (row.name)}
-      {@const [ruling, tone] = STYLES[isExempt(row) ? "exempt" : row.before ? "violated" : row.standing]}
-      {@const status = isExempt(row)
-        ? "violated, as expected after these faults"
-        : row.before
-          ? "was violated"
-          : statusOf(row)}
+      {@const [ruling, tone] = STYLES[styleOf(row)]}
       <VerdictRow
         state={ruling}
-        word={status}
+        word={wordOf(row)}
         name={nameOf(row)}
         text={textOf(row)}
         isNext={row === next}
