@@ -1,6 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { findAddedFaults } from "../src/views/events/addedFaults";
-import { chooseLines, type FeedEvent, feedEvents, feedLines } from "../src/views/events/feed";
+import { chooseLines, feedEvents, feedLines } from "../src/views/events/feed";
+import type { FeedEvent } from "../src/views/events/feedLine";
 import type { ActionInfo, DamageChange, Mark, OperationView, PropertyChange } from "../src/wire";
 import { mark, operation } from "./fixtures";
 

@@ -13,7 +13,8 @@
   import WhyButton from "../../why/WhyButton.svelte";
   import type { OperationView } from "../../wire";
   import { findAddedFaults } from "./addedFaults";
-  import { chooseLines, type FeedLine, feedEvents, feedLines, eventOfOperation } from "./feed";
+  import { chooseLines, feedEvents, feedLines, eventOfOperation } from "./feed";
+  import type { FeedLine } from "./feedLine";
   import OperationField from "./OperationField.svelte";
 
   /** `onlyOperations` hides all other events and the field for sending operations. Lessons use it. */

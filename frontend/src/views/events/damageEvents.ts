@@ -2,7 +2,7 @@
 import { groupBy } from "../../run/attributes";
 import { describeDamage, describeRestored } from "../../run/damage";
 import type { DamageChange } from "../../wire";
-import type { FeedEvent } from "./feed";
+import type { FeedEvent } from "./feedLine";
 
 const COMMON = { why: "", subject: null, least: 2, isDamage: true } as const;
 

@@ -2,11 +2,11 @@
   /** Lists the guarantees (called properties in the code), and whether each holds at the cursor. */
   import { type PropertyRow, statusOf } from "../../run/history";
   import { plural } from "../../run/phrasing";
+  import { PROMISES } from "../../run/promises";
   import type { Run } from "../../run/run.svelte";
   import VerdictRow from "../../ui/VerdictRow.svelte";
   import { whyViolated } from "../../run/questions";
   import WhyButton from "../../why/WhyButton.svelte";
-  import { PROMISES } from "./promises";
 
   let { run, compact = false }: { run: Run; compact?: boolean } = $props();
 
