@@ -1,7 +1,6 @@
 """A bound on what the workbench shows at once, on a laptop.
 
-Grade and Events fill the room that they have, so they are not counted. The legend is one stop for
-the Tab key, and counts as one control.
+Grade and Events fill the room that they have, so they are not counted.
 """
 
 from playwright.sync_api import Page
@@ -16,8 +15,7 @@ COUNT = r"""() => {
         return isVisible && width > 2 && bottom > 0 && top < innerHeight
             && !one.closest(".visually-hidden, [data-part=grade], [data-part=events]");
     };
-    const controls = "a[href], button:not([data-entry]), input, select, summary, [role=button], "
-        + "[tabindex='0']";
+    const controls = "a[href], button, input, select, summary, [role=button], [tabindex='0']";
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
     let words = 0;
     while (texts.nextNode())

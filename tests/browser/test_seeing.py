@@ -59,6 +59,18 @@ def test_ring_shows_a_missing_copy_its_repair_and_the_loss_of_the_key(page, run_
     expect(copies(page, "newest")).to_have_count(0)
 
 
+def test_ring_marks_the_keys_on_no_running_peer_until_they_are_back(page, run_at):
+    crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\nAT 145 RESTART 2 KEEP\n"
+    run = run_at(147, f"MAX_NNB: 10\nCRUD_TEST: READ\n{crashes}")
+    visit(page, f"{run}?tick=144")
+    expect(page.locator("[data-label=key-missing]")).to_have_text("13 keys on no running peer")
+    expect(page.locator("[data-caption=bad]")).to_contain_text("peers 2, 5 and 10")
+    expect(copies(page, "gone")).to_have_count(3)
+    page.keyboard.press("ArrowRight")
+    expect(page.locator("[data-label=key-restored]")).to_have_text("13 keys are back")
+    expect(page.locator("[data-damage=key-missing]")).to_have_count(0)
+
+
 def test_each_side_of_a_partition_has_its_own_ring_until_healed(page, split):
     visit(page, f"{split}?tick=110")
     left, right = page.locator('[data-side="0"]'), page.locator('[data-side="1"]')

@@ -11,7 +11,7 @@
   let button: HTMLElement;
 
   function closeOutside({ target }: Event) {
-    if (!root.contains(target as Node)) isOpen = false;
+    if (isOpen && !root.contains(target as Node)) isOpen = false;
   }
 
   function closeOnEscape(event: KeyboardEvent) {
