@@ -200,6 +200,8 @@ describe("the span of a fault", () => {
     const marks = [mark(100), mark(122, { lane: "detection", kind: "removed" })];
     const spans = faultSpans({ ...CRASH, marks, properties: [] });
     expect([rangesOf(spans), resultsOf(spans, 500)]).toEqual([[[100, 122]], ["plain"]]);
+    const lost = faultSpans({ ...CRASH, marks, properties: [], damage: [unheld(100, 13)] });
+    expect([rangesOf(lost), resultsOf(lost, 500)]).toEqual([[[100, null]], ["doubtful"]]);
   });
 });
 

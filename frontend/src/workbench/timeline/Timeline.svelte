@@ -188,7 +188,7 @@
   @media (max-width: 760px) {
     .timeline {
       grid-template-columns: minmax(0, 1fr);
-      padding: 0.125rem 0.5rem;
+      padding: 0.0625rem 0.5rem;
     }
   }
   /* On a phone the timeline sticks to the bottom and grows upwards. The buttons come last so that they do not move. */

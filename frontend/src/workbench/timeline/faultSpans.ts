@@ -10,10 +10,12 @@ import { type FaultEvent, findFaultEvents, nameFault, nounOf } from "./faultEven
 import { damagedPeriods, findFreeTick, findPeriodAfter, type Period, unsettledPeriods } from "./recovery";
 import { byStart, type Span, type SpanAnswer, type SpanResult } from "./spans";
 
+type Wording = Pick<SpanAnswer, "result" | "text">;
+
 /** The part of the server's answer that a span shows. */
 export interface UserFault extends Pick<FaultAnswer, "lines" | "began" | "closed"> {
   /** The answer at the cursor, or null if there is none yet. */
-  readonly shown: Pick<SpanAnswer, "result" | "text"> | null;
+  readonly shown: Wording | null;
 }
 
 export interface FaultHistory {
@@ -78,26 +80,36 @@ function spanOfUserFault(fault: UserFault, labels: readonly string[], damaged: r
 
 type Course = Pick<Span, "to" | "answers">;
 
+/** Return the answers of a fault that lasts from `from` to `to`. It is `usual` except while keys are damaged. */
+function answersDuring(from: number, to: number | null, usual: Wording, damaged: readonly Period[]): SpanAnswer[] {
+  const answers: SpanAnswer[] = [{ since: from, ...usual }];
+  const damage = findPeriodAfter(damaged, from);
+  if (!damage || damage.from >= (to ?? Infinity)) return answers;
+  answers.push({ since: Math.max(from, damage.from), result: "doubtful", text: `Not recovered. ${DAMAGED}` });
+  if (damage.to !== null) answers.push({ since: damage.to, ...usual });
+  return answers;
+}
+
 function followRecovery({ tick, ended }: FaultEvent, unsettled: readonly Period[], damaged: readonly Period[]): Course {
   const to = ended === null ? null : findFreeTick(unsettled, ended);
-  const answers: SpanAnswer[] = [{ since: tick, result: "open", text: "Not recovered yet." }];
-  const damage = findPeriodAfter(damaged, tick);
-  if (damage && damage.from < (to ?? Infinity)) {
-    answers.push({ since: Math.max(tick, damage.from), result: "doubtful", text: `Not recovered. ${DAMAGED}` });
-    if (damage.to !== null && damage.to < (to ?? Infinity)) answers.push({ ...answers[0]!, since: damage.to });
-  }
+  const answers = answersDuring(tick, to, { result: "open", text: "Not recovered yet." }, damaged);
   if (to !== null) answers.push({ since: to, result: "good", text: "The peers have recovered." });
   return { to, answers };
 }
 
 /** Without properties, as in a log, nothing shows a recovery. A crash then ends when its peers are removed or back. */
-function followMarks({ tick, ended, marks }: FaultEvent, endsByPeer: ReadonlyMap<number | null, Mark[]>): Course {
-  let to = ended;
+function followMarks(
+  { tick, ended, marks }: FaultEvent,
+  endsByPeer: ReadonlyMap<number | null, Mark[]>,
+  damaged: readonly Period[],
+): Course {
+  let end = ended;
   if (marks[0]!.kind === "crashed") {
-    const ends = marks.map(({ peer }) => endsByPeer.get(peer)?.find((end) => end.tick >= tick)?.tick ?? Infinity);
-    to = ends.includes(Infinity) ? null : Math.max(...ends);
+    const ends = marks.map(({ peer }) => endsByPeer.get(peer)?.find((mark) => mark.tick >= tick)?.tick ?? Infinity);
+    end = ends.includes(Infinity) ? null : Math.max(...ends);
   }
-  return { to, answers: [{ since: tick, result: "plain", text: "The recovery is not checked." }] };
+  const to = end === null ? null : findFreeTick(damaged, end);
+  return { to, answers: answersDuring(tick, to, { result: "plain", text: "The recovery is not checked." }, damaged) };
 }
 
 const endsCrash = ({ kind }: Mark): boolean => kind === "removed" || kind.startsWith("restarted");
@@ -137,7 +149,7 @@ export function faultSpans(history: FaultHistory): Span[] {
         answers,
       });
     } else {
-      const course = unsettled ? followRecovery(event, unsettled, damaged) : followMarks(event, endsByPeer);
+      const course = unsettled ? followRecovery(event, unsettled, damaged) : followMarks(event, endsByPeer, damaged);
       spans.push({ ...common, kind: "fault", labels, title, ...course });
     }
   }

@@ -55,7 +55,9 @@ const countOf = (spans: readonly Span[]): number => spans.reduce((sum, { count }
 function joinLabels(spans: readonly Span[]): string[] {
   if (spans.length > MAX_NAMED) return [];
   const levels = Math.max(...spans.map(({ labels }) => labels.length));
-  const lists = Array.from({ length: levels }, (_, level) => spans.map(({ labels }) => labels[level] ?? labels.at(-1)));
+  const lists = Array.from({ length: levels }, (_, level) =>
+    spans.map(({ labels }) => labels.at(level - levels) ?? labels[0]),
+  );
   // "2 faults" says more than "crash, crash".
   return lists.filter((names) => new Set(names).size === names.length).map((names) => names.join(", "));
 }
