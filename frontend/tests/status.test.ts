@@ -7,7 +7,7 @@ import { type StatusInput, statusLines } from "../src/run/status";
 import { arrangeAnswers, describeSurvival, exemptIn, findHarmedKey } from "../src/run/survival";
 import { feedEvents } from "../src/views/events/feed";
 import type { Check, FaultAnswer, PropertyChange, RunGrade, ToleranceReport } from "../src/wire";
-import { violationMarks } from "../src/workbench/timeline/lanes";
+import { problemSpans } from "../src/workbench/timeline/markSpans";
 import { mark, NO_SUBJECTS, operation, peer, snapshot } from "./fixtures";
 
 const check = (over: Partial<Check> = {}) =>
@@ -132,7 +132,7 @@ describe("after a user's fault", () => {
     expect(tonesOf(grade, [change("accuracy", "violated")])).not.toContain("bad");
     expect(tonesOf(grade, [change("agreement", "violated")])).toContain("bad");
     expect(feedEvents(marks, [], [], { ...JUDGED, exempt: new Set(["accuracy"]) })[0]!.tone).toBe("plain");
-    expect(violationMarks(marks, ["accuracy"])[0]!.lane).toBe("expected");
+    expect(problemSpans(marks, ["accuracy"])).toEqual([]);
     expect([lostPoints(grade), failureSince(0, grade, true)]).toEqual([[], null]);
   });
 

@@ -117,18 +117,17 @@ def test_ring_keeps_its_size_and_place_during_a_run(page, post, window):
     assert measure_ring(page) == first
 
 
-def test_legend_unfolds_over_the_ring_by_mouse_and_by_keyboard(page, post):
+def test_legend_opens_over_the_ring_and_moves_nothing(page, post):
     resize(page, 914, 640)
     open_run(page, post, "read", query="?tick=230")
-    ring, entries = measure_ring(page), page.locator("[data-entry]")
-    for unfold in page.get_by_role("button", name="more of the legend").click, entries.first.focus:
-        status(page).click(position={"x": 2, "y": 2})
-        page.keyboard.press("Tab")
-        expect(entries.last).not_to_be_in_viewport(ratio=0.5)
-        unfold()
-        for entry in entries.first, entries.last:
-            expect(entry).to_be_in_viewport(ratio=0.99)
-        assert measure_ring(page) == ring
+    ring = measure_ring(page)
+    legend = page.get_by_role("list", name="Legend")
+    expect(legend).to_have_count(0)
+    page.get_by_role("button", name="Legend").click()
+    expect(legend).to_be_in_viewport(ratio=0.99)
+    assert measure_ring(page) == ring
+    status(page).click(position={"x": 2, "y": 2})
+    expect(legend).to_have_count(0)
 
 
 def test_tab_key_goes_from_left_to_right_and_stops_at_one_event(page, post):

@@ -35,7 +35,7 @@ def test_lesson_can_be_completed_left_for_the_workbench_and_resumed(open_page: O
     assert serious(page) == []
     link.press("Enter")
     arrive(page, "Three peers keep milk.")
-    assert page.locator("button:not([data-entry]), a, input, select").count() <= 12
+    assert page.locator("button, a, input, select").count() <= 12
     go_on(page, "Two replicas crash.")
     go_on(page, "What will happen?")
     page.keyboard.press("1")

@@ -95,7 +95,7 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
     expect(page.locator("[data-total]")).to_have_text("10 of 30 points")
     expect(status(page)).to_contain_text("1 of 3 checks passed, 2 checks do not apply")
     expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
-    expect(page.locator("[data-tone=bad], [data-verdict=failed], .marks.flag")).to_have_count(0)
+    expect(page.locator("[data-tone=bad], [data-verdict=failed], [data-span=bad]")).to_have_count(0)
 
     for tick, result in (261, None), (262, "unchecked"), (400, "survived"):
         visit(page, f"/runs/{run['id']}?tick={tick}")

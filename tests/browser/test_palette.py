@@ -195,7 +195,7 @@ def test_a_one_way_cut_is_on_the_ring_in_the_list_and_in_the_text(page: Page) ->
     expect(page.get_by_role("list", name="Active faults")).to_contain_text(
         "no message gets through from peer 3 to peer 5"
     )
-    expect(page.get_by_role("list", name="Legend")).to_contain_text("cut")
+    expect(page.locator("[data-label=cuts]")).to_have_text("cut link")
     active = page.get_by_role("region", name="Active faults")
     expect(active).to_contain_text("no message gets through from peer 3 to peer 5")
     open_scenario(page)
@@ -239,7 +239,7 @@ def test_paused_and_slow_peers_are_visible_and_end_separately(
     expect(paused).to_have_attribute("data-pace", "0")
     expect(paused).to_have_attribute("aria-label", re.compile("paused"))
     expect(slow).to_have_attribute("data-pace", "4")
-    expect(page.get_by_role("list", name="Legend")).to_contain_text("paused")
+    expect(page.locator("[data-picture=ring] .labels")).to_contain_text("paused")
     expect(page.locator('[data-of="2"][data-mark="cuts"]')).to_have_count(1)
     page.get_by_role("button", name=re.compile("^End: peer 4 is paused")).click()
     expect(paused).to_have_attribute("data-pace", "1")

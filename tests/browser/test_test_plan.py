@@ -175,25 +175,27 @@ def expect_all_marks_in_the_legend(page):
 
 def test_the_legend_is_read_by_keyboard(page, run_at):
     visit(page, run_at(230, conf("read")))
+    button = page.get_by_role("button", name="Legend")
+    button.press("Enter")
     expect_all_marks_in_the_legend(page)
-    page.locator("[data-entry]").first.focus()
-    expect(page.get_by_role("tooltip")).to_contain_text("A running peer.")
-    page.keyboard.press("ArrowRight")
-    expect(page.get_by_role("tooltip")).to_contain_text("This peer has stopped without telling")
-    expect_tick(page, 229)
+    page.keyboard.press("Tab")
+    legend = page.get_by_role("list", name="Legend")
+    expect(legend).to_be_focused()
+    expect(legend).to_contain_text("This peer has stopped without telling")
     page.keyboard.press("Escape")
-    expect(page.get_by_role("tooltip")).to_have_count(0)
+    expect(legend).to_have_count(0)
+    expect(button).to_be_focused()
 
 
 def test_marks_of_an_explanation_are_looked_up_by_touch(open_page, run_at):
     path = f"{run_at(300, conf('read'))}?why=operation%3D103"
     page = open_page(path, viewport=PHONE, has_touch=True)
     expect(page.locator("[data-other-run] [data-caption]")).to_be_visible()
-    expect_all_marks_in_the_legend(page)
     page.locator("[data-what-happened] [data-legend=client]").tap()
     expect(page.get_by_text("The client has sent its request to this peer")).to_be_visible()
-    page.get_by_role("button", name="no answer").tap()
-    expect(page.get_by_role("tooltip")).to_contain_text("has not replied")
+    page.get_by_role("button", name="Legend").tap()
+    expect_all_marks_in_the_legend(page)
+    expect(page.locator("[data-entry=waiting]")).to_contain_text("has not replied")
 
 
 def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_at):

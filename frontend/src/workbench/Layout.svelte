@@ -371,7 +371,7 @@
     .bottom {
       bottom: calc(3rem - var(--below));
     }
-    .bottom:has(:global([role="slider"]:focus-visible)) {
+    .bottom:has(:global(:is([role="slider"], [data-span]):focus-visible)) {
       bottom: 0;
     }
   }

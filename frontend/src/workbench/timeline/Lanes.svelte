@@ -89,9 +89,6 @@
     stroke: var(--failed);
     stroke-width: 2;
   }
-  .marks.expected {
-    stroke-width: 1.5;
-  }
   .marks.diamond {
     fill: var(--suspect);
     stroke: var(--surface);
@@ -108,9 +105,5 @@
     fill: var(--failed);
     stroke: var(--surface);
     stroke-width: 0.75;
-  }
-  .marks.flag {
-    fill: var(--failed);
-    stroke: var(--failed);
   }
 </style>

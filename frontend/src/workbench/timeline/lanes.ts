@@ -8,41 +8,23 @@ import { type TimeAxis, timeAxis } from "./axis";
 import type { LossBand } from "../../run/history";
 import type { Lane, Mark } from "../../wire";
 
-export type MarkShape = "cross" | "expected" | "diamond" | "bar" | "tick" | "flag" | "triangle";
-
-export interface LaneMark {
-  readonly tick: number;
-  readonly text: string;
-  readonly lane: Lane | "lost" | "expected";
-}
+export type MarkShape = "cross" | "diamond" | "bar" | "tick" | "triangle";
 
 export interface LaneView {
   readonly name: string;
-  readonly marks: readonly LaneMark[];
+  readonly marks: readonly Mark[];
   readonly bands: readonly LossBand[];
 }
 
-/** Return the marks of violations and errors. Those of the properties in `exempt` are drawn as expected. */
-export const violationMarks = (marks: readonly Mark[], exempt: readonly string[]): LaneMark[] =>
-  marks
-    .filter(({ lane }) => lane === "property" || lane === "error")
-    .map((mark) =>
-      mark.kind === "violated" && exempt.includes(mark.detail)
-        ? { ...mark, lane: "expected", text: `Expected under these faults: ${mark.text}` }
-        : mark,
-    );
-
 /** The shape for each kind of mark. Crosses stand for failures. */
-const SHAPES: Record<LaneMark["lane"], MarkShape> = {
+const SHAPES: Record<Lane, MarkShape> = {
   peer: "bar",
   failure: "cross",
   detection: "diamond",
   operation: "bar",
   unserved: "cross",
-  expected: "expected",
   network: "tick",
   property: "triangle",
-  lost: "flag",
   role: "diamond",
   said: "bar",
   error: "cross",
@@ -50,12 +32,10 @@ const SHAPES: Record<LaneMark["lane"], MarkShape> = {
 
 const SHAPE_PATHS: Record<MarkShape, (x: number, y: number) => string> = {
   cross: (x, y) => `M${x - 3} ${y - 3}l6 6m0-6l-6 6`,
-  expected: (x, y) => SHAPE_PATHS.cross(x, y),
   diamond: (x, y) => `M${x} ${y - 4}l3.5 4l-3.5 4l-3.5-4z`,
   bar: (x, y) => `M${x} ${y - 4}v8`,
   tick: (x, y) => `M${x} ${y - 5}v10`,
   triangle: (x, y) => `M${x} ${y - 4}l4 7h-8z`,
-  flag: (x, y) => `M${x} ${y + 5}v-10l6 3l-6 3`,
 };
 
 /** The distance in pixels between marks of different shapes in the same tick. */
@@ -69,11 +49,7 @@ const MARK_SPACING = 7;
  * @param y The vertical centre of the lane.
  * @param xOf Converts a tick to an x coordinate.
  */
-export function lanePaths(
-  marks: readonly LaneMark[],
-  y: number,
-  xOf: (tick: number) => number,
-): Map<MarkShape, string> {
+export function lanePaths(marks: readonly Mark[], y: number, xOf: (tick: number) => number): Map<MarkShape, string> {
   const drawn = new Set<string>();
   const paths = new Map<MarkShape, string>();
   const byTick = new Map<number, Set<MarkShape>>();
@@ -88,7 +64,7 @@ export function lanePaths(
 }
 
 /** Return up to `limit` marks that are at most `maxDistance` ticks away from `tick`, the nearest first. */
-export function marksNear(lanes: readonly LaneView[], tick: number, maxDistance: number, limit = 4): LaneMark[] {
+export function marksNear(lanes: readonly LaneView[], tick: number, maxDistance: number, limit = 4): Mark[] {
   return lanes
     .flatMap((lane) => lane.marks)
     .filter((mark) => Math.abs(mark.tick - tick) <= maxDistance)
