@@ -9,7 +9,7 @@ from ringscope.course._subject import describe_tested
 from ringscope.course.campaign import grade_seed, needs_confirmation
 from ringscope.course.report import Check
 from ringscope.course.verdict import GradingVerdict, all_checks, verdict_of, worst_outcome
-from ringscope.notebook.summaries import ScenarioGrade, summarize_grading
+from ringscope.notebook.summaries import ScenarioGrade, summarize_grading, with_advice
 from ringscope.scenario import Scenario
 from ringscope.simulation.inputs import RunInputs
 from ringscope.summary import Summary
@@ -51,7 +51,13 @@ def summarize_runs(scenarios: Sequence[Scenario], graded: Sequence[GradedRun]) -
     summary = summarize_grading(grades, is_provisional=any(map(needs_confirmation, scenarios)))
     if not grades:
         return summary
-    return summary._replace(paragraphs=[describe_tested(scenarios), *summary.paragraphs])
+    summary = summary._replace(paragraphs=[describe_tested(scenarios), *summary.paragraphs])
+    losing = [
+        RunInputs.of(scenario, grade.seed)
+        for scenario, grade in zip(scenarios, grades, strict=True)
+        if not all(check.passed for check in grade.checks)
+    ]
+    return with_advice(summary, losing)
 
 
 def _grade_by_worst_run(scenario: Scenario, runs: Sequence[GradedRun]) -> ScenarioGrade:

@@ -18,6 +18,7 @@ from ringscope.course.verdict import HAND_IN, GradingVerdict
 from ringscope.history.properties import PropertySummary
 from ringscope.phrasing import pluralize, verb
 from ringscope.scenario import Scenario
+from ringscope.simulation.inputs import RunInputs
 from ringscope.summary import Summary
 from ringscope.tolerance.report import ToleranceReport
 
@@ -90,6 +91,15 @@ def summarize_grading(grades: Sequence[ScenarioGrade], *, is_provisional: bool =
     if is_provisional:
         return Summary(f"{headline} (not confirmed)", [*paragraphs, PROVISIONAL], columns, rows)
     return Summary(headline, paragraphs, columns, rows)
+
+
+def with_advice(summary: Summary, losing: Sequence[RunInputs]) -> Summary:
+    """Return `summary` with *Fix next* below its headline, if a user's code has `losing` runs."""
+    if not any(run.scenario.code for run in losing):
+        return summary
+    from ringscope.notebook._advice import advise  # Importing the grader is slow.
+
+    return summary._replace(paragraphs=["\n".join(advise(losing)), *summary.paragraphs])
 
 
 def _scenario_row(grade: ScenarioGrade) -> tuple[str, ...]:
