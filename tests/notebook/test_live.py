@@ -9,6 +9,7 @@ from threading import main_thread
 import pytest
 import requests
 import socketio
+from tests.notebook.test_run import pictures_in
 from tests.waiting import PATIENCE, wait_until
 
 import ringscope as rs
@@ -75,6 +76,41 @@ def test_only_the_dashboard_whose_page_opens_a_branch_follows_it():
     assert live.tick == 200
 
 
+@pytest.mark.parametrize(
+    ("command", "actions", "state"),
+    [
+        (lambda live: live.inject("FAIL 2", "FAIL 3"), ["AT 40 FAIL 2", "AT 40 FAIL 3"], "paused"),
+        (lambda live: live.step(5), [], "paused"),
+        (lambda live: live.resume(), [], "running"),
+    ],
+    ids=["inject", "step", "resume"],
+)
+def test_a_command_continues_a_finished_run_in_a_longer_branch(command, actions, state):
+    live = rs.serve("MAX_NNB: 5\nTICKS: 40\n", paused=True)
+    live.finish()
+    finished = read(live)
+    command(live)
+    branch = read(live)
+    assert (branch["parent"], branch["forked_at"], branch["ticks"]) == (finished["id"], 40, 540)
+    assert (branch["actions"], branch["state"]) == (actions, state)
+    live.finish()
+    assert (live.tick, live.run.id) == (540, branch["run_id"])
+
+
+def test_the_output_has_the_ring_and_the_answer_of_the_newest_tick():
+    live = rs.serve("read", paused=True)
+    assert "before tick 0" in live._repr_html_()
+    live.step(120)
+    live.inject("FAIL 10", "FAIL 5", "FAIL 2")
+    live.step(29)
+    still, _ = live._repr_html_().split("<iframe")
+    assert "Beyond the limits after your crash of peers 2, 5 and 10" in still
+    [picture] = pictures_in(still)
+    for shown in still, picture:
+        assert "at tick 148" in shown
+        assert "13 of 100 keys are on no running peer" in shown
+
+
 def test_in_a_script_the_run_plays_at_once_and_can_be_paused_and_resumed():
     live = rs.serve(LONG)
     states = [read(live)["state"]]
@@ -136,8 +172,7 @@ def test_serving_an_old_run_does_not_make_its_code_the_current_version():
         (lambda live: live.inject(""), TypeError, "FAIL 3"),
         (lambda live: live.step(-1), ValueError, "-1"),
         (lambda live: live.step(1.5), ValueError, "1.5"),
-        (lambda live: (live.finish(), live.step()), rs.ScenarioError, "finished"),
-        (lambda live: (live.finish(), live.inject("FAIL 2")), rs.ScenarioError, "finished"),
+        (lambda live: (live.finish(), live.inject("FAIL 99")), rs.ScenarioError, "99"),
         (lambda live: live.verdict, AttributeError, "live.run.verdict"),
         (lambda live: rs.serve().step(), rs.ScenarioError, "no run"),
         (lambda live: rs.serve("read", height="tall"), ValueError, "tall"),

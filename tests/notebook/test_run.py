@@ -5,8 +5,9 @@ import re
 import subprocess
 import sys
 from base64 import b64decode
+from functools import cached_property
 from html import escape
-from inspect import signature
+from inspect import getmembers, signature
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -15,6 +16,8 @@ import pandas as pd
 import pytest
 
 import ringscope as rs
+from ringscope.notebook.dashboard import Dashboard
+from ringscope.notebook.run import RunSnapshot
 from ringscope.notebook.tables import Table, table
 from ringscope.scenario.settings import SETTINGS
 from ringscope.simulation.inputs import RunInputs
@@ -113,6 +116,45 @@ def test_an_explanation_is_drawn_as_a_headline_two_pictures_and_folded_steps() -
     assert escape(why.answer) in folded
     assert folded.count("<li>") == len(why.steps)
     assert not re.search("<b>|<i>|<script|<iframe", html)
+
+
+def test_an_explanation_draws_one_key_but_counts_all_keys_that_lack_a_copy() -> None:
+    run = rs.run("read", "AT 120 FAIL 3", seed=7)
+    happened, _ = pictures_in(run.why(103)._repr_html_())
+    assert "81 of 100 keys lack a copy" in happened
+    assert happened.count("held by peers") == 1
+
+
+def test_a_ring_does_not_take_the_keys_that_it_draws_for_all_keys() -> None:
+    creates = "".join(f"AT 20 CREATE key{number} value\n" for number in range(501))
+    run = rs.run(f"MAX_NNB: 4\nTICKS: 40\n{creates}AT 30 FAIL 3\n")
+    assert "of the first 500 keys lack a copy" in run.at(31).ring().svg
+
+
+def test_a_ring_marks_and_counts_lost_keys_until_they_are_back() -> None:
+    run = rs.run("read", "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\nAT 150 RESTART 2 KEEP")
+    before, lost, back = (run.at(ticks).ring().svg for ticks in (120, 121, 174))
+    assert "13 of 100 keys are on no running peer" in lost
+    assert lost.count("is on no running peer</title>") == 13
+    assert "no running peer" not in before + back
+
+
+def test_a_run_without_its_frame_shows_its_answer_and_its_last_ring(run: rs.Run) -> None:
+    _, still = run._repr_html_().split("</iframe>")
+    assert escape(run.verdict.answers[0].title) in still
+    [picture] = pictures_in(still)
+    assert "at tick 59" in picture
+
+
+def test_no_public_member_hides_its_type_from_tab_completion() -> None:
+    for kind in rs.Run, RunSnapshot, Dashboard, rs.Scenario, rs.Cluster:
+        cached = getmembers(kind, lambda member: isinstance(member, cached_property))
+        assert [name for name, _ in cached if not name.startswith("_")] == []
+
+
+@pytest.mark.parametrize("function", [rs.load, rs.run, rs.serve, rs.sweep])
+def test_help_names_the_argument_for_the_users_code(function) -> None:
+    assert "`node=`" in function.__doc__
 
 
 def test_an_explanation_without_a_cause_has_a_single_picture(run: rs.Run) -> None:

@@ -1,8 +1,10 @@
 """Verdicts, grades, properties and findings are shown as short summaries with whole reasons."""
 
 import pickle
+import re
 import sys
 from html import escape
+from pathlib import Path
 
 import msgspec
 import pandas as pd
@@ -57,6 +59,23 @@ def test_grade_shows_total_survival_and_whole_reasons(extra_crash):
 @pytest.mark.slow
 def test_grading_with_several_seeds_counts_each_scenario_once():
     assert headline(rs.grade("create", "singlefailure", seeds=[1, -2])) == "33 of 33 points"
+
+
+@pytest.mark.slow
+def test_grades_of_the_tutorials_first_store_say_what_to_fix_next(tmp_path):
+    tutorial = (Path(__file__).parents[2] / "docs/tutorials/store.md").read_text("utf-8")
+    store = tmp_path / "first.py"
+    store.write_text(re.search(r"```python\n(.*?)```", tutorial, re.DOTALL)[1])
+    for grade in rs.grade(store), rs.run("read", "AT 120 FAIL 3", node=store).grade:
+        assert repr(grade).splitlines()[1] == "Fix next: Lost copies are not replaced"
+        assert "Fix next: Lost copies are not replaced" in grade._repr_html_()
+
+
+@pytest.mark.slow
+def test_correct_code_gets_no_advice_for_points_that_a_changed_test_costs():
+    grade = rs.run("read", node="store", ticks=200).grade
+    assert grade.points.sum() < 40
+    assert "Fix next" not in repr(grade)
 
 
 def test_empty_grade_says_why_it_is_empty():

@@ -12,6 +12,7 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
+from importlib import import_module
 from numbers import Integral
 from typing import Any, NoReturn
 from uuid import uuid4
@@ -20,8 +21,9 @@ from ringscope.course._subject import subject_of
 from ringscope.intake import clean_name
 from ringscope.nodes.loading.code import NodeCode
 from ringscope.nodes.loading.files import stored_text_of, write_source
+from ringscope.notebook._live_output import LiveOutput, name_still
 from ringscope.notebook.errors import brief
-from ringscope.notebook.iframe import live_iframe_html
+from ringscope.notebook.iframe import live_iframe_html, mark_as_still
 from ringscope.notebook.progress import is_in_notebook
 from ringscope.notebook.run import Run, ScenarioSource, load
 from ringscope.notebook.serving.client import Client, RefusedError
@@ -29,6 +31,9 @@ from ringscope.notebook.serving.process import ServerProcess, get_server
 from ringscope.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.scenario.conf_syntax import with_final_newline, with_value
 from ringscope.scenario.rules import NEWEST_RULES
+
+#: A finished run continues for this many ticks, like `EXTRA_BRANCH_TICKS` on the page.
+_EXTRA_TICKS = 500
 
 
 def serve(
@@ -45,9 +50,10 @@ def serve(
     """Open the live dashboard in the notebook, to watch a run and inject faults.
 
     All calls share one server process on 127.0.0.1. The server and its runs end when this Python
-    process ends, so save anything that you want to keep. After changing a node, call `serve` again.
-    The dashboards in other cells keep their runs, and offer the new code. A call with a different
-    `hub`, `port` or `public_url` stops the earlier server and starts a new one.
+    process ends, and a saved notebook then shows only the ring and the answer. After changing a
+    node, call `serve` again. The dashboards in other cells keep their runs, and offer the new code.
+    A call with a different `hub`, `port` or `public_url` stops the earlier server and starts a new
+    one.
 
     Args:
         scenario: The scenario to run, in any form that `load` accepts, or a `Run`. With None, the
@@ -62,7 +68,8 @@ def serve(
         paused: If true, the run stays at its start until you step or resume it. Otherwise it plays
             when the dashboard appears on the screen or, in a script, at once.
         height: The height of the dashboard in pixels. None fits it to the browser's window.
-        **values: Settings to change, as for `load`. If the node has a constant `PAUSED` or
+        **values: Settings to change, as in `seed=7, peers=20`. `node=` runs your own code: a
+            subclass of `Node`, a `.py` file or a C++ folder. If the node has a constant `PAUSED` or
             `HEIGHT`, the argument of that name changes the constant.
 
     Returns:
@@ -142,6 +149,7 @@ class _Cell:
         self.client, self._root = Client(server.port), server.url
         self._path = f"/notebook/cells/{self.id}"
         self.client.post(self._path, run=run, plays_when_seen=plays_when_seen)
+        self.output = LiveOutput(self.client, self.id)
 
     def url_of(self, run: str | None) -> str:
         return f"{self._root}/runs/{run}" if run else f"{self._root}/"
@@ -156,10 +164,31 @@ class _Cell:
     def send(self, command: str, **arguments: object) -> Any:
         """Send a REST command to the run on the page, and return the run's `RunInfo`."""
         cell = self.client.post(f"{self._path}/command", controls_playback=command != "actions")
+        return self.client.post(f"{_path_of(cell['run'])}/{command}", **arguments)
+
+    def send_or_continue(self, command: str, **arguments: object) -> None:
+        """Like `send`, but continue the run if it has finished."""
         try:
-            return self.client.post(f"{_path_of(cell['run'])}/{command}", **arguments)
+            self.send(command, **arguments)
         except RefusedError as error:
-            raise ScenarioError(_FINISHED if error.kind == "ended" else str(error)) from None
+            info = self.get_info()
+            if error.kind != "ended" or info["state"] != "finished":
+                raise
+            self.continue_run(info, **arguments)
+            if command != "actions":  # The branch already has the actions.
+                self.send(command)
+
+    def continue_run(self, info: Any, **actions: object) -> Any:
+        """Move to a paused branch that is longer than the finished run `info`.
+
+        The finished run keeps its grade and its id, as it does on the page. Returns the branch's
+        `RunInfo`.
+        """
+        end = info["tick"]
+        path = f"{_path_of(info['id'])}/branches"
+        branch = self.client.post(path, tick=end, ticks=end + _EXTRA_TICKS, **actions)
+        self.client.post(f"{self._path}/run", run=branch["id"])
+        return branch
 
     def advance(self, info: Any, tick: int) -> None:
         """Compute the paused run `info` up to `tick`. An interrupt leaves it paused earlier."""
@@ -178,12 +207,6 @@ class _Cell:
             raise ScenarioError(f"the run stopped at tick {info['tick']}: {info['error']}")
 
 
-_FINISHED = (
-    "the run has finished; call rs.serve again, or go back in time on the page and inject a fault "
-    "there"
-)
-
-
 def _path_of(run: str | None) -> str:
     if run is None:
         raise ScenarioError(
@@ -198,6 +221,8 @@ class Dashboard:
     All members refer to the run that the cell's page shows. If you create a branch or load another
     scenario there, they follow. They raise `ScenarioError` if the run cannot do what you ask, and
     `ConnectionError` if the server has stopped.
+
+    As on the page, `inject`, `step` and `resume` continue a finished run, in a longer branch.
     """
 
     _cell: _Cell | None = None
@@ -216,7 +241,21 @@ class Dashboard:
         raise brief(AttributeError(f"a live dashboard has no attribute {name}{advice}"))
 
     def _repr_html_(self) -> str:
-        return live_iframe_html(self.url, self._cell.id if self._cell else None, self._height)
+        if self._cell is None:
+            return live_iframe_html(self.url, None, self._height)
+        name = name_still()
+        still = mark_as_still(self._cell.output.get_still()["text/html"], name)
+        return still + live_iframe_html(self.url, self._cell.id, self._height, name)
+
+    def _ipython_display_(self) -> None:
+        """Display the same as `_repr_html_`, but with a still that follows the run."""
+        bundle = {"text/plain": repr(self)}
+        if self._cell and is_in_notebook():
+            name = self._cell.output.display()
+            bundle["text/html"] = live_iframe_html(self.url, self._cell.id, self._height, name)
+        else:
+            bundle["text/html"] = self._repr_html_()
+        import_module("IPython.display").display(bundle, raw=True)
 
     @property
     def url(self) -> str:
@@ -259,7 +298,7 @@ class Dashboard:
 
     def resume(self) -> None:
         """Let the run play in the background, and return at once."""
-        self._get_cell().send("resume")
+        self._get_cell().send_or_continue("resume")
 
     def step(self, ticks: int = 1) -> None:
         """Advance the run, and leave it paused.
@@ -270,7 +309,7 @@ class Dashboard:
         ticks, cell = _check_positive("ticks", ticks), self._get_cell()
         info = cell.send("pause")
         if info["state"] == "finished":
-            raise ScenarioError(_FINISHED)
+            info = cell.continue_run(info)
         cell.advance(info, min(info["tick"] + ticks, info["ticks"]))
 
     def finish(self) -> None:
@@ -291,7 +330,7 @@ class Dashboard:
         if not all(isinstance(action, str) for action in actions) or not "".join(actions).strip():
             raise brief(TypeError('pass each action as a string, as in inject("FAIL 3")'))
         lines = [line for action in actions for line in action.split("\n") if line.strip()]
-        self._get_cell().send("actions", line=lines)
+        self._get_cell().send_or_continue("actions", line=lines)
 
     def _get_cell(self) -> _Cell:
         if self._cell is None:

@@ -1,7 +1,8 @@
 """Embed a page in a notebook, as an iframe that fits the window and follows the notebook's theme.
 
-A paragraph of advice follows each iframe, and a script hides it once the page works. So the advice
-remains if Jupyter removes the iframe and the script, as it does in an untrusted notebook.
+Each iframe comes with a still of the run (see `_still`) and a paragraph of advice. A script hides
+them once the page works. So they remain if Jupyter removes the iframe and the script, as it does in
+an untrusted notebook.
 """
 
 from html import escape
@@ -27,13 +28,15 @@ poll();
 """
 _HIDE_ADVICE = "this.nextSibling.style.display = 'none';"
 #: Shows the iframe only while its page reports a connection. The `load` event proves nothing,
-#: because the browser's error page fires it too.
+#: because the browser's error page fires it too. The still is another output, which the kernel
+#: replaces from time to time, so it is hidden by a style sheet.
 _SHOW_IF_CONNECTED = """
+const sheet = this.sheet ??= this.parentNode.appendChild(document.createElement('style'));
 const show = (isConnected) => {
   this.style.maxHeight = isConnected ? 'none' : '0';
   this.style.visibility = isConnected ? 'inherit' : 'hidden';
   this.nextSibling.style.display = isConnected ? 'none' : '';
-  if (isConnected) this.nextSibling.firstChild.textContent = 'The dashboard has lost its server.';
+  sheet.textContent = isConnected ? '.' + this.dataset.still + ' { display: none }' : '';
 };
 show(false);
 window.addEventListener('message', ({ source, data }) => {
@@ -41,39 +44,47 @@ window.addEventListener('message', ({ source, data }) => {
 }, { signal });
 """
 _NOT_CONNECTED = (
-    "<div><p style='font-weight: bold'>Waiting for the dashboard. If it does not appear:</p><ul>"
-    "<li>Run the cell with <code>rs.serve</code> again. The dashboard ends when the kernel stops "
-    "or restarts.</li>"
-    '<li>If the kernel is on another machine, your browser may not reach <a href="{url}" '
-    'target="_blank">the dashboard</a>. Install jupyter-server-proxy there, and pass the address '
-    'in your browser, as in <code>rs.serve(..., hub="http://localhost:8888/lab")</code>.</li>'
-    "<li>Or use <code>rs.run</code>, which shows a run without a server.</li></ul></div>"
+    "<p><small>The live dashboard is not connected. Run the cell with <code>rs.serve</code> again "
+    'to get it. If the kernel is on another machine, your browser may not reach <a href="{url}" '
+    'target="_blank">the dashboard</a>. Then install jupyter-server-proxy there, and pass the '
+    'address in your browser, as in <code>rs.serve(..., hub="https://hub.example")</code>.'
+    "</small></p>"
 )
 
 
-def iframe_html(**attributes: str) -> str:
+def iframe_html(still: str = "", /, **attributes: str) -> str:
     """Return the HTML of a full-width iframe with the given HTML attributes.
+
+    The HTML `still` is shown if the iframe is removed.
 
     Newlines and tabs in the attributes are escaped, so the result is one line. Otherwise Markdown
     converters would change the whitespace, and browsers would reject the page's scripts because
     their hashes no longer match.
     """
-    return _iframe(attributes, _HIDE_ADVICE, f"height: {_FITTING_HEIGHT}") + f"<p>{_UNTRUSTED}</p>"
+    frame = _iframe(attributes, _HIDE_ADVICE, f"height: {_FITTING_HEIGHT}")
+    return f"{frame}<div>{still}<p><small>{_UNTRUSTED}</small></p></div>"
 
 
-def live_iframe_html(url: str, cell: str | None, height: int | None) -> str:
+def mark_as_still(html: str, name: str) -> str:
+    """Wrap `html`, so that the live iframe whose `still` is `name` can hide it."""
+    return f'<div class="{name}">{html}</div>'
+
+
+def live_iframe_html(url: str, cell: str | None, height: int | None, still: str = "") -> str:
     """Return the HTML of the dashboard at `url`, which gives way to advice without its server.
 
     Args:
         cell: The id of the cell that the page joins (see `serving.cells`). Without a cell, the page
             does not report its connection, so it is always shown.
         height: The height in pixels, or None to fit the window.
+        still: The name of the still to hide while the page is connected. See `mark_as_still`.
     """
     attributes = {"title": "Ringscope", "src": url, "allow": "clipboard-write; fullscreen"}
     if cell is None:
         return iframe_html(**attributes)
     # Unlike a part of the URL, the name of a frame stays when the user opens another page in it.
     attributes["name"] = f"ringscope-cell-{cell}"
+    attributes["data-still"] = still
     size = f"{height}px" if height else _FITTING_HEIGHT
     style = f"height: {size}; max-height: 0; visibility: hidden"
     return _iframe(attributes, _SHOW_IF_CONNECTED, style) + _NOT_CONNECTED.format(url=escape(url))

@@ -1,5 +1,6 @@
 """Draw the ring of peers and keys at one tick as an SVG picture."""
 
+from base64 import b64encode
 from collections.abc import Iterator, Sequence
 from html import escape
 from math import atan2, cos, degrees, pi, sin
@@ -8,7 +9,8 @@ from textwrap import wrap
 from ringscope.emulnet.effect import CUT, LOST
 from ringscope.history.operations import OperationView
 from ringscope.history.plots import AMBER, BLUE, GREY, RED, TEAL
-from ringscope.phrasing import blank_unprintable
+from ringscope.notebook._damaged_keys import NO_DAMAGE, Damage
+from ringscope.phrasing import blank_unprintable, pluralize, verb
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
 
 #: The picture's width, and the radii of the circles that the peers and keys lie on, in pixels.
@@ -47,25 +49,41 @@ class SvgPicture:
     def _repr_svg_(self) -> str:
         return self.svg
 
+    def _repr_html_(self) -> str:
+        # An untrusted notebook shows neither SVG outputs nor inline SVG, but it shows images.
+        data = b64encode(self.svg.encode()).decode()
+        source = f"data:image/svg+xml;base64,{data}"
+        style = "display: inline-block; vertical-align: top; max-width: 100%; margin: 0 1em 0 0"
+        return f'<img alt="{escape(self.title)}" src="{source}" style="{style}">'
 
-def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None) -> SvgPicture:
+
+def ring(
+    snapshot: Snapshot,
+    title: str,
+    operation: OperationView | None = None,
+    *,
+    damage: Damage = NO_DAMAGE,
+    only_key: str | None = None,
+) -> SvgPicture:
     """Draw a snapshot, with peers as discs, keys as strokes and lost messages as dashed lines.
 
     A peer is teal normally, amber if others suspect it, red if it has crashed, and grey if it is
-    not running. A key is red if it has fewer up-to-date copies than replicas. The caption counts
-    these problems and names up to four active faults.
+    not running. A key is amber if it has fewer up-to-date copies than replicas, and red and longer
+    if it is in `damage`. The caption counts these problems and names up to four active faults. It
+    counts all keys, even if `only_key` names the one key to draw.
 
     If `operation` is given, it is drawn instead of the lost messages. Its request and result appear
     in the centre, with lines to its replicas and along its route.
     """
     captions = [
-        title,
-        _summarize_problems(snapshot),
-        *(fault.says for fault in snapshot.faults[:4]),
+        (title, GREY),
+        *((clause, RED) for clause in damage.describe()),
+        (_summarize_problems(snapshot, damage), GREY),
+        *((fault.says, GREY) for fault in snapshot.faults[:4]),
     ]
     if len(snapshot.faults) > 4:
-        captions.append(f"and {len(snapshot.faults) - 4} more faults")
-    lines = [line for text in captions for line in wrap(text, _CAPTION_CHARS)]
+        captions.append((f"and {len(snapshot.faults) - 4} more faults", GREY))
+    lines = [(line, ink) for text, ink in captions for line in wrap(text, _CAPTION_CHARS)]
     labels = _labels_of(snapshot)
     angles = spread_angles(
         [peer.position * _TURN for peer in snapshot.peers],
@@ -80,11 +98,11 @@ def ring(snapshot: Snapshot, title: str, operation: OperationView | None = None)
         f'text-anchor="middle" role="img" aria-label="{escape(title)}">'
         f'<circle cx="{SIDE / 2}" cy="{SIDE / 2}" r="{KEYS}" fill="none" stroke="{GREY}" '
         'stroke-opacity="0.5"/>'
-        + "".join([*_keys(snapshot), *inside, *_labels(labels, angles)])
+        + "".join([*_keys(snapshot, damage, only_key), *inside, *_labels(labels, angles)])
         + "".join(_peers(snapshot.peers, angles))
         + "".join(
-            f'<text x="{SIDE / 2}" y="{SIDE + 14 + 18 * i}" fill="{GREY}">{escape(line)}</text>'
-            for i, line in enumerate(lines)
+            f'<text x="{SIDE / 2}" y="{SIDE + 14 + 18 * i}" fill="{ink}">{escape(line)}</text>'
+            for i, (line, ink) in enumerate(lines)
         )
         + "</svg>",
     )
@@ -224,31 +242,49 @@ def _cut(text: str, letters: int) -> str:
     return escape(blank_unprintable(text if len(text) <= letters else f"{text[: letters - 1]}…"))
 
 
-def _keys(snapshot: Snapshot) -> Iterator[str]:
+def _keys(snapshot: Snapshot, damage: Damage, only_key: str | None) -> Iterator[str]:
     for key in snapshot.keys or ():
-        (x1, y1), (x2, y2) = (_at(key.position * _TURN, KEYS + side) for side in (-5, 5))
-        colour = RED if _lacks_copies(key) else BLUE
-        yield (
-            f'<path d="M{x1} {y1}L{x2} {y2}" stroke="{colour}" stroke-width="2">'
-            f"<title>{escape(key.key)} = {escape(key.value)}, held by peers "
-            f"{', '.join(map(str, key.holders)) or 'none'}</title></path>"
-        )
+        if only_key in (None, key.key) and key.key not in damage.keys:
+            holders = ", ".join(map(str, key.holders)) or "none"
+            colour = AMBER if _lacks_copies(key) else BLUE
+            yield _key_mark(
+                key.position, 5, colour, f"{key.key} = {key.value}, held by peers {holders}"
+            )
+    for name, damaged in damage.keys.items():
+        if only_key in (None, name) and damaged.position is not None:
+            yield _key_mark(damaged.position, 11, RED, damaged.describe(name))
+
+
+def _key_mark(position: float, reach: int, colour: str, title: str) -> str:
+    (x1, y1), (x2, y2) = (_at(position * _TURN, KEYS + side) for side in (-reach, reach))
+    return (
+        f'<path d="M{x1} {y1}L{x2} {y2}" stroke="{colour}" stroke-width="2">'
+        f"<title>{escape(blank_unprintable(title))}</title></path>"
+    )
 
 
 def _lacks_copies(key: KeyView) -> bool:
     return len(key.holders) < len(key.replicas)
 
 
-def _summarize_problems(snapshot: Snapshot) -> str:
+def _summarize_problems(snapshot: Snapshot, damage: Damage) -> str:
     """Return a summary such as "1 crashed, 2 suspected", or "" if there is nothing to report."""
-    peers, keys = snapshot.peers, snapshot.keys or ()
-    lacking = f"of {len(keys)} keys lack a copy" if len(keys) > 1 else "key lacks a copy"
+    peers = snapshot.peers
     counts = {
         "crashed": sum(peer.state == "failed" for peer in peers),
         "suspected": sum(peer.state != "failed" and peer.suspected_by > 0 for peer in peers),
-        lacking: sum(map(_lacks_copies, keys)),
     }
-    return ", ".join(f"{count} {problem}" for problem, count in counts.items() if count)
+    problems = [f"{count} {problem}" for problem, count in counts.items() if count]
+    keys = snapshot.keys or ()
+    if lacking := sum(_lacks_copies(key) and key.key not in damage.keys for key in keys):
+        if len(keys) < snapshot.key_count:
+            counted = f"{lacking} of the first {len(keys)} keys"
+        elif damage.keys:
+            counted = pluralize(lacking, "other key")
+        else:
+            counted = f"{lacking} of {pluralize(len(keys), 'key')}"
+        problems.append(f"{counted} {verb(lacking, 'lacks', 'lack')} a copy")
+    return ", ".join(problems)
 
 
 def _lost(snapshot: Snapshot, angles: Sequence[float]) -> Iterator[str]:

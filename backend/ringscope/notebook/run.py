@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from dataclasses import dataclass
 from functools import cached_property, partial
 from html import escape
@@ -92,8 +92,8 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
             its scenario.
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
         **values: Settings to change, with their names in lower case, as in
-            `seed=7, peers=20, fanout=1`. None resets a setting to its default. `node` also accepts
-            a class or the path of a `.py` file.
+            `seed=7, peers=20, fanout=1`. None resets a setting to its default. `node=` runs your
+            own code: a subclass of `Node`, a `.py` file or a C++ folder.
 
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic
@@ -203,7 +203,7 @@ def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
         scenario: The scenario or node to run, in any form that `load` accepts.
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
         **values: Settings to change, as in `seed=7, peers=20`. None resets a setting to its
-            default.
+            default. `node=` runs your own code: a subclass of `Node`, a `.py` file or a C++ folder.
 
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
@@ -287,19 +287,22 @@ class Run:
 
     def _repr_html_(self) -> str | None:
         """Return the run's dashboard in a sandboxed iframe, which cannot access the notebook."""
+        from ringscope.notebook._still import draw_still
         from ringscope.notebook.iframe import iframe_html
 
         try:
             summary = repr(self)
         except ScenarioError:  # A notebook also calls `repr`, and would show the error twice.
             return None
+        end = self.at(self.scenario.ticks).snapshot
+        verdict = self.verdict
+        still = draw_still(self.scenario.name, end, self.history, verdict, verdict.tolerance)
         try:
             page = self._page()
         except ValueError as error:
-            return f"<p>{escape(summary)}</p><p>{escape(str(error))}</p>"
-        return iframe_html(
-            srcdoc=page, title=summary, sandbox="allow-scripts allow-downloads allow-popups"
-        )
+            return f"<p>{escape(summary)}</p>{still['text/html']}<p>{escape(str(error))}</p>"
+        sandbox = "allow-scripts allow-downloads allow-popups"
+        return iframe_html(still["text/html"], srcdoc=page, title=summary, sandbox=sandbox)
 
     @property
     def id(self) -> str:
@@ -322,12 +325,17 @@ class Run:
         """
         return self._played.history
 
-    @cached_property
+    # Tab completion does not see the type of a `cached_property`, so no public member is one.
+    @property
     def verdict(self) -> RunVerdict:
         """The verdict on the run. Its `outcome` is "passed", "failed" or "undecided".
 
         Its `fault_tolerance` is "survived", "beyond_limits", "broken" or "unchecked".
         """
+        return self._verdict
+
+    @cached_property
+    def _verdict(self) -> RunVerdict:
         with briefly(KeyboardInterrupt), deferred_gc():
             return self._played.judge.verdict(summarize_properties(self.history.properties))
 
@@ -355,6 +363,17 @@ class Run:
         faster.
         """
         return "_played" in vars(self)
+
+    def _history_until(self, ticks: int) -> History:
+        """Return a history of at least the first `ticks` ticks, without simulating later ones."""
+        if self._is_played:
+            return self.history
+        engine = RunEngine(self._inputs, self.scenario.name)
+        with closing(engine.cluster), deferred_gc():
+            while engine.cluster.tick < ticks:
+                if error := engine.advance(ticks):
+                    raise ScenarioError(error)
+            return engine.history()
 
     @cached_property
     def _rerun(self) -> Rerun:
@@ -455,7 +474,7 @@ class Run:
         return with_summary(table(CHECKS, map(check_row, checks)), summarize)
 
     def _summarize_grade(self, checks: Sequence[Check]) -> Summary:
-        from ringscope.notebook.summaries import summarize_grade
+        from ringscope.notebook.summaries import summarize_grade, with_advice
 
         verdict = None
         if checks and (self.scenario.timeline or self.scenario.code):
@@ -464,7 +483,9 @@ class Run:
                 judge = self._played.judge
                 mp1, mp2 = judge.points(judge.results())
                 checks = [*mp1.checks, *mp2.checks]
-        return summarize_grade(self.scenario, checks, verdict)
+        summary = summarize_grade(self.scenario, checks, verdict)
+        has_passed = all(check.passed for check in checks)
+        return with_advice(summary, [] if has_passed else [self._inputs])
 
     def _table(self, rows: Rows) -> Any:
         batches = rows.rows(self._rerun, range(self.scenario.ticks))
@@ -753,6 +774,9 @@ class RunSnapshot:
     def _repr_svg_(self) -> str:
         return self.ring().svg
 
+    def _repr_html_(self) -> str:
+        return self.ring()._repr_html_()
+
     @property
     def peers(self) -> Any:
         """A table of each peer's state, and of how many other peers list or suspect it.
@@ -773,9 +797,12 @@ class RunSnapshot:
 
     def ring(self) -> SvgPicture:
         """Return an SVG picture of the peers and keys on the hash ring."""
+        from ringscope.notebook._damaged_keys import find_damage
         from ringscope.notebook.ring_svg import ring
 
-        return ring(self.snapshot, f"{self.run.scenario.name} after {self.snapshot.tick} ticks")
+        ticks = self.snapshot.tick
+        damage = find_damage(self.run._history_until(ticks), ticks)
+        return ring(self.snapshot, f"{self.run.scenario.name} after {ticks} ticks", damage=damage)
 
 
 # --- the official grade as a table ----------------------------------------------------------------

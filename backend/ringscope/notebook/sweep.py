@@ -74,7 +74,7 @@ def sweep(
             can continue. If a measure has changed, all runs are measured again. None stores
             nothing.
         **values: Settings, as for `load`. For a list or array, as in `fanout=[1, 2, 3]`, each value
-            is tried.
+            is tried. `node=` runs your own code.
 
     Returns:
         A table with one row per run. Its columns are the settings that were given as lists, then

@@ -1,13 +1,10 @@
 """Illustrate an explanation with two pictures of the ring: with and without the faults to blame."""
 
-from base64 import b64encode
 from contextlib import closing
-from html import escape
 from typing import NamedTuple
 
-from msgspec.structs import replace
-
 from ringscope.history.operations import OperationTracker, OperationView
+from ringscope.notebook._damaged_keys import Damage, find_damage
 from ringscope.notebook.ring_svg import ring
 from ringscope.runs.engine import RunEngine
 from ringscope.scenario import parse_scenario
@@ -20,6 +17,7 @@ from ringscope.why.other_run import conf_without
 class _Moment(NamedTuple):
     snapshot: Snapshot
     operations: dict[int, OperationView]
+    damage: Damage
 
 
 def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
@@ -27,22 +25,21 @@ def figures_html(explanation: Explanation, inputs: RunInputs) -> str:
 
     The first shows what happened in the run that `inputs` defines. The second shows the same tick
     in a run without the faults that the explanation blames. Returns "" if the explanation has no
-    tick. The pictures are `<img>` elements, because Jupyter removes inline SVG from untrusted
-    notebooks.
+    tick.
     """
     if explanation.tick is None:
         return ""
-    snapshot, operations = _play(inputs, explanation.tick + 1, explanation.transaction)
-    operation = operations.get(explanation.transaction)
-    figures = [_figure("What happened", snapshot, explanation.key, operation)]
+    moment = _play(inputs, explanation.tick + 1, explanation.transaction)
+    operation = moment.operations.get(explanation.transaction)
+    figures = [_figure("What happened", moment, explanation.key, operation)]
     if conf := conf_without(inputs, explanation.without):
         scenario = parse_scenario(conf, inputs.name, rules=inputs.scenario.rules)
-        other, others = _play(RunInputs.of(scenario), snapshot.tick)
+        other = _play(RunInputs.of(scenario), moment.snapshot.tick)
         # Match the operation by start and request, because removing another operation changes its
         # number.
         twins = (
             candidate
-            for candidate in others.values()
+            for candidate in other.operations.values()
             if operation
             and (candidate.started, candidate.asked) == (operation.started, operation.asked)
         )
@@ -63,14 +60,11 @@ def _play(inputs: RunInputs, ticks: int, transaction: int = 0) -> _Moment:
             is_over = tick >= ticks and (awaited is None or awaited.outcome is not None)
             if is_over or engine.advance(tick + 1):
                 break
-        return _Moment(cluster.snapshot(), tracker.operations)
+        damage = find_damage(engine.history(), cluster.tick)
+        return _Moment(cluster.snapshot(), tracker.operations, damage)
 
 
-def _figure(name: str, snapshot: Snapshot, key: str, operation: OperationView | None) -> str:
-    keys = [view for view in snapshot.keys or () if view.key == key]
-    picture = ring(replace(snapshot, keys=keys), f"{name} · tick {snapshot.tick - 1}", operation)
-    data = b64encode(picture.svg.encode()).decode()
-    return (
-        f'<img alt="{escape(picture.title)}" src="data:image/svg+xml;base64,{data}" '
-        'style="display: inline-block; vertical-align: top; max-width: 100%; margin: 0 1em 0 0">'
-    )
+def _figure(name: str, moment: _Moment, key: str, operation: OperationView | None) -> str:
+    title = f"{name} · tick {moment.snapshot.tick - 1}"
+    picture = ring(moment.snapshot, title, operation, damage=moment.damage, only_key=key or "")
+    return picture._repr_html_()

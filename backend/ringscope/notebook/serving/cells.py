@@ -5,6 +5,7 @@ and the kernel cannot see that. So the server keeps a *cell* for each call of `r
 
 - The page joins its cell in the Socket.IO namespace `/cell`, and reports each run that it opens.
 - The kernel reads the cell's run over HTTP before each command.
+- The kernel fetches a still of that run, which a saved notebook shows in place of the page.
 
 Only a notebook's server has these routes and events. They are not part of the public API. The
 page's side is frontend/src/run/notebookCell.svelte.ts.
@@ -15,11 +16,14 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
+import msgspec
 from flask import Blueprint, Flask, request
 from flask_socketio import SocketIO, join_room
 
+from ringscope.notebook._still import Still, draw_still
 from ringscope.server.problems import ProblemError, not_found
 from ringscope.server.services import Services
+from ringscope.simulation.snapshot import Snapshot
 
 _NAMESPACE = "/cell"
 _POLL_SECONDS = 0.05
@@ -54,6 +58,10 @@ class Cells:
         routes.post("/cells/<cell>")(self._create)
         routes.get("/cells/<cell>")(self._read)
         routes.post("/cells/<cell>/command")(self._prepare_command)
+        routes.post("/cells/<cell>/run")(self._switch_run)
+        routes.get("/cells/<cell>/progress")(self._read_progress)
+        routes.get("/cells/<cell>/still")(self._draw_still)
+        routes.get("/shown-cells")(self._list_shown)
         app.register_blueprint(routes)
         for event, handler in ("join", self._join), ("opened", self._open), ("seen", self._play):
             self._socketio.on_event(event, handler, _NAMESPACE)
@@ -98,6 +106,36 @@ class Cells:
             self._cells[cell].plays_when_seen = False
         self._socketio.emit("commanded", to=cell, namespace=_NAMESPACE)
         return answer
+
+    def _switch_run(self, cell: str) -> Answer:
+        """Move the cell and its pages to another run."""
+        self._read(cell)
+        run = request.get_json()["run"]
+        self._cells[cell] = _Cell(run, plays_when_seen=False)
+        self._socketio.emit("opened", run, to=cell, namespace=_NAMESPACE)
+        return self._read(cell)
+
+    def _list_shown(self) -> list[str]:
+        """Return the cells to which a page is connected."""
+        rooms = self._socketio.server.manager.rooms.get(_NAMESPACE, {})
+        return [cell for cell in self._cells if rooms.get(cell)]
+
+    def _read_progress(self, cell: str) -> dict[str, object]:
+        """Return values that change whenever the still does. This restores no closed run."""
+        if (run := self._read(cell)["run"]) is None:
+            return {"run": None, "tick": 0, "is_playing": False}
+        info = self._server.runs.info(run)
+        return {"run": run, "tick": info.tick, "is_playing": info.state == "running"}
+
+    def _draw_still(self, cell: str) -> Still:
+        if (run := self._read(cell)["run"]) is None:
+            return {"text/plain": "", "text/html": ""}
+        viewed = self._server.runs.get_viewable(run)
+        snapshot = msgspec.json.decode(viewed.snapshot(), type=Snapshot)
+        # A playing run moves on meanwhile, but the answer must be about the tick of the picture.
+        grade = viewed.grade(snapshot.tick)
+        tolerance = grade.verdict.tolerance if grade.verdict else grade.tolerance
+        return draw_still(viewed.info().name, snapshot, viewed.history, grade.verdict, tolerance)
 
     # --- the pages --------------------------------------------------------------------------------
 
