@@ -11,6 +11,7 @@ import ast
 import json
 import re
 import sys
+from contextlib import chdir
 from hashlib import sha256
 from html import escape
 from pathlib import Path
@@ -21,10 +22,15 @@ import pandas as pd
 import plotly.graph_objects as go
 from plotly.offline import get_plotlyjs
 
-NOTEBOOKS = sorted(Path(__file__).with_name("notebooks").glob("*.ipynb"))
-#: It is short and shows the whole dashboard, which is large and changes often: each build runs it.
-UNSAVED = "tour"
+from ringscope.history.plots import GREY
+from ringscope.notebook.dashboard import Dashboard
+from ringscope.notebook.ring_svg import SvgPicture
+
+NOTEBOOKS = sorted(Path(__file__).absolute().with_name("notebooks").glob("*.ipynb"))
+#: Its saved outputs lack the dashboards, which are large. So each build of the manual runs it.
+TOUR = "tour"
 PLOTLY = "application/vnd.plotly.v1+json"
+ERASED = {"text/plain": ""}
 LIBRARY = '<script src="../plotly.min.js"></script>\n\n'
 
 # --- Outputs --------------------------------------------------------------------------------------
@@ -54,13 +60,24 @@ def numbers_of(shown: Any) -> str:
         )
     if isinstance(shown, pd.DataFrame):
         return shown.to_csv(float_format="%.5g", lineterminator="\n")
+    if isinstance(shown, Dashboard):  # Its own text has a port.
+        return without_frame(shown._repr_html_())
+    if hasattr(shown, "_repr_html_"):
+        return str(shown) + without_frame(shown._repr_html_())
     return str(shown)
+
+
+def without_frame(html: str) -> str:
+    """Return an output without its dashboard, the advice on that, and its random names."""
+    html = re.sub(r"<iframe .*?</iframe>", "", html, flags=re.S)
+    html = re.sub(r"<p><small>(The live dashboard|Trust this notebook).*?</p>", "", html)
+    return re.sub(r' class="ringscope-still-\w+"', "", html)
 
 
 def is_stale(path: Path) -> bool:
     """Return whether the saved outputs are not those that the notebook would give now."""
     saved, now = json.loads(path.read_text("utf-8"))["metadata"].get("trial"), trial(path)
-    return path.stem != UNSAVED and saved != now
+    return bool(saved != now)
 
 
 def executed(path: Path) -> Any:
@@ -81,16 +98,69 @@ def executed(path: Path) -> Any:
     return notebook
 
 
+def shrink(notebook: Any) -> None:
+    """Reduce the outputs to small ones, which are the same on every machine and need no script."""
+    for cell in notebook.cells:
+        if cell.cell_type != "code":
+            continue
+        cell.outputs = [output for output in cell.outputs if not is_live_frame(output)]
+        # An erased line of progress leaves an empty output, but only on a slow machine.
+        cell.outputs = [output for output in cell.outputs if output.get("data") != ERASED]
+        for forms in (output.data for output in cell.outputs if "data" in output):
+            if PLOTLY in forms:
+                picture = draw_lines(forms.pop(PLOTLY))
+                forms.update({"text/plain": picture.title, "text/html": picture._repr_html_()})
+            elif "text/html" in forms:
+                forms["text/html"] = without_frame(forms["text/html"])
+                forms.pop("image/svg+xml", None)  # The HTML has the same picture.
+
+
+def draw_lines(figure: Any) -> SvgPicture:
+    """Draw the lines of a figure from `Run.plot`, because GitHub cannot run Plotly."""
+    title = figure["layout"]["title"]["text"]
+    last_tick = max(max(line["x"]) for line in figure["data"])
+    highest = max(max(line["y"]) for line in figure["data"])
+    parts = [
+        f'<text x="50" y="20" font-size="16">{escape(title)}</text>',
+        f'<path d="M50 40V240H650" fill="none" stroke="{GREY}"/>',
+        f'<text x="44" y="45" text-anchor="end">{highest}</text>',
+        '<text x="44" y="250" text-anchor="end">0</text>',
+        f'<text x="650" y="258" text-anchor="end">tick {last_tick}</text>',
+    ]
+    for number, line in enumerate(figure["data"]):
+        colour = line["line"]["color"]
+        pairs = zip(line["x"], line["y"], strict=True)
+        points = [f"{50 + 600 * x // last_tick},{240 - 200 * y // highest}" for x, y in pairs]
+        parts += [
+            f'<polyline points="{" ".join(points)}" fill="none" stroke="{colour}"/>',
+            f'<text x="{50 + 200 * number}" y="280" fill="{colour}">{escape(line["name"])}</text>',
+        ]
+    return SvgPicture(
+        title,
+        '<svg xmlns="http://www.w3.org/2000/svg" width="660" height="290" viewBox="0 0 660 290" '
+        f'font-family="system-ui, sans-serif" font-size="13" fill="{GREY}">{"".join(parts)}</svg>',
+    )
+
+
+def is_live_frame(output: Any) -> bool:
+    """Return whether `output` is the frame of a live dashboard, whose server has ended."""
+    return 'name="ringscope-cell-' in output.get("data", {}).get("text/html", "")
+
+
 def renew() -> None:
     """Run the notebooks whose outputs are stale, and save them."""
     import nbformat
 
     for path in NOTEBOOKS:
-        if path.stem != UNSAVED and is_stale(path):
+        with TemporaryDirectory() as folder, chdir(folder):  # The tour writes a file.
+            if not is_stale(path):
+                continue
             print(f"Running {path.name} ...", flush=True)
             notebook = executed(path)
+            if path.stem == TOUR:
+                shrink(notebook)
             notebook.metadata["trial"] = trial(path)
-            nbformat.write(notebook, path)
+        nbformat.write(notebook, path)
 
 
 # --- Pages ----------------------------------------------------------------------------------------
@@ -117,8 +187,8 @@ def show(output: Any, place: str) -> str:
         figure = json.dumps({**forms[PLOTLY], "config": {"responsive": True}})
         script = f'Plotly.newPlot("{place}", {figure})'.replace("</", "<\\/")
         return f'<div id="{place}"></div><script>{script}</script>'
-    if 'name="ringscope-cell-' in forms.get("text/html", ""):  # Its server ends with the build.
-        return '<img src="../images/jupyter.png" alt="The live dashboard in JupyterLab">'
+    if is_live_frame(output):  # The output before it shows the run.
+        return ""
     if "text/html" in forms:  # without pandas' own border
         return forms["text/html"].replace('<table border="1" class="dataframe">', "<table>")
     text = forms["text/plain"]
@@ -130,7 +200,7 @@ def write_pages(site: Path) -> None:
     import nbformat
 
     for path in site.glob("docs/notebooks/*.ipynb"):
-        notebook = executed(path) if path.stem == UNSAVED else nbformat.read(path, as_version=4)
+        notebook = executed(path) if path.stem == TOUR else nbformat.read(path, as_version=4)
         path.with_suffix(".md").write_text(page(notebook), encoding="utf-8")
         path.unlink()
     for path in site.rglob("*.md"):

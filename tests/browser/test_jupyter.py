@@ -1,6 +1,7 @@
 """The main job in a real JupyterLab, where cells and the page drive the same run."""
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -189,6 +190,40 @@ def test_one_server_lasts_until_a_restart_and_then_the_cell_says_what_to_do(new_
     wait_until(lambda: has_exited(server), "the server has exited")
     notebook.run(0)
     expect(notebook.dashboard(0).locator("[data-peer]")).to_have_count(10)
+
+
+def test_a_saved_notebook_shows_the_newest_ring_and_answer_without_its_server(new_notebook, lab):
+    notebook = new_notebook(
+        "live = rs.serve('read.conf', paused=True)\ndisplay(live)",
+        "live.step(140)\nlive.inject('FAIL 8')\nlive.finish()",
+        "live.inject('FAIL 1')\nlive.step(60)",
+    )
+    output = notebook.run(0)
+    expect(notebook.dashboard(0).locator("[data-peer]")).to_have_count(10)
+    notebook.run(1)
+    expect(output.get_by_alt_text("read at tick 699")).to_be_attached()
+    expect(output.locator("img")).to_be_hidden()
+    notebook.run(2)
+    expect_tick(page := notebook.dashboard(0), 759)
+    page.locator("[data-tick]").click()
+    notebook.page.keyboard.press("ArrowRight")
+    picture = output.get_by_alt_text("read at tick 760")
+    expect(picture).to_be_attached()
+
+    notebook.restart()
+    notebook.reload()
+    expect(picture).to_be_visible()
+    expect(output.get_by_text("Faults: Survived")).to_be_visible()
+
+
+def test_the_shipped_tour_is_small_and_shows_its_run_without_being_trusted(lab, tab):
+    text = TOUR.read_text("utf-8")
+    assert len(text) < 150_000
+    assert not re.search(r"127\.0\.0\.1|<iframe|<script", text)
+    shutil.copy(TOUR, lab.folder / "unread.ipynb")
+    output = lab.open(tab, "unread.ipynb").output(1)
+    expect(output.get_by_text("Survived your crash of peer 8")).to_be_visible()
+    expect(output.locator("img")).to_have_js_property("naturalWidth", 360)
 
 
 def test_an_interrupt_while_the_server_starts_stops_that_server(new_notebook):
