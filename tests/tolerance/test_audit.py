@@ -78,7 +78,8 @@ def test_damaged_keys_are_named_unless_their_copies_show_the_damage(node, misrea
 def test_keys_that_went_down_with_their_peers_are_counted_before_the_audit():
     crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2"
     engine = RunEngine(RunInputs.of(rs.load("read", crashes)), "run")
-    engine.advance(122)
+    for tick in range(1, 123):
+        engine.advance(tick)
     report = engine.grade(122, False).tolerance
     assert (report.keys, report.misread) == (None, ())
     assert "13 of 100 keys" in report.evidence

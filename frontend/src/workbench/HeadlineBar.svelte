@@ -42,6 +42,13 @@
   const first = $derived(lines[0]!);
   const isPassed = $derived(first.tone === "good" && (verdict !== null || run.hasPassed));
   const answers = $derived(run.tolerance?.faults ?? []);
+  /** Whether the newest answer links to the same evidence as the headline, so that one button is enough. */
+  const isLinkOnCard = $derived.by(() => {
+    const newest = answers.at(-1);
+    if (!newest) return false;
+    const { why, key } = describeSurvival(newest, run.verdicts, []);
+    return first.why ? first.why === why : Boolean(key) && first.key === key;
+  });
   /** The answer for the whole run, if it says something that the bar does not. */
   const wholeRun = $derived.by(() => {
     const report = run.tolerance;
@@ -103,7 +110,7 @@
       {#if run.auditProgress !== null}
         <span class="small" data-audit>Checking keys: {Math.floor(100 * run.auditProgress)} %</span>
       {/if}
-      {@render evidence(first)}
+      {#if !isLinkOnCard}{@render evidence(first)}{/if}
       {#if further.length}
         <button class="link" aria-expanded={open} onclick={() => (open = !open)}>{furtherLabel}</button>
       {/if}

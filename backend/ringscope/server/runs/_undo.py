@@ -1,10 +1,12 @@
 """Take some actions out of a run and keep all others, for the *Undo* beside a fault's answer."""
 
 from collections.abc import Collection
+from operator import attrgetter
 
 from msgspec.structs import replace
 
 from ringscope.faults.fault import Fault
+from ringscope.faults.peers import Fail, Restart
 from ringscope.scenario import ScenarioError, parse_scenario
 from ringscope.server.problems import invalid
 from ringscope.simulation.inputs import RunInputs
@@ -34,14 +36,24 @@ def remove_actions(inputs: RunInputs, lines: Collection[str], tick: int) -> RunI
 
 
 def _list_endings(inputs: RunInputs, lines: Collection[str], tick: int) -> list[str]:
-    """Return the injected lines such as `HEAL` that come before the next fault that stays."""
+    """Return the lines that only end the faults in `lines`, but are valid without them."""
+    actions = sorted([*inputs.scenario.timeline, *inputs.actions], key=attrgetter("tick"))
     endings = []
-    for action in inputs.actions:
-        if action.tick < tick or not isinstance(action, Fault) or str(action) in lines:
+    crashed: set[int] = set()
+    has_other_fault = False
+    for action in actions:
+        if action.tick < tick or not isinstance(action, Fault):
             continue
-        if action.does != "ends":
-            break
-        endings.append(str(action))
+        if str(action) in lines:
+            if isinstance(action, Fail):
+                crashed.add(action.peer)
+        elif isinstance(action, Restart) and action.peer in crashed:
+            crashed.remove(action.peer)
+            endings.append(str(action))
+        elif action.does != "ends":
+            has_other_fault = True
+        elif action in inputs.actions and not has_other_fault:
+            endings.append(str(action))
     return endings
 
 
