@@ -277,11 +277,14 @@ def test_a_fault_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None
     visit(page, run_at(130) + "?tick=60")
     expect(page.locator("[data-banner=past]")).to_be_visible()
     before = page.url.split("?")[0]
+    warnings: list[str] = []
+    page.on("console", lambda message: message.type == "warning" and warnings.append(message.text))
     form = chosen(page, "pause")
     expect(form.locator("code")).to_have_text("AT 61 PAUSE 3")
     form.get_by_role("button", name="Inject here: new branch").click()
     expect(page).not_to_have_url(re.compile(re.escape(before)))
     expect(page.locator("[data-tolerance]")).to_contain_text("your pause of peer 3")
+    assert warnings == []
 
 
 def test_faults_are_accessible_also_on_a_phone(

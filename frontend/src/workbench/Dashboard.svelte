@@ -32,7 +32,21 @@
     story?: Snippet<[Run]>;
   } = $props();
 
-  const run = untrack(() => openRun(route.run, route.tick));
+  /**
+   * Open the run outside this component's effects.
+   *
+   * Svelte stops updating derived values when the component that created them is destroyed. But after the user has
+   * left for a branch, pending requests of this run still read its values.
+   */
+  function openDetachedRun(): Run {
+    let opened!: Run;
+    $effect.root(() => {
+      opened = openRun(route.run, route.tick);
+    });
+    return opened;
+  }
+
+  const run = openDetachedRun();
   untrack(() => applyFocus(route));
   untrack(() => card && run.beGuest());
   followBranches(run);
