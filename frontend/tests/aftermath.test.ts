@@ -1,8 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { chooseVictim } from "../src/faults/formValues";
-import { settledAt } from "../src/run/aftermath";
-import type { PropertyChange } from "../src/wire";
-import { key, peer, NO_SUBJECTS } from "./fixtures";
+import { isPlayedOut, settledAt } from "../src/run/aftermath";
+import type { RunModel } from "../src/run/runModel";
+import type { ActionInfo, PropertyChange } from "../src/wire";
+import { info, key, peer, NO_SUBJECTS } from "./fixtures";
 
 const change = (tick: number, name: string, standing: PropertyChange["standing"]): PropertyChange => ({
   tick,
@@ -40,4 +41,16 @@ it("the crash button picks the selected peer, else a live holder of the shown ke
   expect(chooseVictim(peers, keys, { type: "peer", peer: 1 }, "a")).toBe(1);
   expect([chooseVictim(peers, keys, null, "a"), chooseVictim(peers, keys, { type: "key", key: "a" })]).toEqual([2, 2]);
   expect([chooseVictim(peers, keys, null), chooseVictim([], [], null)]).toEqual([4, null]);
+});
+
+it("a paused run waits for the answer to a fault that ends by itself, but not forever for another", () => {
+  const grade = {
+    tick: 400,
+    mp1: { checks: [] },
+    mp2: { checks: [] },
+    tolerance: { faults: [{ is_recovering: true }] },
+  };
+  const model = { live: { tick: 400 }, info: info(), operations: [], properties: [], grade } as unknown as RunModel;
+  const isOver = (until: number | null) => isPlayedOut({ tick: 150, until, is_fault: true } as ActionInfo, model, true);
+  expect([isOver(250), isOver(null)]).toEqual([false, true]);
 });

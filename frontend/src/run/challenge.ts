@@ -33,10 +33,10 @@ const MIN_PEERS_TO_SPLIT = 4;
  */
 function suggestSplit({ peers, ticks, t_cleanup }: RunInfo): Challenge | null {
   const tick = TEST_CRASH_TICK + Math.ceil(PAUSE_CLEANUPS * t_cleanup);
-  const duration = SPLIT_CLEANUPS * t_cleanup;
-  if (peers < MIN_PEERS_TO_SPLIT || tick + duration + RECOVERY_CLEANUPS * t_cleanup > ticks) return null;
-  const text = `Split the network for ${duration} ticks, so that live peers are removed`;
-  return { tick, key: null, suggestion: { text, line: `PARTITION HALVES UNTIL ${tick + duration}` } };
+  const until = tick + SPLIT_CLEANUPS * t_cleanup;
+  if (peers < MIN_PEERS_TO_SPLIT || until + RECOVERY_CLEANUPS * t_cleanup > ticks) return null;
+  const text = `Split the network until tick ${until}, so that live peers are removed`;
+  return { tick, key: null, suggestion: { text, line: `PARTITION HALVES UNTIL ${until}` } };
 }
 
 /**
