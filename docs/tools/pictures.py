@@ -231,9 +231,18 @@ def first_ten_minutes(studio: Studio) -> None:
     page.keyboard.press("Escape")
     studio.play_to(176)
     expect(page.locator("[data-verdict=inapplicable]", has_text="Read a key").first).to_be_visible()
-    page.get_by_role("region", name="Status").get_by_role("button", name="Why?").click()
+    page.get_by_role("region", name="Status").get_by_role("button", name="Why?").last.click()
     studio.await_why()
     studio.save("why")
+
+
+def lost_keys(studio: Studio) -> None:
+    """Three neighbours on the ring crash, and take their keys with them."""
+    studio.serve()
+    crashes = "".join(f"AT 120 FAIL {peer}\n" for peer in (2, 5, 10))
+    studio.open_run(name="read", text=f"MAX_NNB: 10\nCRUD_TEST: READ\n{crashes}", tick=149)
+    expect(studio.page.get_by_text("13 of 100 keys are lost")).to_be_visible()
+    studio.save("lost-keys")
 
 
 def template(studio: Studio) -> None:
@@ -378,7 +387,8 @@ def jupyter(studio: Studio) -> None:
 
 TUTORIALS = first_ten_minutes, template, own_mp2, split, detector, store, lock, program, experiment
 SCENES: dict[str, Callable[[Studio], None]] = {
-    scene.__name__: scene for scene in (tour, *TUTORIALS, views, chord, grade_book, jupyter)
+    scene.__name__: scene
+    for scene in (tour, *TUTORIALS, views, lost_keys, chord, grade_book, jupyter)
 }
 
 if __name__ == "__main__":
