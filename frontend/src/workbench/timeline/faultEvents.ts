@@ -66,7 +66,8 @@ export function findFaultEvents(
   const actionsByTick = groupBy(actions, ({ tick }) => tick);
   const yoursByTick = groupBy(yours, ({ tick }) => tick);
   const events: FaultEvent[] = [];
-  const peerEvents = new Map<string, FaultEvent>();
+  /** The crashes and starts of the current tick. */
+  let peerEvents: FaultEvent[] = [];
   const unended = new Set<FaultEvent>();
 
   function end({ tick, detail, peer }: Mark): void {
@@ -84,8 +85,8 @@ export function findFaultEvents(
     if (kind === "fault-ended") end(mark);
     if (kind !== "fault-began" && !PEER_WORDS[kind]) continue;
     const isYours = yoursByTick.get(tick)?.some((action) => isCausedBy(mark, action)) ?? false;
-    const key = `${tick} ${kind} ${isYours}`;
-    const known = peerEvents.get(key);
+    if (peerEvents[0]?.tick !== tick) peerEvents = [];
+    const known = peerEvents.find((other) => other.marks[0]!.kind === kind && other.isYours === isYours);
     if (known) {
       known.marks.push(mark);
       continue;
@@ -93,7 +94,7 @@ export function findFaultEvents(
     const event: FaultEvent = { marks: [mark], tick, ended: kind === "fault-began" ? null : tick, isYours };
     events.push(event);
     if (kind === "fault-began") unended.add(event);
-    else peerEvents.set(key, event);
+    else peerEvents.push(event);
   }
   for (const event of unended) if (!activeSince.includes(event.tick)) endSilently(event, events);
   return events;

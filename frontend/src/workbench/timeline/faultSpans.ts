@@ -82,7 +82,7 @@ type Course = Pick<Span, "to" | "answers">;
 
 /** Return the answers of a fault that lasts from `from` to `to`. It is `usual` except while keys are damaged. */
 function answersDuring(from: number, to: number | null, usual: Wording, damaged: readonly Period[]): SpanAnswer[] {
-  const answers: SpanAnswer[] = [{ since: from, ...usual }];
+  const answers: SpanAnswer[] = [{ since: from, result: usual.result, text: usual.text }];
   const damage = findPeriodAfter(damaged, from);
   if (!damage || damage.from >= (to ?? Infinity)) return answers;
   answers.push({ since: Math.max(from, damage.from), result: "doubtful", text: `Not recovered. ${DAMAGED}` });
@@ -121,8 +121,9 @@ export function faultSpans(history: FaultHistory): Span[] {
   const actionsByLine = new Map(actions.map((action) => [lineOf(action), action]));
   const actionsOf = ({ lines }: UserFault) => lines.flatMap((line) => actionsByLine.get(line) ?? []);
   const yours = [...injected.filter(({ is_fault }) => is_fault), ...userFaults.flatMap(actionsOf)];
-  const events = new Set(findFaultEvents(marks, actions, yours, activeSince));
-  const yourEvents = [...events].filter(({ isYours }) => isYours);
+  const events = findFaultEvents(marks, actions, yours, activeSince);
+  const yourEvents = events.filter(({ isYours }) => isYours);
+  const unanswered = new Set(yourEvents);
   const damaged = damagedPeriods(damage);
   const unsettled = unsettledPeriods(properties, damage);
   const endsByPeer = groupBy(unsettled ? [] : marks.filter(endsCrash), ({ peer }) => peer);
@@ -131,27 +132,33 @@ export function faultSpans(history: FaultHistory): Span[] {
   for (const fault of userFaults) {
     const ticks = new Set(actionsOf(fault).map(({ tick }) => tick));
     const answered = yourEvents.filter(({ tick }) => ticks.has(tick));
-    for (const event of answered) events.delete(event);
+    for (const event of answered) unanswered.delete(event);
     spans.push(spanOfUserFault(fault, nameUserFault(answered, actionsOf(fault)), damaged));
   }
   for (const event of events) {
+    if (event.isYours && !unanswered.has(event)) continue;
     const { title, labels } = nameFault(event);
-    const common = { from: event.tick, count: event.marks.length };
+    const from = event.tick;
+    const count = event.marks.length;
     if (event.isYours) {
       // The grade with the answer arrives a moment after the mark.
-      const answers = [{ since: event.tick, ...NO_ANSWER }];
+      const answers = [{ since: from, ...NO_ANSWER }];
       spans.push({
-        ...common,
         kind: "yours",
+        from,
         to: null,
         labels: asYours(labels),
         title: `Your fault: ${title}`,
+        count,
         answers,
       });
-    } else {
-      const course = unsettled ? followRecovery(event, unsettled, damaged) : followMarks(event, endsByPeer, damaged);
-      spans.push({ ...common, kind: "fault", labels, title, ...course });
+      continue;
     }
+    // Churn causes thousands of spans. Spreading objects here made each frame noticeably slower.
+    const { to, answers } = unsettled
+      ? followRecovery(event, unsettled, damaged)
+      : followMarks(event, endsByPeer, damaged);
+    spans.push({ kind: "fault", from, to, labels, title, count, answers });
   }
   return spans.sort(byStart);
 }

@@ -49,14 +49,19 @@ export function unsettledPeriods(
   properties: readonly PropertyChange[],
   damage: readonly DamageChange[],
 ): Period[] | null {
-  const states = properties.filter(({ name }) => STATE_PROPERTIES.has(name));
-  if (states.every(({ kind }) => kind === "unchecked")) return null;
-  const changes = states.map(({ tick, name, standing, kind }) => ({
-    tick: lastTickOf(tick),
-    subject: name,
-    isWrong: standing !== "holds" && kind !== "unchecked",
-  }));
-  return periodsOf([...changes, ...damage.map(changeOfDamage)]);
+  const changes: Change[] = [];
+  const wasWrong = new Map<string, boolean>();
+  let isChecked = false;
+  for (const { tick, name, standing, kind } of properties) {
+    if (!STATE_PROPERTIES.has(name)) continue;
+    isChecked ||= kind !== "unchecked";
+    const isWrong = standing !== "holds" && kind !== "unchecked";
+    // Most changes of a property only give a new reason.
+    if (wasWrong.get(name) === isWrong) continue;
+    wasWrong.set(name, isWrong);
+    changes.push({ tick: lastTickOf(tick), subject: name, isWrong });
+  }
+  return isChecked ? periodsOf([...changes, ...damage.map(changeOfDamage)]) : null;
 }
 
 /** Return the first period that has not ended by `tick`, if any. */

@@ -6,7 +6,7 @@
  * 3. Each box gets the longest label that fits.
  */
 import { plural } from "../../run/phrasing";
-import { answerAt, byStart, describeSpan, type Span, type SpanKind } from "./spans";
+import { answerAt, byStart, describeSpan, type Span, type SpanKind, type SpanResult } from "./spans";
 
 /** One span, or several merged spans, at its place in the lane. All positions are in SVG units. */
 export interface SpanBox {
@@ -48,6 +48,8 @@ const KINDS: Readonly<Record<SpanKind, { noun: string; rank: number }>> = {
   note: { noun: "note", rank: 0 },
   problem: { noun: "problem", rank: 0 },
 };
+
+const SERIOUS: ReadonlySet<SpanResult> = new Set(["bad", "doubtful"]);
 
 const countOf = (spans: readonly Span[]): number => spans.reduce((sum, { count }) => sum + count, 0);
 
@@ -146,11 +148,11 @@ export function layoutSpans(spans: readonly Span[], frame: LaneFrame): SpanBox[]
 /** Return the sentences of a box's tooltip and accessible name. Of many spans, the serious ones are described. */
 export function describeBox({ spans }: SpanBox, tick: number): string[] {
   if (spans.length <= MAX_NAMED) return spans.map((span) => describeSpan(span, tick));
-  const isImportant = (span: Span) =>
-    KINDS[span.kind].rank > 0 || ["bad", "doubtful"].includes(answerAt(span, tick).result);
+  const isImportant = (span: Span) => KINDS[span.kind].rank > 0 || SERIOUS.has(answerAt(span, tick).result);
   const atCursor = spans.filter(({ from }) => from === tick);
-  const chosen = [...new Set([...atCursor, ...spans.filter(isImportant), ...spans.slice(0, MAX_NAMED)])];
-  const described = chosen.slice(0, MAX_NAMED).sort(byStart);
+  const important = spans.filter(isImportant).slice(0, MAX_NAMED);
+  const chosen = new Set([...atCursor, ...important, ...spans.slice(0, MAX_NAMED)]);
+  const described = [...chosen].slice(0, MAX_NAMED).sort(byStart);
   const rest = `And ${spans.length - MAX_NAMED} more, up to tick ${spans.at(-1)!.from}.`;
   return [...described.map((span) => describeSpan(span, tick)), rest];
 }
