@@ -318,13 +318,13 @@
    * The caption to draw, or null if it would hide something more important.
    *
    * A neutral caption is dropped when faulty links or pointers cross the ring. A small ring whose node has a `_look_`
-   * method usually drops the caption too.
+   * method usually drops the caption too, unless it is about a wrong answer or a damaged key.
    */
   const middle = $derived.by(() => {
     if (!caption || (caption.tone === "plain" && !operation && (drawing.chords.length || pointers.length))) return null;
-    return !hasLooks || frame.radius > 11 * frame.em || selected !== null || isStill || caption.tone === "wrong"
-      ? caption
-      : null;
+    const isAlarming = caption.tone === "wrong" || followed?.damage !== undefined;
+    const hasSpace = !hasLooks || frame.radius > 11 * frame.em;
+    return hasSpace || isAlarming || selected !== null || isStill ? caption : null;
   });
   const differingKeys = $derived(
     keys
@@ -391,7 +391,7 @@
     if (!hasKeys || operation) return [];
     const positionsOf = (views: readonly KeyView[]) => views.map(({ position }) => position);
     if (lackingKeys.length) return [lackingLabel(positionsOf(lackingKeys), keys.length >= keyCount, locate, frame)];
-    return markedGroups.length ? [] : [keysLabel(positionsOf(keys), keyCount, locate, frame)];
+    return markedGroups.length ? [] : [keysLabel(positionsOf(keys), locate, frame)];
   });
   const markLabels = $derived.by(() => {
     if (!hasMarkLabels) return [];

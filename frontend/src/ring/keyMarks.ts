@@ -100,15 +100,10 @@ export function lackingLabel(
   return { name: "lacking", text, tone: "doubtful", anchors: anchorsAmong(positions, locate, frame) };
 }
 
-/** Return the label that says what the short strokes inside the ring are. `count` is the number of all keys. */
-export const keysLabel = (
-  positions: readonly number[],
-  count: number,
-  locate: KeyLocator,
-  frame: RingGeometry,
-): MarkLabel => ({
+/** Return the label that says what the short strokes inside the ring are. A number would be read as a peer's. */
+export const keysLabel = (positions: readonly number[], locate: KeyLocator, frame: RingGeometry): MarkLabel => ({
   name: "keys",
-  text: plural(count, "key"),
+  text: "keys",
   tone: "quiet",
   anchors: anchorsAmong(positions, locate, frame),
 });

@@ -1,5 +1,6 @@
 <script lang="ts">
   /** A menu that shows which key the ring follows, and lets the user choose another key. */
+  import { groupBy } from "../../run/attributes";
   import { DAMAGE_LABELS } from "../../run/damage";
   import type { Run } from "../../run/run.svelte";
 
@@ -11,11 +12,8 @@
     const listed = isWanted ? [...run.damage.keys.keys(), ...run.keys.map(({ key }) => key)] : [];
     return new Set(run.pickedKey === null ? listed : [run.pickedKey, ...listed]);
   });
-
-  function labelOf(name: string): string {
-    const kind = run.damage.keys.get(name)?.kind;
-    return kind ? `${name} (${DAMAGE_LABELS[kind]})` : name;
-  }
+  const groups = $derived(groupBy(names, (name) => run.damage.keys.get(name)?.kind));
+  const damagedGroups = $derived([...groups].filter(([kind]) => kind));
 
   function pick(name: string) {
     run.focus.follow = name || null;
@@ -34,7 +32,12 @@
     onchange={(event) => pick(event.currentTarget.value)}
   >
     <option value="">{run.pickedKey === null ? run.followedKey : "the key in use"}</option>
-    {#each names as name (name)}<option value={name}>{labelOf(name)}</option>{/each}
+    {#each damagedGroups as [kind, damaged] (kind)}
+      <optgroup label={DAMAGE_LABELS[kind!]}>
+        {#each damaged as name (name)}<option value={name}>{name}</option>{/each}
+      </optgroup>
+    {/each}
+    {#each groups.get(undefined) ?? [] as name (name)}<option value={name}>{name}</option>{/each}
   </select>
 </label>
 
@@ -51,13 +54,12 @@
     background: none;
     color: var(--accent);
     font-weight: 600;
-    text-overflow: ellipsis;
     field-sizing: content;
   }
   label > .damaged {
     color: var(--failed);
   }
-  option {
+  select > option {
     color: var(--text);
   }
 </style>
