@@ -63,8 +63,11 @@
     {#if run.shown && run.node && attributes}
       <Attributes {run} time={pair} />
     {:else if run.shown && info}
-      <div class="ring"><RunRing {run} {differs} /><Legend entries={marksInSight()} /></div>
-      <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
+      <div class="ring">
+        <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
+        <RunRing {run} {differs} />
+        <Legend entries={marksInSight()} />
+      </div>
     {:else}
       <div class="blank" aria-hidden="true"></div>
     {/if}
@@ -113,13 +116,14 @@
   }
   .ring {
     position: absolute;
-    inset: 1.5rem 0 0.5rem;
+    inset: 0 0 0.5rem;
     display: grid;
-    grid-template: minmax(0, 1fr) auto / minmax(0, 1fr);
+    grid-template: auto minmax(0, 1fr) auto / minmax(0, 1fr);
   }
   .standing {
-    position: absolute;
-    inset: 0 1rem auto;
+    /* Most headlines fit into two lines, so the ring rarely changes its size. */
+    min-height: 2lh;
+    padding-inline: 1rem;
     text-align: center;
   }
   .blank {
@@ -146,9 +150,6 @@
     }
     .stage {
       height: 28rem;
-    }
-    .ring {
-      inset: 2.5rem 0 1rem;
     }
   }
 </style>

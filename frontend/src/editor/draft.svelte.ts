@@ -22,21 +22,28 @@ export class Draft {
   /** The editor's state when it was last closed, so that reopening it keeps the undo history. */
   editorState: EditorState | null = null;
 
-  readonly isEdited = $derived(this.text !== this.base);
-  readonly changedLines = $derived(this.isEdited ? changedLineCount(this.runText, this.text) : 0);
-  /** The lines that were added to the run's text after the user began editing. */
-  readonly newLines: readonly string[] = $derived.by(() => {
-    if (!this.isEdited) return [];
-    const lines = this.runText.split("\n");
-    return diffLines(this.base, this.runText).added.flatMap((line) => lines[line - 1] || []);
-  });
-
   /** Create a draft of `text`. Any saved `edits` are restored, even if they are based on an older text. */
   constructor(name: string, text: string, edits: Edits | null = null) {
     this.name = edits?.name ?? name;
     this.text = edits?.text ?? text;
     this.runText = this.base = edits?.base ?? text;
     this.follow(text);
+  }
+
+  // These are not derived values, which Svelte stops updating when the page that created the draft is closed.
+  get isEdited(): boolean {
+    return this.text !== this.base;
+  }
+
+  get changedLines(): number {
+    return this.isEdited ? changedLineCount(this.runText, this.text) : 0;
+  }
+
+  /** The lines that were added to the run's text after the user began editing. */
+  get newLines(): readonly string[] {
+    if (!this.isEdited) return [];
+    const lines = this.runText.split("\n");
+    return diffLines(this.base, this.runText).added.flatMap((line) => lines[line - 1] || []);
   }
 
   /** The user's edits in the form in which they are stored, or null if the draft is not edited. */

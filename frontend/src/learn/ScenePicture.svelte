@@ -283,10 +283,6 @@
       font-size: var(--small);
       font-weight: 400;
     }
-    /* The legend is one row that scrolls sideways, so that the headline stays in sight. */
-    .legend {
-      --legend-lines: 1;
-    }
     .aside {
       grid-area: auto;
       width: auto;

@@ -104,7 +104,7 @@ const FOCUS = {
   },
   /** The question that is open in the *Why?* panel, as a query string for `/why`. */
   why: field("why", optionalText),
-  /** The open side panel, "faults" or "scenario". An open *Why?* panel takes precedence. */
+  /** "scenario" opens that side panel, unless *Why?* is open. "faults" opens the menu of faults. */
   panel: field("panel", optionalText),
   /** Whether to play the run from its first tick when the page opens, even if it is already computed. */
   play: flag("play"),

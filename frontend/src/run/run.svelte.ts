@@ -758,7 +758,6 @@ export class Run extends Cursor {
     // Close the panels that were used to choose the action, so that its effect is visible.
     const focusAfterAction = {
       why: null,
-      panel: focus.panel === "faults" ? null : focus.panel,
       selection: selection?.type === "peer" ? this.keyBefore : selection,
     };
     const inBranch = async () =>

@@ -19,7 +19,7 @@ export interface PageFacts {
   readonly isLow: boolean;
   readonly isPhone: boolean;
   readonly hasExercise: boolean;
-  /** Whether the scenario or the list of faults is open, which covers the left column. */
+  /** Whether the scenario is open, which covers the left column. */
   readonly isLeftCovered: boolean;
   readonly hasTest: boolean;
   /** Whether the picture is much wider than high, so that it needs the space of a column. */
