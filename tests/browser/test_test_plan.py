@@ -80,7 +80,10 @@ def test_events_panel_keeps_faults_visible_and_counts_hidden_events(page, post, 
     page.set_viewport_size(viewport)
     path = run_at(140, conf("singlefailure"))
     post(f"{path}/actions", {"line": "PARTITION HALVES"})
-    post(f"{path}/step", {"ticks": 560})
+    for peer in 2, 4, 6:  # The suspicions after these crashes fill the list.
+        post(f"{path}/step", {"ticks": 100})
+        post(f"{path}/actions", {"line": f"FAIL {peer}"})
+    post(f"{path}/step", {"ticks": 260})
     visit(page, path)
     events = part(page, "events")
     more = events.get_by_role("button", name=re.compile(r"^\d+ more events?$"))
