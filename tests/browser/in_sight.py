@@ -1,6 +1,7 @@
 """A bound on what the workbench shows at once, on a laptop.
 
-Grade and Events fill the room that they have, so they are not counted.
+Grade and Events fill the room that they have, so they are not counted. A lane of the timeline is
+one stop for the Tab key, and counts as one control.
 """
 
 from playwright.sync_api import Page
@@ -15,7 +16,8 @@ COUNT = r"""() => {
         return isVisible && width > 2 && bottom > 0 && top < innerHeight
             && !one.closest(".visually-hidden, [data-part=grade], [data-part=events]");
     };
-    const controls = "a[href], button, input, select, summary, [role=button], [tabindex='0']";
+    const controls = "a[href], button, input, select, summary, [role=button]:not([data-span]), "
+        + "[tabindex='0']";
     const texts = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
     let words = 0;
     while (texts.nextNode())

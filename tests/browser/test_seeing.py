@@ -191,26 +191,23 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
     run = post("/runs", {"text": text, "tick": 320, "speed": 80, "paused": True})["id"]
     visit(page, f"/runs/{run}")
-    expect(status(page)).to_contain_text(
-        "The built-in store has passed all checks: 40 of 40 points."
-    )
+    expect(status(page)).to_contain_text("The built-in store has passed all checks.")
     page.get_by_role("button", name="Now make it fail").click()
     expect_tick(page, 144)
     expect(copies(page, "newest")).to_have_count(3)
-    expect(page.locator("[data-score]")).to_contain_text("at the end")
     page.get_by_label("Speed").select_option("normal")
     page.get_by_role("button", name="Crash 2 of the 3 replicas of banut").click()
     expect_text(page, "The run paused at the failure.")
     expect_tick(page, 160)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(page.locator("[data-points]")).to_contain_text("1 check does not apply")
+    expect(status(page).locator("[data-test]")).to_contain_text("does not apply")
     expect_little_in_sight(page, extra_words=18)  # The evidence has this many words.
 
     page.keyboard.press("ArrowRight")
     expect(page.get_by_role("group", name="Ring at tick 161")).to_be_visible()
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(page.locator("[data-points]")).to_contain_text("1 check does not apply")
+    expect(status(page).locator("[data-test]")).to_contain_text("does not apply")
 
     page.keyboard.press("ArrowLeft")
     page.keyboard.press("ArrowLeft")
@@ -222,7 +219,7 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
 def test_skip_to_the_end_shows_the_verdict(page, post):
     visit(page, f"/runs/{post('/runs', {'scenario': 'read', 'tick': 110, 'speed': 0.1})['id']}")
     page.get_by_role("button", name="Skip to the end").click()
-    expect(status(page)).to_contain_text("Passed (40 of 40 points).")
+    expect(status(page)).to_contain_text("Passed all 6 checks.")
     expect_tick(page, 699)
 
 

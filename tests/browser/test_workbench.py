@@ -83,7 +83,7 @@ def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     page.locator("[data-form]").get_by_role("button", name="Inject").click()
     expect(peer).to_have_attribute("data-status", "alive")
     page.go_back()
-    expect(status(page)).to_contain_text("Passed (40 of 40")
+    expect(status(page)).to_contain_text("Passed all 6 checks")
 
 
 def read_at(post: Post, tick: int) -> str:

@@ -5,6 +5,7 @@
   import { collectMarksInSight } from "../ring/legend/inSight.svelte";
   import Legend from "../ring/legend/Legend.svelte";
   import type { RingDifferences } from "../ring/Ring.svelte";
+  import { damageHeadlines } from "../run/damage";
   import type { Run } from "../run/run.svelte";
   import Attributes from "../views/attributes/Attributes.svelte";
   import RunRing from "../views/ring/RunRing.svelte";
@@ -63,8 +64,9 @@
     {#if run.shown && run.node && attributes}
       <Attributes {run} time={pair} />
     {:else if run.shown && info}
+      {@const headline = damageHeadlines(run.damage, "doubtful")[0] ?? run.headlines[0]!}
       <div class="ring">
-        <p class="standing {run.headlines[0]!.tone}">{run.headlines[0]!.text}</p>
+        <p class="standing {headline.tone}">{headline.text}</p>
         <RunRing {run} {differs} />
         <Legend entries={marksInSight()} />
       </div>

@@ -42,7 +42,9 @@ export interface StatusInput extends Judged {
 
 /** Return the lines of the status bar, with the leading line first. */
 export function statusLines(input: StatusInput): readonly Headline[] {
-  const { lines, story } = tellStory(input);
+  // The copies that remain may be in order, but "All is well" is not true while keys are damaged.
+  const headlines = input.headlines.filter(({ tone }) => tone !== "good" || !input.damage.keys.size);
+  const { lines, story } = tellStory({ ...input, headlines });
   const [first, ...rest] = withHarm(lines, input);
   if (!first) return [];
   if (!story || first === story) return [first, ...rest];
