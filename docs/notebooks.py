@@ -25,6 +25,7 @@ from plotly.offline import get_plotlyjs
 from ringscope.history.plots import GREY
 from ringscope.notebook.dashboard import Dashboard
 from ringscope.notebook.ring_svg import SvgPicture
+from ringscope.notebook.run import Run
 
 NOTEBOOKS = sorted(Path(__file__).absolute().with_name("notebooks").glob("*.ipynb"))
 #: Its saved outputs lack the dashboards, which are large. So each build of the manual runs it.
@@ -62,6 +63,8 @@ def numbers_of(shown: Any) -> str:
         return shown.to_csv(float_format="%.5g", lineterminator="\n")
     if isinstance(shown, Dashboard):  # Its own text has a port.
         return without_frame(shown._repr_html_())
+    if isinstance(shown, Run):  # Its HTML depends on whether the dashboard has been built.
+        return f"{shown}{shown.verdict}{shown.at(shown.scenario.ticks).ring().svg}"
     if hasattr(shown, "_repr_html_"):
         return str(shown) + without_frame(shown._repr_html_())
     return str(shown)
