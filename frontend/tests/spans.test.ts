@@ -82,6 +82,7 @@ describe("merged spans", () => {
   it("show a success only if all have succeeded", () => {
     expect(resultAt([ending("good"), ending("good")], 9)).toBe("good");
     expect(resultAt([ending("good"), ending("bad")], 9)).toBe("bad");
+    expect(resultAt([ending("good"), ending("plain")], 9)).toBe("plain");
     expect(resultAt([ending("good"), span(20)], 9)).toBe("open");
   });
 

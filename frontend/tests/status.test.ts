@@ -84,6 +84,15 @@ describe("after a user's fault", () => {
     expect(linesOf(gradeOf([check()], afterFault(result)))[0]).toEqual(narration);
   });
 
+  it("a timeout leads only while it is recent", () => {
+    const leadAfter = (ended: number) =>
+      linesOf(gradeOf([check()], afterFault("beyond_limits")), [], {
+        operations: [operation(1, { started: ended - 10, ended, outcome: "timeout" })],
+      })[0];
+    expect(leadAfter(45)).toMatchObject({ tone: "doubtful", test: narration });
+    expect(leadAfter(30)).toEqual(narration);
+  });
+
   it("a bug leads, and the test follows it", () => {
     expect(linesOf(gradeOf([check()], afterFault("broken")))[0]).toMatchObject({ tone: "bad", test: narration });
   });

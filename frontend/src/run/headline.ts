@@ -179,11 +179,13 @@ export function headlines(input: HeadlineInput): Headline[] {
     line.tone === "bad" && line.covers?.some(violatedRow) && !line.covers.some(isBlamed)
       ? { ...line, tone: "doubtful" }
       : line;
+  // The answer for a user's fault keeps its harm on screen, so the headline can return to the test.
+  const asPast = (line: Headline): Headline => (input.isNarrated && !input.isScripted ? asRoutine(line) : line);
   // Violations come before problems that may still resolve themselves.
   const all = [
     ...wait,
     ...[...found, ...rest].map(unlessExempt).sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad")),
-    ...before.map(unlessExempt),
+    ...before.map(unlessExempt).map(asPast),
   ];
   if (!all.length) return [describeAllWell(input, [...rows.values()], rolesText)];
   if (!input.isMembershipTest) return all;

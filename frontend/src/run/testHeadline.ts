@@ -54,10 +54,11 @@ function describeCrash(crashed: readonly PeerView[]): string {
 
 /** Return a sentence on the state of `tests`, or null if all of them have passed. */
 function describeUnlessPassed(tests: readonly Check[]): string | null {
+  const nameOf = (test: Check) => (tests.length > 1 ? `“${shortTitleOf(test)}”` : "It");
   const failed = tests.find((test) => stateOf(test) === "failed");
-  if (failed) return tests.length > 1 ? `“${shortTitleOf(failed)}” has failed.` : "It has failed.";
+  if (failed) return `${nameOf(failed)} has failed.`;
   const changed = tests.find((test) => stateOf(test) === "inapplicable");
-  if (changed) return `It does not apply, because it ${changed.changed_premise}.`;
+  if (changed) return `${nameOf(changed)} does not apply, because it ${changed.changed_premise}.`;
   return tests.some((test) => stateOf(test) === "pending") ? "Waiting for the result." : null;
 }
 

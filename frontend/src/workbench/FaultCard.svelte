@@ -82,8 +82,8 @@
     display: -webkit-box;
     overflow: hidden;
     -webkit-box-orient: vertical;
-    -webkit-line-clamp: var(--bar-lines);
-    line-clamp: var(--bar-lines);
+    -webkit-line-clamp: var(--status-lines);
+    line-clamp: var(--status-lines);
   }
   @media (min-width: 1201px) {
     strong {

@@ -169,9 +169,7 @@
     display: flex;
     gap: 0.25rem 1rem;
     align-items: center;
-    /* This fits a headline and two lines of evidence, so that the ring keeps its size when they appear. */
-    --bar-lines: 3;
-    min-height: 3.625rem;
+    min-height: var(--status-height);
     padding: 0 1rem;
     border-bottom: 1px solid var(--line);
     background: var(--surface);
@@ -273,8 +271,8 @@
       display: -webkit-box;
       overflow: hidden;
       -webkit-box-orient: vertical;
-      -webkit-line-clamp: var(--bar-lines);
-      line-clamp: var(--bar-lines);
+      -webkit-line-clamp: var(--status-lines);
+      line-clamp: var(--status-lines);
     }
     .shared .first .words :is(.text, .detail),
     .shared .error .words {
@@ -294,10 +292,6 @@
     }
   }
   @media (761px <= width <= 1200px) {
-    .status {
-      --bar-lines: 4;
-      min-height: 4.375rem;
-    }
     .shared {
       column-gap: 0.5rem;
       padding-inline: 0.5rem;
@@ -325,7 +319,6 @@
   }
   @media (max-width: 760px) {
     .status {
-      --bar-lines: 4;
       flex-wrap: wrap;
       padding: 0.375rem 0.5rem;
     }

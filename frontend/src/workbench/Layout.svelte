@@ -253,7 +253,7 @@
     }
   }
   .status {
-    min-height: 3.625rem;
+    min-height: var(--status-height);
   }
   .bottom {
     display: grid;

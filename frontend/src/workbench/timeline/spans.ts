@@ -45,7 +45,7 @@ export interface SpanLane {
 }
 
 const AHEAD: SpanAnswer = { since: 0, result: "ahead", text: "" };
-const WORST_FIRST: readonly SpanResult[] = ["bad", "doubtful", "open", "ahead", "good", "plain"];
+const WORST_FIRST: readonly SpanResult[] = ["bad", "doubtful", "open", "ahead", "plain", "good"];
 
 export const byStart = (a: Span, b: Span): number => a.from - b.from;
 
