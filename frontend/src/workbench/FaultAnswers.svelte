@@ -99,4 +99,9 @@
       max-width: none;
     }
   }
+  @media (560px <= width <= 760px) {
+    .answers > :global(article) {
+      min-height: 3.25rem;
+    }
+  }
 </style>

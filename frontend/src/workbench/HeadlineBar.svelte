@@ -339,4 +339,11 @@
       align-items: end;
     }
   }
+  /* A narrow notebook has room for the button beside the headline, and needs its height for the ring. */
+  @media (560px <= width <= 760px) {
+    .first {
+      flex-basis: 20rem;
+      min-height: 3.25rem;
+    }
+  }
 </style>
