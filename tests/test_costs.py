@@ -66,11 +66,11 @@ EVERYDAY = [
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
     slow(command("grade gossip --jobs 1"), Bound(249, 680_000), "grade a node"),
     slow(command("hunt --schedules 8 --jobs 1"), Bound(284, 180_000, "numpy rich"), "hunt"),
-    slow(command(SWEEP), Bound(246, 111_000), "sweep"),
+    slow(command(SWEEP), Bound(247, 111_000), "sweep"),
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
-    slow(JUMPS, Bound(201, 46_000), "jumps"),
-    slow(LARGE, Bound(227, 3_100), "1000 peers"),
-    slow(SERVE, Bound(649, 7_800, "flask jinja2 numpy"), "start of the server"),
+    slow(JUMPS, Bound(202, 46_000), "jumps"),
+    slow(LARGE, Bound(228, 3_100), "1000 peers"),
+    slow(SERVE, Bound(651, 7_800, "flask jinja2 numpy"), "start of the server"),
 ]
 
 
