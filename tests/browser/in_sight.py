@@ -30,5 +30,5 @@ COUNT = r"""() => {
 def expect_little_in_sight(page: Page, extra_words: int = 0) -> None:
     page.mouse.move(0, 0)
     controls, words = page.evaluate(COUNT)
-    assert 30 < controls <= MAX_CONTROLS
-    assert 30 < words <= MAX_WORDS + extra_words
+    assert 30 < controls <= MAX_CONTROLS, controls
+    assert 30 < words <= MAX_WORDS + extra_words, words

@@ -201,13 +201,13 @@ def test_two_clicks_make_a_passing_run_fail_and_pause_at_the_failure(page, post)
     expect_tick(page, 160)
     expect(page.locator("[data-caption=doubtful]")).to_contain_text("1 answered, 2 needed")
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(status(page).locator("[data-test]")).to_contain_text("does not apply")
+    expect(status(page).locator("[data-test]")).to_contain_text("Does not apply")
     expect_little_in_sight(page, extra_words=18)  # The evidence has this many words.
 
     page.keyboard.press("ArrowRight")
     expect(page.get_by_role("group", name="Ring at tick 161")).to_be_visible()
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    expect(status(page).locator("[data-test]")).to_contain_text("does not apply")
+    expect(status(page).locator("[data-test]")).to_contain_text("Does not apply")
 
     page.keyboard.press("ArrowLeft")
     page.keyboard.press("ArrowLeft")
@@ -229,6 +229,8 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     post(f"{run}/step", {"ticks": 80})
     visit(page, run)
     expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
+    expect(status(page).get_by_role("article")).to_have_attribute("data-answer", "survived")
+    status(page).get_by_role("button", name="Details").click()
     expect(status(page)).to_contain_text("peers 1 and 6")
 
 

@@ -6,7 +6,7 @@
 import type { Check, OperationView, PeerView, RunGrade, Snapshot } from "../wire";
 import { type Headline, peersAre } from "./headline";
 import { endingOf, hasFailed, OUTCOME_WORDS } from "./operations";
-import { joinWords, namePeers } from "./phrasing";
+import { capitalize, joinWords, namePeers } from "./phrasing";
 import { whyOperation } from "./questions";
 import { checksOf, shortTitleOf, stateOf } from "./score";
 
@@ -54,11 +54,12 @@ function describeCrash(crashed: readonly PeerView[]): string {
 
 /** Return a sentence on the state of `tests`, or null if all of them have passed. */
 function describeUnlessPassed(tests: readonly Check[]): string | null {
-  const nameOf = (test: Check) => (tests.length > 1 ? `“${shortTitleOf(test)}”` : "It");
+  const about = (test: Check, result: string) =>
+    tests.length > 1 ? `“${shortTitleOf(test)}” ${result}.` : `${capitalize(result)}.`;
   const failed = tests.find((test) => stateOf(test) === "failed");
-  if (failed) return `${nameOf(failed)} has failed.`;
+  if (failed) return about(failed, "failed");
   const changed = tests.find((test) => stateOf(test) === "inapplicable");
-  if (changed) return `${nameOf(changed)} does not apply, because it ${changed.changed_premise}.`;
+  if (changed) return about(changed, `does not apply (${changed.changed_premise})`);
   return tests.some((test) => stateOf(test) === "pending") ? "Waiting for the result." : null;
 }
 
