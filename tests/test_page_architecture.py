@@ -103,3 +103,12 @@ def test_no_import_names_two_files_where_case_is_ignored() -> None:
     """As on macOS and Windows: `toasts.svelte`, meant for `toasts.svelte.ts`, finds a component."""
     names = Counter(name.lower() for name in GRAPH)
     assert [name for name, count in names.items() if count > 1] == []
+
+
+def test_layout_hides_no_colour_of_the_theme_from_the_views():
+    tokens = (PAGE / "ui/tokens.css").read_text(encoding="utf-8")
+    layout = (PAGE / "workbench/Layout.svelte").read_text(encoding="utf-8")
+    colours = set(re.findall(r"(--[\w-]+): light-dark", tokens))
+    defined = set(re.findall(r"(--[\w-]+)[:=]", layout))
+    assert colours
+    assert not defined & colours

@@ -178,10 +178,10 @@
     container: page / inline-size;
   }
   .desk {
-    --left: clamp(min(22cqw, 16.5rem), 20cqw, 30rem);
-    --right: clamp(20rem, 24cqw, 30rem);
+    --left-width: clamp(min(22cqw, 16.5rem), 20cqw, 30rem);
+    --right-width: clamp(20rem, 24cqw, 30rem);
     display: grid;
-    grid-template: "centre right" minmax(0, 1fr) / minmax(0, 1fr) var(--right);
+    grid-template: "centre right" minmax(0, 1fr) / minmax(0, 1fr) var(--right-width);
     min-height: 0;
     background: var(--surface);
   }
@@ -236,7 +236,7 @@
     .desk:not(.guided) .side > :global([data-part="members"].open) {
       flex: 2 1 0;
       min-height: 8rem;
-      max-height: calc(var(--right) + 2rem);
+      max-height: calc(var(--right-width) + 2rem);
     }
     .desk:not(.guided) .side > :global([data-part="output"].open) {
       flex: 1 1 0;
@@ -287,7 +287,7 @@
     }
   }
   .three:not(.asking) {
-    grid-template: "left centre right" minmax(0, 1fr) / var(--left) minmax(0, 1fr) var(--right);
+    grid-template: "left centre right" minmax(0, 1fr) / var(--left-width) minmax(0, 1fr) var(--right-width);
   }
   .left {
     grid-area: left;
@@ -296,18 +296,18 @@
   }
   @container page (width < 68rem) {
     .three:not(.asking) {
-      --right: min(35cqw, 20rem);
+      --right-width: min(35cqw, 20rem);
     }
     /* Leave enough width to show the ring and the table of cells side by side, even next to an editor. */
     .desk:not(.guided, .asking, .three):has(:global([data-cells])) {
-      --right: clamp(16.5rem, 100cqw - 38rem, 20rem);
+      --right-width: clamp(16.5rem, 100cqw - 38rem, 20rem);
     }
   }
 
   /* On a wide page, an exercise or an open panel takes the left column, and Grade stays visible. */
   @container page (min-width: 68rem) {
     .desk:is(.guided, .asking) {
-      grid-template: "left centre right" minmax(0, 1fr) / clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) var(--right);
+      grid-template: "left centre right" minmax(0, 1fr) / clamp(22rem, 24cqw, 30rem) minmax(0, 1fr) var(--right-width);
     }
     .card,
     .three .panel {
