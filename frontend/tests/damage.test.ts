@@ -39,7 +39,7 @@ it("a key that an audit has misread is damaged until a client writes it again", 
 
 it("the ring follows the key that the answer names, except during a later operation", () => {
   const damage = createDamageCache()(CHANGES, 25, { key: "b" } as ToleranceReport, []);
-  const read = [operation(1, { key: "z", started: 22, ended: 24 })];
+  const read = [operation(1, { key: "a", started: 22, ended: 24 })];
   expect([25, 35].map((tick) => findKeyToFollow(damage, read, tick))).toEqual([null, "b"]);
   expect(findKeyToFollow(NO_DAMAGE, read, 35)).toBeNull();
 });

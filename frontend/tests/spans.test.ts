@@ -36,6 +36,7 @@ describe("the layout of a lane", () => {
   it("still names the user's fault, or a new leader, in a merged box", () => {
     const yours = span(10, { kind: "yours", labels: ["you: crash 9"] });
     expect(labelsOf([span(0), yours, span(20), span(30)])).toEqual(["you: crash 9 +3"]);
+    expect(labelsOf([yours, span(11)])).toEqual(["you: crash 9 +1"]);
     const roles = ["candidate", "follower", "leader", "follower"].map((role, i) =>
       mark(i, { lane: "role", kind: "role", peer: i + 1, detail: `${role} in term 2` }),
     );

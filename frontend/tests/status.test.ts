@@ -107,6 +107,12 @@ describe("after a user's fault", () => {
     });
   });
 
+  it("an error in the code does not hide the damaged keys", () => {
+    expect(linesOf(gradeOf([check()]), [change("code", "violated")], { damage })[0]).toMatchObject({
+      ...{ covers: ["code"], detail: "2 of 9 keys are on no running peer." },
+    });
+  });
+
   it("a test that does not apply or has failed is still named", () => {
     expect(linesOf(gradeOf([GREY], afterFault("survived")))[0]).toMatchObject({ text: narration!.text, tone: "plain" });
     expect(linesOf(gradeOf([RED], afterFault("survived")))[0]).toMatchObject({

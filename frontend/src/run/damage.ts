@@ -153,6 +153,5 @@ export function findKeyToFollow(damage: Damage, operations: readonly OperationVi
   if (!example) return null;
   const last = operations.at(-1);
   const isOnRing = last && last.started > example.since && tick - (last.ended ?? tick) <= AFTERGLOW_TICKS;
-  if (isOnRing) return null;
-  return last && damage.keys.has(last.key) ? last.key : example.key;
+  return isOnRing ? null : example.key;
 }

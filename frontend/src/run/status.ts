@@ -94,9 +94,9 @@ function describeEnd(input: StatusInput): Headline {
 function withHarm(lines: readonly Headline[], input: StatusInput): readonly Headline[] {
   const isBug = reportIn(input.grade)?.result === "broken" || lines.some(isViolationOfData);
   const damaged = damageHeadlines(input.damage, isBug ? "bad" : "doubtful");
-  // An error in the user's code may explain everything else.
-  const errors = lines.filter(({ covers }) => covers?.includes("code"));
-  const others = lines.filter((line) => !errors.includes(line));
+  // An error in the user's code may explain everything else, so it leads. The damage is then its second line.
+  const errors = lines.filter(isError).map((error) => (damaged[0] ? { ...error, detail: damaged[0].text } : error));
+  const others = lines.filter((line) => !isError(line));
   const hasRedLead = [...errors, ...damaged, ...others][0]?.tone === "bad";
   return [...errors, ...damaged, ...describeLeadingAnswer(input, hasRedLead), ...others];
 }
@@ -109,6 +109,8 @@ function describeLeadingAnswer({ grade, rows, headlines }: StatusInput, hasRedLe
   if (!isOnCard) return [answer];
   return hasRedLead ? [] : [{ ...answer, text: `${report.headline}.`, detail: "" }];
 }
+
+const isError = ({ covers = [] }: Headline): boolean => covers.includes("code");
 
 const isViolationOfData = ({ tone, covers = [] }: Headline): boolean =>
   tone === "bad" && (covers.includes("durability") || covers.includes("consistency"));

@@ -29,8 +29,7 @@ export function describeCurrentTest(
       tone: "plain",
     };
   const numbers = joinWords(current.map((test) => tests.indexOf(test) + 1));
-  // The checks of a membership test all start with its name, which the first title has said.
-  const titles = current.map((test, index) => `${index ? shortTitleOf(test) : test.title}.`).join(" ");
+  const titles = current.map((test) => `${shortTitleOf(test)}.`).join(" ");
   const text = `${current.length > 1 ? "Tests" : "Test"} ${numbers} of ${tests.length}: ${titles}`;
   const crashed = listCrashedByTest(start, shown.peers, grade!);
   const state = describeUnlessPassed(current);

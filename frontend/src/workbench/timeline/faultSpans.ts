@@ -38,11 +38,13 @@ const RESULTS: Readonly<Record<FaultAnswer["result"], SpanResult>> = {
 };
 
 const DAMAGED = "Keys are lost or wrong.";
+const NO_EFFECT = { result: "plain", text: "It had no effect." } as const;
 const NO_ANSWER = { result: "open", text: "No answer yet." } as const;
 
 /** Combine the `newest` answers, which give the ticks, with the answers that are `shown` at the cursor. */
 export function userFaultsOf(newest: readonly FaultAnswer[], shown: readonly FaultAnswer[]): UserFault[] {
-  return newest.map(({ lines, began, closed }) => {
+  return newest.map(({ lines, began, closed, name }) => {
+    if (name === "") return { lines, began, closed, shown: NO_EFFECT };
     const answer = shown.find((candidate) => candidate.began === began);
     if (!answer) return { lines, began, closed, shown: null };
     // During a recovery the evidence changes in every tick, and each change would cause a new layout.
@@ -58,7 +60,7 @@ const asYours = (labels: readonly string[]): string[] => [...labels.map((label) 
 function nameUserFault(events: readonly FaultEvent[], actions: readonly ActionInfo[]): string[] {
   const names = events.map((event) => nameFault(event).labels);
   if (names.length === 1) return asYours(names[0]!);
-  // A fault that had no effect has no mark.
+  // A fault has no mark until it takes effect.
   if (!names.length) return asYours(actions.slice(0, 1).map(({ verb }) => nounOf(verb)));
   const each = names.map((labels) => labels.at(-2) ?? labels[0]).join(", ");
   return asYours([each, `${names[0]!.at(-1)} +${names.length - 1}`]);
@@ -133,7 +135,8 @@ export function faultSpans(history: FaultHistory): Span[] {
     const ticks = new Set(actionsOf(fault).map(({ tick }) => tick));
     const answered = yourEvents.filter(({ tick }) => ticks.has(tick));
     for (const event of answered) unanswered.delete(event);
-    spans.push(spanOfUserFault(fault, nameUserFault(answered, actionsOf(fault)), damaged));
+    const labels = fault.shown === NO_EFFECT ? asYours(["no effect"]) : nameUserFault(answered, actionsOf(fault));
+    spans.push(spanOfUserFault(fault, labels, damaged));
   }
   for (const event of events) {
     if (event.isYours && !unanswered.has(event)) continue;

@@ -79,7 +79,10 @@ function labelsOf(spans: readonly Span[]): readonly string[] {
   const leading = spans.filter(({ kind }) => KINDS[kind].rank === rank);
   const others = spans.length - leading.length;
   const suffix = others ? ` +${others}` : "";
-  return [...joinLabels(spans), ...countLabels(leading).map((label) => label + suffix)];
+  const counted = countLabels(leading).map((label) => label + suffix);
+  // In a list, "you:" would seem to cover the faults of the test, too.
+  const isOfBoth = others > 0 && leading[0]!.kind === "yours";
+  return isOfBoth ? counted : [...joinLabels(spans), ...counted];
 }
 
 interface Group {
