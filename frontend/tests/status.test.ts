@@ -84,6 +84,14 @@ describe("after a user's fault", () => {
     expect(linesOf(gradeOf([check()], afterFault(result)))[0]).toEqual(narration);
   });
 
+  it("the result of the test stays in the headline when the run continues after its end", () => {
+    const verdict = { answers: [{ brief: "Passed all 6 checks" }] };
+    const keptGrade = gradeOf([check({ passed: true })], null, { verdict });
+    expect(linesOf(gradeOf([GREY], afterFault("survived")), [], { keptGrade })[0]).toMatchObject({
+      ...{ detail: "Passed all 6 checks.", tone: "plain" },
+    });
+  });
+
   it("a timeout leads only while it is recent", () => {
     const leadAfter = (ended: number) =>
       linesOf(gradeOf([check()], afterFault("beyond_limits")), [], {

@@ -254,7 +254,7 @@ export class Run extends Cursor {
       isMembershipTest,
       awaitsGrade: ({ started }: OperationView) => this.hasTest && isTestPending(this.shownGrade, started),
       isScripted: this.hasTest && !this.tolerance,
-      isNarrated: this.hasTest && !this.isPastGrade,
+      isNarrated: this.hasTest,
       lacking: this.grade?.lacking_evidence,
     };
     return headlines({ shown, keys, operations, properties, marks, node, role, ...grading });

@@ -19,7 +19,7 @@ import type { PropertyRow } from "./history";
 import { failedChecks, type Judged, passedChecks, verdictOf, withVerdict } from "./results";
 import { scoreOf } from "./score";
 import { describeSurvival, findLeadingReport, reportIn, withSurvival } from "./survival";
-import { describeCurrentTest } from "./testHeadline";
+import { describeCurrentTest, describeEndedTest } from "./testHeadline";
 
 export interface StatusInput extends Judged {
   readonly shown: Snapshot;
@@ -60,8 +60,9 @@ function tellStory(input: StatusInput): { lines: readonly Headline[]; story: Hea
     return { lines: withVerdict(verdict, headlines), story: verdict };
   }
   if (keptGrade) {
-    const failed = failedChecks(keptGrade, keptGrade.tick);
-    return { lines: failed ? withVerdict(failed, headlines) : headlines, story: null };
+    const ended = describeEndedTest(keptGrade);
+    const lines = withVerdict(failedChecks(keptGrade, keptGrade.tick), afterTrouble(ended, headlines));
+    return { lines, story: ended };
   }
   // The grade of a replayed log belongs to the end of the log.
   const canPass = grade && grade.tick <= shown.tick && headlines.every(({ tone }) => tone !== "bad");
@@ -73,10 +74,13 @@ function tellStory(input: StatusInput): { lines: readonly Headline[]; story: Hea
     return { lines: [...harm, ...withVerdict(passed, others)], story: passed };
   }
   const test = describeCurrentTest(grade, shown, operations);
-  const lines = test
-    ? [...headlines.filter(isTrouble), test, ...headlines.filter((line) => !isTrouble(line))]
-    : headlines;
-  return { lines: withVerdict(failedChecks(grade), lines), story: test };
+  return { lines: withVerdict(failedChecks(grade), afterTrouble(test, headlines)), story: test };
+}
+
+/** Return `lines`, with the line on the `test` after the problems. */
+function afterTrouble(test: Headline | null, lines: readonly Headline[]): readonly Headline[] {
+  if (!test) return lines;
+  return [...lines.filter(isTrouble), test, ...lines.filter((line) => !isTrouble(line))];
 }
 
 function describeEnd(input: StatusInput): Headline {

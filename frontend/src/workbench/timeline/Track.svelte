@@ -28,6 +28,9 @@
     children: Snippet<[TrackFrame, number | null]>;
   } = $props();
 
+  /** The width of a digit on the axis, and the free space between two numbers, in SVG units. */
+  const DIGIT_WIDTH = 8;
+  const LABEL_GAP = 18;
   /** The lanes share this height, in SVG units, so that a new lane does not resize the ring. */
   const LANES_HEIGHT = 60;
   /** The height of the tick labels below the lanes, in SVG units. */
@@ -66,12 +69,28 @@
     const kept: number[] = [];
     for (const step of [10, 2, 1])
       for (const tick of roundNumbers(zoom.from, zoom.to, step * finest))
-        if (kept.every((other) => Math.abs(xOf(other) - xOf(tick)) >= 0.6 * labelSpacing)) kept.push(tick);
+        if (kept.every((other) => areLabelsApart(tick, other))) kept.push(tick);
     return kept;
   });
 
+  function areLabelsApart(a: number, b: number): boolean {
+    const needed = halfWidthOf(a) + halfWidthOf(b) + LABEL_GAP;
+    return Math.abs(centreOf(a) - centreOf(b)) >= needed;
+  }
+
+  function halfWidthOf(tick: number): number {
+    return (String(tick).length * DIGIT_WIDTH) / 2;
+  }
+
+  /** Return the centre of a tick's label. At the ends of the axis, it is beside the tick. */
+  function centreOf(tick: number): number {
+    const x = xOf(tick);
+    const shifts = { start: 1, middle: 0, end: -1 };
+    return x + shifts[anchorAt(x)] * halfWidthOf(tick);
+  }
+
   /** Return how to align a label so that it stays inside the drawing. */
-  function anchorAt(x: number): string {
+  function anchorAt(x: number): "start" | "middle" | "end" {
     if (x < 16) return "start";
     return x > width - 20 ? "end" : "middle";
   }
