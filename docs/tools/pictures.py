@@ -26,7 +26,7 @@ IMAGES = ROOT / "docs/images"
 SCREEN = {"width": 1280, "height": 720}
 CAPTION_HEIGHT = 52
 #: More would make the animation larger than the 600 KB that a picture may have.
-FILM_COLOURS = 40
+FILM_COLOURS = 64
 PATIENCE_MS = 90_000
 #: Ticks per second: the speed that the page calls normal, and one at which a run hardly moves.
 NORMAL, CRAWL = 20, 0.1
