@@ -236,7 +236,8 @@ def branch(
         ),
     ] = 0,
     without: Annotated[
-        tuple[str, ...], Meta(description="`AT` lines to leave out, as in the answer for a fault")
+        tuple[str, ...],
+        Meta(min_length=1, description="`AT` lines to leave out, as in the answer for a fault"),
     ] = (),
 ) -> RunInfo:
     """Create a paused run that shares its first `tick` ticks with an existing run.
