@@ -285,9 +285,13 @@
     .shared .first .text {
       font-size: var(--body);
     }
+    /* A third row, for the progress of an audit, would make the bar taller. */
     .shared .buttons {
-      flex-direction: column;
-      gap: 0;
+      display: grid;
+      grid-auto-flow: column;
+      grid-template-rows: auto auto;
+      gap: 0 0.5rem;
+      place-items: center;
       justify-self: start;
     }
   }
@@ -337,6 +341,12 @@
       flex-direction: column;
       gap: 0;
       align-items: end;
+    }
+    /* In one line, the progress would take half of the headline's width. */
+    [data-audit] {
+      max-width: 4rem;
+      line-height: 1;
+      text-align: right;
     }
   }
   /* A narrow notebook has room for the button beside the headline, and needs its height for the ring. */

@@ -8,7 +8,7 @@
   let isGradeInSight = $state(false);
 
   function watchGrade(element: Element) {
-    // Another view or panel draws Grade anew, or not at all.
+    // Another view or panel draws Grade again, or not at all.
     void [run.focus.tab, run.focus.panel, run.focus.why];
     const total = document.querySelector("[data-total]");
     isGradeInSight = false;
