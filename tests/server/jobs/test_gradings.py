@@ -199,3 +199,8 @@ def test_junit_case_names_are_unique_for_two_scenarios_of_the_same_test(
     names = [case.attrib["name"] for case in ElementTree.fromstring(answer.text).iter("testcase")]
     assert len({*names}) == len(names)
     assert {name.split()[-1] for name in names} == {"ann", "bob"}
+
+
+def test_server_that_allows_no_grading_refuses_it_instead_of_queueing_it(tmp_path):
+    with application(Config(tmp_path, limits=ServerLimits(jobs=0))) as client:
+        assert client.post("/api/grade?wait=0", json={"scenario": "read"}).status_code == 429

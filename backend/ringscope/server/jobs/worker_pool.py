@@ -98,7 +98,9 @@ class WorkerPool:
         that up to `TaskKind.max_queued` more workers can be reserved.
         """
         kind = self._kinds[kind_name]
-        worker = self._acquire(kind, kind.max_processes + kind.max_queued, for_guest=for_guest)
+        # Without any process, the turn of a queued job would never come.
+        max_queued = kind.max_queued if kind.max_processes else 0
+        worker = self._acquire(kind, kind.max_processes + max_queued, for_guest=for_guest)
         self._reserved = {reserved for reserved in self._reserved if not reserved.closed}
         self._reserved.add(worker)
         return worker
