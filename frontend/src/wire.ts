@@ -287,7 +287,7 @@ export interface ClassList {
 /**
  * The health and version of the server.
  *
- * `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+ * `status` is "ok", or says why data cannot be stored or read, such as "the disk is full".
  * `compiling` and `is_building_saved_page` are only present while a new installation still builds
  * these parts in the background.
  */

@@ -79,7 +79,6 @@ def check_all(folder: Path, expected: dict[str, Any] = EXPECTED) -> None:
                 if log["replay"] is not None:
                     replay = client.get(f"/api/runs/{log['replay']}/history")
                     assert replay.json["operations"]
-    assert [*folder.glob("*.before-*")] == [], "the copy is gone once all is well"
 
 
 @pytest.mark.slow
@@ -140,10 +139,13 @@ open_database.open_database(Path(sys.argv[1]))
 def test_a_migration_that_is_killed_loses_nothing(folder: Path) -> None:
     command = [sys.executable, "-c", KILLED, str(folder), str(int(KILL))]
     assert subprocess.run(command, env=os.environ).returncode == (KILL if IS_WINDOWS else -KILL)
-    [copy] = folder.glob("*.before-*")
-    with closing(sqlite3.connect(copy)) as file:
-        assert file.execute("SELECT count(*) FROM runs").fetchone() == (len(EXPECTED["runs"]),)
     check_all(folder)
+
+
+def test_the_copy_from_a_failed_migration_of_release_0_13_is_deleted(folder: Path) -> None:
+    (copy := folder / "ringscope.sqlite.before-migration").write_bytes(b"half a copy")
+    open_database(folder).close()
+    assert not copy.exists()
 
 
 def test_migrated_runs_take_no_more_space_than_before(folder: Path) -> None:

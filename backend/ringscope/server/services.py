@@ -28,6 +28,9 @@ from ringscope.server.storage.storage import Storage
 _log = logging.getLogger(__name__)
 
 _MAINTENANCE_SECONDS = 5.0
+#: The check for damage reads this much at a time, which takes a few milliseconds, and then pauses.
+_CHECK_STEP_BYTES = 100_000
+_CHECK_PAUSE_SECONDS = 0.02
 #: How often the served files are checked for changes, in seconds.
 _WATCH_SECONDS = 0.2
 #: Grading starts this many seconds after the server, so that the dashboard can appear first.
@@ -73,7 +76,17 @@ class Services:
         """
         parts = self.runs, self.gradings, self.workers, self.lectures
         cleanups = (part.cleanup for part in parts)
-        self._repeat(_MAINTENANCE_SECONDS, self.storage.retry_writes, *cleanups, *more)
+        writes = self.storage.retry_writes, self.storage.database.checkpoint
+        self._repeat(_MAINTENANCE_SECONDS, *writes, *cleanups, *more)
+
+    def check_storage(self) -> None:
+        """Look for damage in the part of the database that was not checked at the start."""
+        try:
+            while self.storage.continue_check(_CHECK_STEP_BYTES):
+                self.runtime.sleep(_CHECK_PAUSE_SECONDS)
+        except Exception:
+            if not self.storage.closed:
+                raise
 
     def watch_files(self) -> None:
         """Reload the served files whenever they are saved, until the server stops."""

@@ -155,7 +155,7 @@ def test_a_run_and_its_actions_are_stored_together_or_not_at_all(storage: Storag
     storage.add_run(stored(id="other"))
 
 
-# --- disks that are full, and files that are damaged ---------------------------------------------
+# --- disks that are full, and folders that cannot be used ----------------------------------------
 
 
 @pytest.mark.posix("a limit on the size of files")
@@ -203,31 +203,11 @@ def test_changes_are_written_with_full_sync_but_progress_is_not(storage: Storage
     assert seen == [full, normal, full]
 
 
-@pytest.mark.parametrize("place", [0, 5000])
-def test_damaged_database_is_renamed_and_recreated(
-    storage: Storage, tmp_path: Path, place: int, caplog: pytest.LogCaptureFixture
-) -> None:
-    for number in range(50):
-        storage.add_run(stored(id=f"run{number}"))
-    storage.close()
-    file = tmp_path / "instance" / "ringscope.sqlite"
-    content = file.read_bytes()
-    damaged = content[:place] + bytes(range(256)) * 64 + content[place + 256 * 64 :]
-    file.write_bytes(damaged)
-    other = Storage(tmp_path / "instance")
-    assert other.runs() == []
-    other.add_run(stored())
-    other.close()
-    [aside] = file.parent.glob("*.damaged-*")
-    assert aside.read_bytes() == damaged
-    assert f"was renamed to {aside.name}" in caplog.text
-
-
 @pytest.mark.posix("the modes of files")
 def test_other_users_cannot_read_the_database(tmp_path: Path) -> None:
     old = tmp_path / "old" / "ringscope.sqlite"
-    old.parent.mkdir()
-    old.touch(0o644)  # as earlier versions left it
+    Storage(old.parent).close()
+    old.chmod(0o644)  # as earlier versions left it
     for folder in (tmp_path / "new", tmp_path / "old"):
         storage = Storage(folder)
         storage.add_run(stored())

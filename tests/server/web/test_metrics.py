@@ -66,15 +66,15 @@ def test_an_error_in_one_maintenance_task_is_logged_and_does_not_stop_the_others
 
 
 @pytest.mark.slow
-def test_a_damaged_database_and_each_request_are_logged_as_json(tmp_path: Path) -> None:
+def test_a_database_that_was_set_aside_and_each_request_are_logged_as_json(tmp_path: Path) -> None:
     instance = tmp_path / "instance"
     instance.mkdir()
-    (instance / "ringscope.sqlite").write_bytes(b"no database" * 1000)
+    (instance / "ringscope.sqlite.damaged-1").write_bytes(b"no database" * 1000)
     with serving(instance, "--log-format", "json", "--log-level", "info") as server:
         requests.get(f"{server.url}/api/runs/unknown/hash?tick=12345", timeout=PATIENCE)
         server.stop()
     lines = [json.loads(line) for line in (tmp_path / "instance.stderr").read_text().splitlines()]
-    assert "is damaged; it was renamed to ringscope.sqlite.damaged-" in lines[0]["message"]
+    assert "ringscope.sqlite.damaged-1" in lines[0]["message"]
     [asked] = [line for line in lines if line.get("path") == "/api/runs/unknown/hash"]
     assert (asked["method"], asked["status"], asked["client"]) == ("GET", 404, "127.0.0.1")
     assert "12345" not in json.dumps(lines)

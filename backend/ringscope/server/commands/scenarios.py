@@ -62,7 +62,7 @@ _LESSON_LOCKS = defaultdict[str, AbstractContextManager[object]](Lock)
 class Health(msgspec.Struct, frozen=True, omit_defaults=True):
     """The health and version of the server.
 
-    `status` is "ok", or the reason why nothing can be stored, such as "the disk is full".
+    `status` is "ok", or says why data cannot be stored or read, such as "the disk is full".
     `compiling` and `is_building_saved_page` are only present while a new installation still builds
     these parts in the background.
     """
@@ -76,7 +76,8 @@ class Health(msgspec.Struct, frozen=True, omit_defaults=True):
 @rest("GET /api/health")
 def read_health(server: Services) -> Health:
     """Check the health of the server."""
-    status, compiling = server.storage.write_error or "ok", server.workers.compilation.progress
+    status = server.storage.write_error or server.storage.damage or "ok"
+    compiling = server.workers.compilation.progress
     return Health(status, __version__, compiling, is_saved_page_building())
 
 

@@ -1,90 +1,160 @@
-"""Open the server's database: lock it, make it private, migrate it, and check it for damage."""
+"""Open the server's database: lock it, make it private, check it for damage, and migrate it.
+
+The file may hold a term's corrections and the students' links. So a server that cannot use it
+refuses to start and leaves it in place. It never continues with an empty database.
+"""
 
 import errno
-import logging
 import sqlite3
-from contextlib import suppress
-from datetime import datetime
+from contextlib import closing, suppress
 from pathlib import Path
 
-from ringscope.server.storage.database import Database, StorageFullError
-from ringscope.server.storage.schema import NewerFileError, migrate
-from ringscope.system.files import move_over
+from ringscope.server.storage._wal import is_wal_damaged
+from ringscope.server.storage.database import (
+    REPAIR_ADVICE,
+    DamagedDataError,
+    Database,
+    StorageFullError,
+)
+from ringscope.server.storage.schema import NewerFileError, is_outdated, migrate
 
-_log = logging.getLogger(__name__)
-
-_SETTINGS = ("locking_mode = EXCLUSIVE", "journal_mode = WAL", "foreign_keys = ON")
+_FILE_NAME = "ringscope.sqlite"
 #: These tables are read when the server starts, so they are checked for damage first.
 _READ_AT_START = ("scenarios", "runs", "run_summaries", "actions", "gradings")
-_DAMAGED = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB)
+#: The migrations read these tables too.
+_READ_BY_MIGRATIONS = ("log_gradings", "lessons")
+#: The smallest page of SQLite. A file that it has written is never shorter.
+_MIN_FILE_BYTES = 512
 
 
 class CannotOpenError(Exception):
     """Raised if a folder cannot be used for storage. The message says why, and what to do."""
 
 
+class DamagedFileError(CannotOpenError):
+    """Raised if the server cannot start because `file` is damaged."""
+
+    def __init__(self, file: Path, reason: str, advice: str = REPAIR_ADVICE) -> None:
+        super().__init__(
+            f"{file} is damaged ({reason}), so the server does not start. It has not changed "
+            f"your data; {advice}"
+        )
+
+
 def open_database(folder: Path) -> Database:
     """Open the database in `folder`, creating the folder and the file if necessary.
 
     The file stays locked until it is closed or the process ends, because two servers would advance
-    the same runs. A damaged file is renamed and replaced by an empty database. Raises
-    `CannotOpenError` if the folder cannot be used.
+    the same runs. Raises `CannotOpenError` if the folder cannot be used.
     """
-    file = folder / "ringscope.sqlite"
+    file = folder / _FILE_NAME
     try:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)
-        try:
-            return _open(file)
-        except sqlite3.DatabaseError as error:
-            if error.sqlite_errorcode not in _DAMAGED:
-                raise
-            _set_aside(file)
-            return _open(file)
+        if not file.exists() and not _has_wal(file):
+            return _create(file)
+        _check_size(file)
+        if _has_wal(file):
+            _check_with_wal(file)
+        return _open(file)
     except NewerFileError:
         raise CannotOpenError(
             f"the folder {folder} was used by a newer release of Ringscope; use that release"
         ) from None
+    except DamagedDataError as error:
+        raise DamagedFileError(file, f"{error.subject} cannot be read") from error
     except (OSError, StorageFullError, sqlite3.Error) as error:
         raise _cannot_open(folder, error) from error
 
 
-def _open(file: Path) -> Database:
+def list_set_aside(folder: Path) -> list[Path]:
+    """Return the damaged databases that releases up to 0.13 have renamed and replaced."""
+    files = sorted(folder.glob(f"{_FILE_NAME}.damaged-*"))
+    return [file for file in files if not file.name.endswith(("-wal", "-shm"))]
+
+
+def _beside(file: Path, suffix: str) -> Path:
+    return file.with_name(file.name + suffix)
+
+
+def _has_wal(file: Path) -> bool:
+    """Return whether a killed or running server has changes in the write-ahead log of `file`."""
+    try:
+        return _beside(file, "-wal").stat().st_size > 0
+    except FileNotFoundError:
+        return False
+
+
+def _create(file: Path) -> Database:
     file.touch(0o600)
+    try:
+        return _open(file)
+    except BaseException:
+        # The next start would take an empty file for one that has lost its data.
+        if file.stat().st_size == 0:
+            file.unlink()
+        raise
+
+
+def _check_size(file: Path) -> None:
+    """Refuse a missing or empty file, which SQLite would treat as a new database."""
+    advice = "restore a backup. To start without any data, delete the files ringscope.sqlite*"
+    if not file.exists():
+        raise DamagedFileError(file, f"only {file.name}-wal is left", advice)
+    if file.is_file() and file.stat().st_size < _MIN_FILE_BYTES:
+        raise DamagedFileError(file, "it is empty or cut off", advice)
+
+
+def _check_with_wal(file: Path) -> None:
+    """Check the file without writing to it. A writer would merge the log into it when it closes."""
+    shared_memory = _beside(file, "-shm")
+    had_shared_memory = shared_memory.exists()
+    options = "mode=ro&readonly_shm=1" if had_shared_memory else "mode=ro"
+    try:
+        with closing(Database(file, options)) as database:
+            _check_tables(database)
+    except sqlite3.OperationalError as error:
+        # Only this reader needs shared memory, which a full disk or a network drive may refuse.
+        if error.sqlite_errorcode == sqlite3.SQLITE_BUSY:
+            raise
+    finally:
+        if not had_shared_memory:
+            shared_memory.unlink(missing_ok=True)
+    if is_wal_damaged(wal := _beside(file, "-wal")):
+        raise DamagedFileError(wal, "the latest changes cannot be read")
+
+
+def _check_tables(database: Database) -> None:
+    tables: tuple[str, ...] = _READ_AT_START
+    if is_outdated(database):
+        present = {name for (name,) in database.rows("SELECT name FROM sqlite_master")}
+        tables = tuple(table for table in tables + _READ_BY_MIGRATIONS if table in present)
+    for table in tables:
+        subject = f"the table {table}"
+        if database.rows(f"PRAGMA quick_check({table})", subject=subject) != [("ok",)]:
+            raise DamagedDataError(subject)
+
+
+def _open(file: Path) -> Database:
     with suppress(PermissionError):  # The file may belong to another user who has granted access.
         file.chmod(0o600)  # SQLite gives its journal files the same mode.
     database = Database(file)
     try:
-        for setting in _SETTINGS:
-            database.rows(f"PRAGMA {setting}")
-        migrate(database, file)
-        for table in _READ_AT_START:
-            if database.value(f"PRAGMA quick_check({table})") != "ok":
-                raise _damaged()
-        # Runs that were running when the server was killed are no longer advancing.
-        database.write("UPDATE runs SET state = 'paused' WHERE state = 'running'")
+        database.rows("PRAGMA locking_mode = EXCLUSIVE")
+        _check_tables(database)
+        database.rows("PRAGMA journal_mode = WAL")
+        database.rows("PRAGMA foreign_keys = ON")
+        # Nothing may fail after this commit, because older releases cannot open a migrated file.
+        with database.transaction():
+            migrate(database, file)
+            # Runs that were running when the server was killed are no longer advancing.
+            database.write("UPDATE runs SET state = 'paused' WHERE state = 'running'")
     except BaseException:
         database.close()
         raise
+    database.checkpoint()
+    with suppress(OSError):  # Releases up to 0.13 left this copy behind if their migration failed.
+        _beside(file, ".before-migration").unlink()
     return database
-
-
-def _damaged() -> sqlite3.DatabaseError:
-    error = sqlite3.DatabaseError("a table is damaged")
-    error.sqlite_errorcode = sqlite3.SQLITE_CORRUPT
-    return error
-
-
-def _set_aside(file: Path) -> None:
-    """Rename a damaged database file and its journal files, so that a new one can be created."""
-    name = f"{file.name}.damaged-{datetime.now():%Y%m%d-%H%M%S}"
-    for suffix in ("", "-wal", "-shm"):
-        with suppress(FileNotFoundError):
-            move_over(file.with_name(file.name + suffix), file.with_name(name + suffix))
-    _log.warning(
-        "%s is damaged; it was renamed to %s, and the server starts with an empty database",
-        file,
-        name,
-    )
 
 
 def _cannot_open(folder: Path, error: Exception) -> CannotOpenError:
@@ -96,7 +166,10 @@ def _cannot_open(folder: Path, error: Exception) -> CannotOpenError:
         return CannotOpenError(
             f"the disk that contains the folder {folder} is full; free some space"
         )
+    if code == sqlite3.SQLITE_ERROR:  # A table is missing, or the header names an unknown format.
+        return DamagedFileError(folder / _FILE_NAME, str(cause))
     reason = getattr(cause, "strerror", None) or cause
-    return CannotOpenError(
-        f"the folder {folder} cannot be written ({reason}); allow the server to write there"
-    )
+    advice = "allow the server to write there"
+    if code == sqlite3.SQLITE_IOERR_WRITE:  # SQLite reports an exceeded quota in this way.
+        advice = "check its disk and your quota"
+    return CannotOpenError(f"the folder {folder} cannot be written ({reason}); {advice}")

@@ -76,7 +76,7 @@ class RunIndex:
     def find_summary(self, run: str) -> RunInfo | None:
         """Return the summary of a run with its stored progress, or None if there is none."""
         for info, of_lesson, *values in self._database.rows(_SELECT_SUMMARY, run, __version__):
-            with suppress(msgspec.DecodeError):
+            with suppress(ValueError, TypeError):  # The caller computes the summary again.
                 changing = dict(zip(_CHANGING, values, strict=True))
                 return replace(_decode(info), of_lesson=bool(of_lesson), **changing)
         return None

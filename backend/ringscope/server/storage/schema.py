@@ -231,32 +231,38 @@ class NewerFileError(Exception):
     """Raised if the database file was written by a newer release of Ringscope."""
 
 
-def migrate(database: Database, file: Path) -> None:
-    """Apply all missing migrations to the database in one transaction.
-
-    A backup is kept next to `file` until they have succeeded. Raises `NewerFileError` if the file
-    was written by a newer release.
-    """
-    version, newest = database.value("PRAGMA user_version"), max(MIGRATIONS)
-    if version > newest:
+def is_outdated(database: Database) -> bool:
+    """Return whether migrations are missing. Raises `NewerFileError` for a newer release's file."""
+    version: int = database.value("PRAGMA user_version")
+    if version > max(MIGRATIONS):
         raise NewerFileError
-    has_data = database.value("SELECT count(*) FROM sqlite_master") > 0
-    missing = [number for number in MIGRATIONS if number > version or number == 1]
-    if version == newest:
+    return version < max(MIGRATIONS)
+
+
+def migrate(database: Database, file: Path) -> None:
+    """Apply all missing migrations to the database. Call this inside a transaction.
+
+    Raises `NewerFileError` if the file was written by a newer release.
+    """
+    if not is_outdated(database):
         return
-    copy = file.with_name(f"{file.name}.before-migration")
-    # An interrupted migration may have left a backup. It is not needed, because that transaction
-    # was rolled back.
-    copy.unlink(missing_ok=True)
-    if has_data:
-        if file.stat().st_size > _LARGE_FILE_BYTES:
-            _log.warning("migrating %s to this release; this may take a few minutes", file)
-        database.copy_to(copy)
-    with database.transaction():
-        for number in missing:
-            MIGRATIONS[number](database)
-        database.write(f"PRAGMA user_version = {newest}")
-    with suppress(OSError):  # There may be no backup, or a virus scanner may have it open.
-        copy.unlink()
-    # The journal can be as large as the database now, and would stay so until the server stops.
-    database.rows("PRAGMA wal_checkpoint(TRUNCATE)")
+    if file.stat().st_size > _LARGE_FILE_BYTES:
+        _log.warning("migrating %s to this release; this may take a few minutes", file)
+    version = database.value("PRAGMA user_version") or _infer_version(database)
+    for number, migration in MIGRATIONS.items():
+        if number > version or number == 1:
+            migration(database)
+    database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
+
+
+def _infer_version(database: Database) -> int:
+    """Return the version from which to migrate a file without one, such as a repaired file.
+
+    Migrations 4 and 6 would change the meaning of newer data, so they must not run again. Migration
+    7 should, because it marks the classes whose row in `classes` was lost.
+    """
+    if database.value("SELECT 1 FROM pragma_table_info('runs') WHERE name = 'of_lesson'"):
+        return 6
+    if database.value("SELECT 1 FROM sqlite_master WHERE name = 'student_pages'"):
+        return 5
+    return 0

@@ -6,10 +6,11 @@ A killed server loses about the last second of progress, and a power cut may los
 
 While the disk is full, changes raise `StorageFullError`. The progress of runs is kept in memory
 instead, and is stored when there is space again.
+
+A damaged database is served as far as it can be read. The damage is logged and kept in `damage`.
 """
 
 import logging
-import sqlite3
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from functools import lru_cache
@@ -21,10 +22,16 @@ from msgspec.structs import replace
 
 from ringscope.runs.engine import RunGrade
 from ringscope.runs.info import RunInfo
-from ringscope.server.storage.database import Database, StorageFullError
+from ringscope.server.storage._damage_check import check_database
+from ringscope.server.storage.database import (
+    REPAIR_ADVICE,
+    DamagedDataError,
+    Database,
+    StorageFullError,
+)
 from ringscope.server.storage.lecture_storage import LectureStorage
 from ringscope.server.storage.log_storage import LogStorage
-from ringscope.server.storage.open_database import open_database
+from ringscope.server.storage.open_database import list_set_aside, open_database
 from ringscope.server.storage.run_index import RunIndex
 from ringscope.server.storage.schema import MIGRATIONS
 from ringscope.server.storage.shared_lessons import SharedLessons
@@ -40,6 +47,10 @@ DatabaseRow: TypeAlias = tuple[Any, ...]
 
 #: How many of the newest gradings of scenarios are kept.
 _MAX_GRADINGS = 100
+#: This much of the database is checked before the server starts, in about 0.1 seconds.
+_CHECKED_AT_START_BYTES = 2_000_000
+#: Damage to more parts than this is not logged, so that the log stays readable.
+_MAX_LOGGED_DAMAGE = 100
 _SELECT_RUNS = (
     "SELECT id, name, scenario, seed, rules, "
     "tick, state, speed, created, error, parent, forked_at, label, owner, of_lesson "
@@ -63,6 +74,19 @@ class Storage:
         self.lessons = SharedLessons(self._database)
         self.lectures = LectureStorage(self._database)
         self.closed = False
+        self._folder = folder
+        self._damaged_parts: set[str] = set()
+        self._database.on_damage = self._report_damage
+        self._set_aside = list_set_aside(folder)
+        for file in self._set_aside:
+            _log.warning(
+                "an earlier release found the database damaged and renamed it to %s. The classes "
+                "and runs in that file are not served; %s",
+                file,
+                REPAIR_ADVICE,
+            )
+        self._check = check_database(self._database)
+        self.continue_check(_CHECKED_AT_START_BYTES)
 
     @property
     def database(self) -> Database:
@@ -74,10 +98,41 @@ class Storage:
         """Why the last write failed, such as a full disk, or None if it succeeded."""
         return self._database.write_error
 
+    @property
+    def damage(self) -> str | None:
+        """Why some stored data is not served, or None if no damage has been found.
+
+        Anybody may read this text, so it contains no ids and no paths.
+        """
+        if self._damaged_parts:
+            return "the database is damaged; see the server's log"
+        if any(file.exists() for file in self._set_aside):
+            return "a damaged database was set aside; see the server's log"
+        return None
+
+    def continue_check(self, max_bytes: int) -> bool:
+        """Check about `max_bytes` more of the database, and return whether any of it is left."""
+        for checked_bytes in self._check:
+            max_bytes -= checked_bytes
+            if max_bytes <= 0:
+                return True
+        return False
+
+    def _report_damage(self, subject: str) -> None:
+        if subject in self._damaged_parts or len(self._damaged_parts) >= _MAX_LOGGED_DAMAGE:
+            return
+        self._damaged_parts.add(subject)
+        _log.error(
+            "the database in %s is damaged: %s cannot be read. The rest is served; %s",
+            self._folder,
+            subject,
+            REPAIR_ADVICE,
+        )
+
     def retry_writes(self) -> None:
         """After a failed write, test the disk again and store the runs' unsaved progress."""
         if self._database.write_error or self._progress:
-            with suppress(StorageFullError):
+            with suppress(StorageFullError, DamagedDataError):
                 self._database.write(f"PRAGMA user_version = {max(MIGRATIONS)}")
                 self._store_progress()
 
@@ -86,7 +141,8 @@ class Storage:
         self.retry_writes()
         if self._progress:
             lost = len(self._progress)
-            _log.warning("%s, so %d runs will resume from an earlier tick", self.write_error, lost)
+            reason = self.write_error or "the database is damaged"
+            _log.warning("%s, so %d runs will resume from an earlier tick", reason, lost)
         self.closed = True
         self._database.close()
 
@@ -133,12 +189,12 @@ class Storage:
     def runs(self) -> list[StoredRun]:
         """Return all runs, newest first. This reads every scenario, so requests use `index`."""
         rows = self._database.rows(_SELECT_RUNS + "ORDER BY number DESC")
-        return [*_readable(self._run, rows, "run")]
+        return [*self._readable(self._run, rows, "run")]
 
     def run(self, run: str) -> StoredRun | None:
         """Return the run with this id, or None if it does not exist."""
         rows = self._database.rows(_SELECT_RUNS + "WHERE id = ?", run)
-        return next(_readable(self._run, rows, "run"), None)
+        return next(self._readable(self._run, rows, "run"), None)
 
     def add_run(self, run: StoredRun) -> None:
         """Store a new run and its injected actions in one transaction."""
@@ -166,7 +222,10 @@ class Storage:
     def save_summary(self, run: StoredRun) -> None:
         """Update the summary and the size of a run. They can be computed again if this fails."""
         if self.write_error is None and not self.index.has_summary(run.id):
-            with suppress(StorageFullError), self._database.transaction(durable=False):
+            with (
+                suppress(StorageFullError, DamagedDataError),
+                self._database.transaction(durable=False),
+            ):
                 self.index.summarize(run)
 
     def update_run(self, run: StoredRun) -> None:
@@ -176,7 +235,7 @@ class Storage:
         """
         self._progress[run.id] = run
         if self.write_error is None:
-            with suppress(StorageFullError):
+            with suppress(StorageFullError, DamagedDataError):
                 self._store_progress()
 
     def _store_progress(self) -> None:
@@ -249,9 +308,11 @@ class Storage:
     def grade(self, run: str) -> RunGrade | None:
         """Return the stored grade of a run, or None if there is none."""
         grade = self._database.value("SELECT grade FROM grades WHERE run = ?", run)
-        rows = [(run, grade)] if grade else []
-        decode = msgspec.json.Decoder(RunGrade).decode
-        return next(_readable(lambda row: decode(row[1]), rows, "grade of run"), None)
+        try:
+            return msgspec.json.decode(grade, type=RunGrade) if grade else None
+        except (ValueError, TypeError) as error:  # It may have the format of an older release.
+            _log.warning("the grade of run %s cannot be read and is computed again: %s", run, error)
+            return None
 
     def save_grading(self, grading: Grading) -> None:
         """Insert or update a grading, and delete the oldest gradings if there are too many."""
@@ -270,36 +331,34 @@ class Storage:
     def grading(self, job: str) -> Grading | None:
         """Return the stored grading with the id `job`, or None if there is none."""
         grading = self._database.value("SELECT grading FROM gradings WHERE job = ?", job)
-        return next(_gradings([(job, grading)] if grading else []), None)
+        return next(self._gradings([(job, grading)] if grading else []), None)
 
     def gradings(self) -> list[Grading]:
         """Return all stored gradings, oldest first."""
-        return [
-            *_gradings(self._database.rows("SELECT job, grading FROM gradings ORDER BY number"))
-        ]
+        rows = self._database.rows("SELECT job, grading FROM gradings ORDER BY number")
+        return [*self._gradings(rows)]
+
+    def _gradings(self, rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
+        decode = msgspec.json.Decoder(Grading).decode
+        return self._readable(lambda row: decode(row[1]), rows, "grading")
+
+    def _readable(
+        self, read: Callable[[DatabaseRow], T], rows: Iterable[DatabaseRow], what: str
+    ) -> Iterator[T]:
+        """Yield `read(row)` for each row. Rows that cannot be decoded are reported and skipped.
+
+        `what` names the kind of row in the log message.
+        """
+        for row in rows:
+            try:
+                with self._database.decoding(f"the {what} {row[0]}"):
+                    item = read(row)
+            except DamagedDataError:
+                continue
+            yield item
 
 
 @lru_cache(maxsize=8)
 def _run_inputs(name: str, text: str, seed: int, lines: tuple[str, ...], rules: int) -> RunInputs:
     """Return a cached `RunInputs`, so that its scenario is not parsed on every read of a row."""
     return RunInputs(name, text, seed, lines, rules)
-
-
-def _gradings(rows: Iterable[DatabaseRow]) -> Iterator[Grading]:
-    decode = msgspec.json.Decoder(Grading).decode
-    return _readable(lambda row: decode(row[1]), rows, "grading")
-
-
-def _readable(
-    read: Callable[[DatabaseRow], T], rows: Iterable[DatabaseRow], what: str
-) -> Iterator[T]:
-    """Yield `read(row)` for each row. Rows that cannot be decoded are logged and skipped.
-
-    `what` names the kind of row in the log message.
-    """
-    for row in rows:
-        try:
-            yield read(row)
-        # msgspec's errors are `ValueError`, too.
-        except (ValueError, TypeError, sqlite3.DatabaseError) as error:
-            _log.warning("the %s %s cannot be read and is left out: %s", what, row[0], error)

@@ -124,7 +124,8 @@ def serve(
     from ringscope.scenario import ScenarioError
     from ringscope.server.limits import ServerLimits
     from ringscope.server.log_format import choose_log
-    from ringscope.server.storage.open_database import CannotOpenError
+    from ringscope.server.problems import ProblemError
+    from ringscope.server.storage.open_database import CannotOpenError, DamagedFileError
     from ringscope.server.web.factory import Config, create_app
     from ringscope.teaching.lessons.exercise import exercises
 
@@ -146,7 +147,7 @@ def serve(
     try:
         with node_output:
             app = create_app(config)
-    except ScenarioError as error:
+    except (ScenarioError, DamagedFileError, ProblemError) as error:
         _exit(str(error))
     except CannotOpenError as error:
         _exit(f"{error} or add --instance FOLDER")
@@ -168,7 +169,11 @@ def serve(
         services.workers.compile()
         if not services.workers.compilation.progress and (notice := uncompiled_notice()):
             print(f"ringscope: {notice}", file=sys.stderr)
-        path = _start_shipped_scenario(services, play) if play else ""
+        try:
+            path = _start_shipped_scenario(services, play) if play else ""
+        except ProblemError as error:  # The stored data can be served without this run.
+            print(f"ringscope: {play} was not started. {error}", file=sys.stderr)
+            path = ""
         path = _start_first_file(services, files) if files else path
         print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
         if public:

@@ -98,6 +98,7 @@ def create_app(config: Config) -> DocumentedApp:
     if config.proxies:
         app.wsgi_app = trust_proxies(app.wsgi_app, config.proxies)  # type: ignore[method-assign]
     runtime.spawn(lambda: services.run_maintenance(clients.cleanup))
+    runtime.spawn(services.check_storage)
     if offer.files or offer.folders:
         runtime.spawn(services.watch_files)
     return app

@@ -18,6 +18,8 @@ def restore_database(file: Path, copy: bytes, journal: Iterable[bytes]) -> None:
     Each transaction is a MessagePack list of SQL statements with their parameters. A transaction
     that violates a constraint is skipped.
     """
+    if not copy:  # This is the first visit. The server would refuse an empty file as damaged.
+        return
     file.write_bytes(copy)
     with closing(sqlite3.connect(file)) as database:
         # Otherwise WAL mode needs shared memory.
