@@ -97,9 +97,9 @@ def _create(file: Path) -> Database:
 
 def _check_size(file: Path) -> None:
     """Refuse a missing or empty file, which SQLite would treat as a new database."""
-    advice = "restore a backup. To start without any data, delete the files ringscope.sqlite*"
+    advice = "restore a backup. To start without any data, move that file out of the folder"
     if not file.exists():
-        raise DamagedFileError(file, f"only {file.name}-wal is left", advice)
+        raise DamagedFileError(_beside(file, "-wal"), f"{file.name} is missing", advice)
     if file.is_file() and file.stat().st_size < _MIN_FILE_BYTES:
         raise DamagedFileError(file, "it is empty or cut off", advice)
 
