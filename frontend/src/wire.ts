@@ -2011,6 +2011,12 @@ export interface ResultLine {
  *     tests: The name of the file with the course's own tests, or "" if there is none.
  *     logs: Whether logs count in place of a program. None means that staff have not decided.
  *     changed: The names of the settings that differ from the last upload of this class.
+ *     edition: The edition of the course's grading scripts that is used. Like `count` and
+ *         `has_staff_mp1`, it is None if it does not apply, or if an older release stored these
+ *         settings.
+ *     script_edition: The edition of the skeleton's grading script, or None if it is not known.
+ *     count: Which run of a program determines the points.
+ *     has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
  */
 export interface AssignmentSettings {
   work: "logs" | "programs";
@@ -2022,6 +2028,10 @@ export interface AssignmentSettings {
   language: "any" | "auto" | "cpp" | "python";
   logs: boolean | null;
   changed: readonly string[];
+  edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023" | null;
+  script_edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023" | null;
+  count: "best" | "median" | "worst" | null;
+  has_staff_mp1: boolean | null;
 }
 
 /**

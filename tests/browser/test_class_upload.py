@@ -5,6 +5,7 @@ from click.testing import CliRunner
 from playwright.sync_api import expect
 from tests.browser.diagnostics import serving
 from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grader.programs.test_script_edition import IGNORES_CRASH
 from tests.server.jobs.test_class_settings import (
     LOGS,
     PROJECT,
@@ -63,7 +64,8 @@ def test_attached_log_changes_no_grade_of_a_dropped_zip(open_page, tmp_path, mon
 
 def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, monkeypatch):
     folders = {"class/101": SOLUTION, "class/102": SOLUTION | {"MP2Node.cpp": "// delete"}}
-    folders |= {"class/103": LOGS, "starter": SKELETON, "": {"grades.csv": ROSTER}}
+    folders |= {"class/103": LOGS, "": {"grades.csv": ROSTER}}
+    folders["starter"] = SKELETON | {"KVStoreGrader.sh": IGNORES_CRASH}
     for folder, files in folders.items():
         write(tmp_path / folder, files)
     monkeypatch.chdir(tmp_path)
@@ -82,13 +84,18 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
     page.get_by_label("Skeleton folder").set_input_files("starter")
     confirm(page)
     expect(page.get_by_role("region", name="Files and students")).to_contain_text("--logs")
+    settings = page.get_by_role("region", name="Settings")
+    expect(settings).to_contain_text("Edition: 2015, as in the skeleton's script.")
     assert_same_as_shell(page, ["50", "10"], "class", "--skeleton=starter")
 
     page.get_by_role("button", name="Grade with other settings").click()
     page.get_by_label("Logs in place of a program").select_option("true")
+    page.get_by_label("Edition").select_option("2023")
     confirm(page)
-    expect(page.get_by_role("region", name="Settings")).to_contain_text("or logs")
-    assert_same_as_shell(page, ["50", "10", "40"], "class", "--skeleton=starter", "--logs")
+    expect(settings).to_contain_text("or logs")
+    expect(settings).to_contain_text("Edition: 2023, although the skeleton's script is like 2015.")
+    options = "--skeleton=starter", "--logs", "--edition=2023"
+    assert_same_as_shell(page, ["50", "10", "40"], "class", *options)
 
 
 def test_own_project_is_graded_without_a_question(open_page):

@@ -12,6 +12,7 @@ from typing import Literal
 
 import msgspec
 
+from ringscope.course.editions import EDITIONS, EditionName
 from ringscope.course.official import Assignment
 from ringscope.phrasing import blank_unprintable, join_words
 
@@ -39,6 +40,12 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         tests: The name of the file with the course's own tests, or "" if there is none.
         logs: Whether logs count in place of a program. None means that staff have not decided.
         changed: The names of the settings that differ from the last upload of this class.
+        edition: The edition of the course's grading scripts that is used. Like `count` and
+            `has_staff_mp1`, it is None if it does not apply, or if an older release stored these
+            settings.
+        script_edition: The edition of the skeleton's grading script, or None if it is not known.
+        count: Which run of a program determines the points.
+        has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
     """
 
     work: Literal["programs", "logs"]
@@ -50,6 +57,10 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
     language: Language = "auto"
     logs: bool | None = None
     changed: Sequence[str] = ()
+    edition: EditionName | None = None
+    script_edition: EditionName | None = None
+    count: Literal["median", "worst", "best"] | None = None
+    has_staff_mp1: bool | None = None
 
     def list_changes(self, earlier: "AssignmentSettings") -> list[str]:
         """Return the names of the settings that differ from `earlier`. Files may be renamed."""
@@ -60,6 +71,9 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
             "tests": bool(self.tests) != bool(earlier.tests),
             "attempt": self.attempt != earlier.attempt,
             "language": self.language != earlier.language,
+            "edition": self.work == earlier.work and _has_changed(self.edition, earlier.edition),
+            "count": _has_changed(self.count, earlier.count),
+            "staff MP1": _has_changed(self.has_staff_mp1, earlier.has_staff_mp1),
         }
         return [name for name, is_different in differences.items() if is_different]
 
@@ -100,7 +114,25 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
             yield f"Students submit {programs}{', or logs' if self.logs else ''}."
             yield f"Skeleton: {self.skeleton or 'none'}."
         yield f"Tests: {self.tests or 'official'}."
+        if self.edition:
+            yield f"Edition: {self.edition}{self._compare_with_script(self.edition)}."
         yield _ATTEMPTS[self.attempt]
+
+    def _compare_with_script(self, edition: EditionName) -> str:
+        if self.script_edition is None:
+            return ""
+        used = EDITIONS[edition]
+        script = EDITIONS[self.script_edition]
+        # One script fits several editions, so only the rules of the graded assignments matter.
+        is_mp1_same = used._replace(punishes_crash=script.punishes_crash) == script
+        is_same = {"mp1": is_mp1_same, "mp2": used.punishes_crash == script.punishes_crash}
+        if all(is_same[kind] for kind in self.kinds or is_same):
+            return ", as in the skeleton's script"
+        return f", although the skeleton's script is like {self.script_edition}"
+
+
+def _has_changed(value: object, earlier: object) -> bool:
+    return value is not None and earlier is not None and value != earlier
 
 
 def list_common_kinds(submitted: Iterable[Collection[Assignment]]) -> list[Assignment]:

@@ -62,6 +62,19 @@
         <option value="best">The best</option>
       </select>
     </label>
+    {#if !isPrograms || canBuild}
+      <label class="edition">
+        Edition of the grading scripts (--edition)
+        <select bind:value={settings.edition}>
+          <option value="">{isPrograms ? "As before, or follow the skeleton" : "Default (2015)"}</option>
+          <option value="2023">2023: an MP2 crash gets 0 points</option>
+          <option value="2015">2015: only the log counts</option>
+          <option value="2015-accuracy">2015-accuracy: MP1 has 100 points</option>
+          <option value="2014">2014: in C, MP1 has 80 points</option>
+          <option value="2014-first">2014-first: in C, MP1 has 90 points</option>
+        </select>
+      </label>
+    {/if}
   </div>
   {#if isPrograms && canBuild}
     <FileField
@@ -115,5 +128,8 @@
     display: grid;
     grid-template-columns: repeat(auto-fill, minmax(min(13rem, 100%), 1fr));
     gap: 0.75rem;
+  }
+  .edition {
+    grid-column: 1 / -1;
   }
 </style>

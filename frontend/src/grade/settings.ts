@@ -5,6 +5,7 @@ import type { FileWithPath } from "./files";
 /** The values of the settings form. An empty string leaves an option at its default, as in the shell. */
 export interface Settings extends Pick<AssignmentSettings, "work" | "language" | "attempt"> {
   kind: "" | "mp1" | "mp2" | "both";
+  edition: "" | NonNullable<AssignmentSettings["edition"]>;
   logs: "" | "true" | "false";
   skeleton: readonly FileWithPath[];
   tests: readonly FileWithPath[];
@@ -20,20 +21,20 @@ export const NO_PROGRAMS =
 export function settingsOf(proposal: Proposal, tables: Pick<Settings, "roster" | "corrections">): Settings {
   const { work, kinds, language, attempt } = proposal.settings;
   const kind = !proposal.is_class ? "" : kinds.length > 1 ? "both" : (kinds[0] ?? "");
-  return { work, kind, language, attempt, logs: "", skeleton: [], tests: [], ...tables };
+  return { work, kind, language, attempt, edition: "", logs: "", skeleton: [], tests: [], ...tables };
 }
 
 /** Return the path and the files, by form field, of the request that grades `files`. */
 export function requestOf(
   files: readonly FileWithPath[],
-  { work, kind, attempt, language, logs, skeleton, tests, roster, corrections }: Settings,
+  { work, kind, attempt, edition, language, logs, skeleton, tests, roster, corrections }: Settings,
 ): [path: string, fields: Record<string, readonly FileWithPath[]>] {
   const query = (options: Record<string, string>) =>
     new URLSearchParams(Object.entries(options).filter(([, value]) => value));
   return work === "logs"
-    ? [`/grade-log?${query({ kind, attempt })}`, { log: files, roster, corrections }]
+    ? [`/grade-log?${query({ kind, attempt, edition })}`, { log: files, roster, corrections }]
     : [
-        `/grade-program?${query({ kind, attempt, language, logs })}`,
+        `/grade-program?${query({ kind, attempt, edition, language, logs })}`,
         { file: files, skeleton, tests, roster, corrections },
       ];
 }

@@ -7,9 +7,11 @@ import zipfile
 
 import pytest
 from tests.grader.programs.conftest import GOLDEN, NEEDS_MAKE
+from tests.grader.programs.test_script_edition import IGNORES_CRASH
 from tests.server.conftest import application
 from tests.waiting import PATIENCE
 
+from ringscope.grader import AssignmentSettings
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 
@@ -28,6 +30,11 @@ SKELETON = {
     "delete.b64": base64.encodebytes(DELETE).decode(),
     "MP2Node.cpp": "",
     "MP2Node.h": "",
+}
+#: Its program crashes after it has written the log, which its grading script does not notice.
+OLD_SKELETON = SKELETON | {
+    "driver.sh": SKELETON["driver.sh"] + "kill -SEGV $$\n",
+    "KVStoreGrader.sh": IGNORES_CRASH,
 }
 SOLUTION = {"MP2Node.cpp": "// read delete", "MP2Node.h": "// mine"}
 PROJECT = SKELETON | SOLUTION | {"dbg.log": READ}
@@ -280,3 +287,54 @@ def test_class_of_programs_keeps_its_settings_and_corrections(tmp_path):
         )
         assert len(again["warnings"]) == 1
         assert points_in(client.get(table).text) == ["20", "50"]
+
+
+@pytest.fixture
+def grade_class(tmp_path):
+    """Grade a class whose programs crash late, and return the stored grading and its points."""
+    limits = ServerLimits(grades_programs=True, program_isolation=False)
+    with application(Config(tmp_path, limits=limits)) as client:
+
+        def grade(query="", **fields):
+            fields = {"file": canvas(SOLUTION, SOLUTION), "skeleton": OLD_SKELETON} | fields
+            fields = {field: files for field, files in fields.items() if files}
+            job = post(client, f"grade-program?runs=1&wait={PATIENCE}&{query}", **fields).json
+            grading = client.get(f"/api/grade-log/{job['job']}").json
+            assert grading["assignment"]["edition"] == job["book"]["edition"]
+            return grading, [grade["points"] for grade in job["book"]["grades"]]
+
+        yield grade
+
+
+@NEEDS_MAKE
+def test_edition_comes_from_the_script_unless_staff_choose_one(grade_class):
+    grading, points = grade_class()
+    assert (grading["assignment"]["edition"], points, grading["warnings"]) == ("2015", [50, 50], [])
+    assert "Edition: 2015, as in the skeleton's script." in grading["heading"]
+    grading, points = grade_class("edition=2023&count=best")
+    assert (grading["assignment"]["changed"], points) == (["edition", "count"], [0, 0])
+    assert "Edition: 2023, although the skeleton's script is like 2015." in grading["heading"]
+
+
+@NEEDS_MAKE
+def test_script_counts_for_a_class_whose_skeleton_was_forgotten(grade_class):
+    crashing = OLD_SKELETON | SOLUTION
+    grading, points = grade_class(file=canvas(crashing, crashing), skeleton=None)
+    assert (grading["assignment"]["edition"], points) == ("2023", [0, 0])
+    grading, points = grade_class()
+    assert (grading["assignment"]["changed"], points) == (["skeleton", "edition"], [50, 50])
+
+
+def test_upload_of_logs_warns_if_the_edition_has_changed(client):
+    first = post(client, "grade-log?edition=2023", log=canvas(LOGS, LOGS)).json
+    assert first["assignment"]["edition"] == "2023"
+    again = upload(client)["assignment"]
+    assert (again["edition"], again["changed"]) == ("2015", ["edition"])
+
+
+def test_setting_that_an_older_release_did_not_store_is_no_change():
+    older = AssignmentSettings("programs")
+    plain = AssignmentSettings("programs", edition="2023", count="median", has_staff_mp1=False)
+    other = AssignmentSettings("programs", edition="2015", count="best", has_staff_mp1=True)
+    assert other.list_changes(older) == []
+    assert other.list_changes(plain) == ["edition", "count", "staff MP1"]

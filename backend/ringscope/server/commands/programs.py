@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 import msgspec
 from msgspec import Meta
 
-from ringscope.course.editions import NEWEST_EDITION, EditionName
+from ringscope.course.editions import EditionName
 from ringscope.grader import CountedRun, Language
 from ringscope.server.commands.grading import (
     MAX_WAIT,
@@ -36,6 +36,15 @@ RunsPerScenario = Annotated[
         ),
     ),
 ]
+Edition = Annotated[
+    EditionName,
+    Meta(
+        description=(
+            "edition of the course's grading scripts; default: that of your last upload of this "
+            "class, or else that of the skeleton's script, or else 2023"
+        )
+    ),
+]
 CountsLogs = Annotated[
     bool, Meta(description="if a student submitted no program, grade the student's logs")
 ]
@@ -63,7 +72,7 @@ def grade_programs(
     kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
-    edition: EditionName = NEWEST_EDITION,
+    edition: Edition | None = None,
     student: StudentName | None = None,
     wait: Wait = None,
     language: Language = "auto",
@@ -92,7 +101,7 @@ def report_programs(
     kind: Exported | None = None,
     runs: RunsPerScenario | None = None,
     count: CountedRun = "median",
-    edition: EditionName = NEWEST_EDITION,
+    edition: Edition | None = None,
     student: StudentName | None = None,
     wait: Wait = None,
     language: Language = "auto",

@@ -88,7 +88,9 @@ class LogUpload(msgspec.Struct, frozen=True):
     @property
     def settings(self) -> AssignmentSettings:
         """The settings of the assignment, as far as the client has chosen them."""
-        return AssignmentSettings("logs", self.choices.assignments, attempt=self.attempt)
+        kinds = self.choices.assignments
+        edition = None if self.rubric == "strict" else self.edition
+        return AssignmentSettings("logs", kinds, attempt=self.attempt, edition=edition)
 
 
 @task("logs")

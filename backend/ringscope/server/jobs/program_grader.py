@@ -34,6 +34,7 @@ from ringscope.grader import (
     read_own_tests,
     read_skeleton,
 )
+from ringscope.grader.programs._script_edition import find_script_edition
 from ringscope.intake import (
     DiskFile,
     FileTree,
@@ -42,6 +43,7 @@ from ringscope.intake import (
     uploaded_tree,
 )
 from ringscope.phrasing import join_words
+from ringscope.server.jobs._class_edition import with_edition
 from ringscope.server.jobs.log_grader import UploadArchiver, zip_limits
 from ringscope.server.jobs.staff_choices import uploaded_tables
 from ringscope.server.jobs.task import TaskContext, task
@@ -60,7 +62,7 @@ class ProgramRules(msgspec.Struct, frozen=True):
     kind: Literal["mp1", "mp2", "both"] | None
     runs: int | None
     count: CountedRun
-    edition: EditionName
+    edition: EditionName | None
     student: str | None
     language: Language = "auto"
     logs: bool | None = None
@@ -77,6 +79,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
         most: The maximum number of submissions that the upload may contain.
         secrets: Files and folders of the server that the programs must not be able to read.
         can_add_class: Whether there is space for a class. If not, it is refused before grading.
+        classes: The stored content of the uploader's classes, newest first.
     """
 
     id: str
@@ -87,6 +90,7 @@ class ProgramUpload(msgspec.Struct, frozen=True):
     most: int
     secrets: Sequence[str] = ()
     can_add_class: bool = True
+    classes: Sequence[bytes] = ()
 
 
 class GradedSoFar(msgspec.Struct, frozen=True, tag=True):
@@ -178,6 +182,10 @@ def _read(
         attempt=rules.attempt,
         language=language,
         logs=rules.logs,
+        edition=rules.edition,
+        script_edition=find_script_edition(given),
+        count=rules.count,
+        has_staff_mp1=bool(upload.files["staff_mp1"]),
     )
     chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
     roster, choices = uploaded_tables(upload.files, chosen)
@@ -189,13 +197,15 @@ def _read(
             f"{len(submissions)}; use `ringscope grade-program` to grade more",
             "too-large",
         )
+    settings = with_edition(settings, found, upload.classes)
+    assert settings.edition is not None
     only_kind = None if rules.kind == "both" else rules.kind
     options = BatchOptions.of(only_kind, rules.runs or 5, skeleton, None)
     all_runs = rules.runs is not None or found.students == 1
     if upload.files["staff_mp1"]:
         options = options._replace(staff_mp1=private / "staff_mp1")
     options = options._replace(
-        counted=rules.count, edition=rules.edition, tests=tests, all_runs=all_runs
+        counted=rules.count, edition=settings.edition, tests=tests, all_runs=all_runs
     )
     return found, options, choices, settings
 
