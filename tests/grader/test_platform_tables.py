@@ -168,7 +168,7 @@ def test_correction_is_in_ringscope_points_and_may_be_fractional():
     corrections = [Correction("Ann", 67.5, "late")]
     sheet = sheet_of([{"mp2": 90}], {"MP2 (5)": []}, full="10.00", corrections=corrections)
     assert cells(sheet) == {"Ann": {"MP2 (5)": "7.5"}}
-    assert "Ann's 67.5 of 90 points become 7.5 of 10" in platform_tables(sheet)[0].remarks[1]
+    assert platform_tables(sheet)[0].maxima == {"MP2 (5)": 10}
     graded = GradedLogSet("Ann", "mp2", Section.of([Check("read.1", "", 90, 90, True, "")]))
     sheet = MarkSheet.of_logs([(Student("Ann", "", ""), graded)], None, sheet.choices)
     sets = sheet.list_final_sets([graded])
@@ -241,7 +241,7 @@ def test_corrections_can_replace_excuse_drop_and_add_grades():
         "Ann": "75", "Bob": "EX", "Dee": "88",
     }  # fmt: skip
     assert [change.before for change in platform_tables(sheet)[0].changes] == ["EX", "9"]
-    assert (sheet.problems, len(sheet.remarks)) == ([], 5)  # One is for Ann's replaced row.
+    assert (sheet.problems, len(sheet.remarks)) == ([], 2)  # Ann's two rows, and the routine.
 
 
 @pytest.mark.parametrize(("platform", "id", "reason"), [

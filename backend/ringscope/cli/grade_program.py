@@ -25,7 +25,7 @@ from ringscope.cli.group import (
 from ringscope.cli.parallel import progress
 from ringscope.cli.program_tables import print_grade, print_summary
 from ringscope.cli.staff_options import (
-    finish_grading,
+    exit_after_grading,
     print_heading,
     print_notes_and_errors,
     staff_options,
@@ -181,8 +181,8 @@ def _errors_as_bad_input() -> Iterator[None]:
     type=click.Path(file_okay=False, path_type=Path),
     help=(
         "Write the grade book to this folder. When you grade a class without --format or --out, "
-        "the default folder is DIR-grades. A book stores its assignment's options for later "
-        "commands."
+        "the default folder is DIR-grades. A book keeps its options, its roster and its "
+        "students' work for later commands."
     ),
 )
 @click.option(
@@ -263,7 +263,7 @@ def grade_program(
     with _errors_as_bad_input():
         plan = GradingPlan(folders, rules, given)
         found, options = plan.found, plan.options
-        submissions, students = found.submissions, found.students
+        submissions, students = found.submissions, plan.students
         if form in IMPORTERS:
             people = (who for submission in submissions for who in submission.student.people)
             check_importable(people, form, found.roster)
@@ -276,10 +276,11 @@ def grade_program(
             book = plan.book.folder
         # An export reuses the book's runs, so that both have the same points.
         if plan.book and (book or (plan.book.results.is_dir() and not regrade)):
-            all_runs = students == 1 or "runs" in given
+            all_runs = found.students == 1 or plan.has_fixed_runs
             options = options._replace(results=plan.book.results, all_runs=all_runs)
         _check_kept_logs(submissions, options)
-        staff_files = roster, plan.rules["corrections"], plan.book and plan.book.folder, out
+        tables = plan.rules["roster"], plan.rules["corrections"]
+        staff_files = *tables, plan.book and plan.book.folder, out
         secrets = filter(None, (*options.secrets, *folders, *staff_files))
         options, form = options._replace(secrets=tuple(secrets)), form or "text"
         with ExitStack() as stack:
@@ -289,7 +290,7 @@ def grade_program(
             file = stack.enter_context(_open_output(out, form))
             jobs = jobs or usable_cores()
             graded = _grade(plan, options, jobs, folder, form, file)
-    finish_grading(context, graded.sets, graded.problems)
+    exit_after_grading(context, graded.sets, has_problems=bool(graded.problems))
 
 
 def _check_kept_logs(submissions: "Sequence[Submission]", options: "BatchOptions") -> None:
@@ -325,7 +326,6 @@ def _grade(
     is_notable = found.roster or choices.corrections or found.inventory.is_notable
     if is_notable or form != "json":
         print_heading(plan.heading, file if form == "text" else None)
-    print_notes_and_errors(plan.list_notes(), [])
     batch = Batch(submissions, options, jobs)
     if not batch.is_isolated and (exposed := _exposed_secrets(options)):
         click.echo(
@@ -350,19 +350,22 @@ def _grade(
                 print(msgspec.json.encode(grade).decode(), file=file, flush=True)
             advance()
     book = GradeBook.of(grades, submissions, options, plan.settings).of_class(found, choices)
-    print_notes_and_errors(plan.check_result(book.sheet), [])
+    book = plan.complete(book)
     if form == "text":
         print_summary(book, file)
         if not file.isatty():
             print(REPORT_MARKER, file=file)
+    print_notes_and_errors([], book.problems)
     if is_notable or form in ("text", *IMPORTERS):
         # Describe the effect of an import before writing the table that would be imported.
         print_notes_and_errors(book.account, [])
     elif book.inventory:
-        print_notes_and_errors(book.sheet.remarks, [])
+        print_notes_and_errors(book.sheet.list_notes(book.notes, book.routine), [])
+    else:
+        print_notes_and_errors(book.remarks, [])
     if folder:
         folder.write(book)
-        plan.save(book.sheet)
+        plan.save(book)
         kept = (
             f"; reused the runs of {pluralize(len(batch.unchanged), 'unchanged submission')}"
             if batch.unchanged
@@ -371,7 +374,7 @@ def _grade(
         click.echo(f"Grade book: {folder.folder / 'index.html'}{kept}", err=True)
     else:
         warn_of_unbound(book.sheet)
-        plan.save_receipt(book.sheet)
+        plan.save_receipt(book.sheet, is_export=form in IMPORTERS)
     if form != "text" and not is_streamed:
         BOOK_FORMATS[form](book, file)
     return book
@@ -419,12 +422,21 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
     The autograder runs grade-program on each submission, with the options that you give here.
     """
     from ringscope.cli.grading_plan import list_assignments, make_batch_options
-    from ringscope.grader import PLATFORMS, autograder_zip, read_skeleton, read_staff_mp1
+    from ringscope.grader import (
+        PLATFORMS,
+        autograder_zip,
+        find_script_edition,
+        read_skeleton,
+        read_staff_mp1,
+    )
 
     check_output(out, "autograder")
     target = PLATFORMS[platform]
     passed_on = sorted(rules.keys() - {"skeleton", "staff_mp1", "tests"})
     with _errors_as_bad_input():
+        skeleton = read_skeleton(rules["skeleton"])
+        if context.get_parameter_source("edition") is ParameterSource.DEFAULT:
+            rules["edition"] = find_script_edition(skeleton) or rules["edition"]
         options = make_batch_options(rules)
         kinds = list_assignments(rules["kind"], options.skeleton)
         if context.get_parameter_source("seconds") is ParameterSource.DEFAULT:
@@ -432,7 +444,7 @@ def autograder(context: click.Context, /, platform: str, out: Path, **rules: Any
         arguments = [
             f"--{'time' if name == 'seconds' else name}={rules[name]}" for name in passed_on
         ]
-        skeleton, staff_mp1 = read_skeleton(options.skeleton), read_staff_mp1(options.staff_mp1)
+        staff_mp1 = read_staff_mp1(options.staff_mp1)
         out.write_bytes(autograder_zip(target, arguments, skeleton, options.tests, staff_mp1))
     click.echo(f"Wrote {out}. {target.next_step}")
     if not kinds:

@@ -1,33 +1,44 @@
 """Combine the options of `grade-program` with the assignment that its grade book has stored."""
 
 from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
+from ringscope.cli._book_comparison import BookComparison, join_options
 from ringscope.cli.group import BadInput
 from ringscope.cli.staff_options import describe_omitted
 from ringscope.course.official import Assignment
 from ringscope.grader import (
     AssignmentSettings,
     BatchOptions,
+    FoundClass,
+    GradeBook,
     IntakeError,
+    KeptWork,
     MarkSheet,
     NearbyBooks,
+    NewestWork,
     OwnTests,
     StaffChoices,
     StoredBook,
     check_columns,
     check_same_assignment,
-    describe_changed_grades,
-    find_class,
+    complete_columns,
+    find_newest_work,
+    find_script_edition,
+    find_unmatched_class,
+    list_columns_to_store,
     preview_class,
     read_own_tests,
     read_skeleton,
     read_staff_mp1,
 )
-from ringscope.phrasing import join_words, pluralize
+from ringscope.phrasing import join_words
+
+_MAX_NAMES = 5
 
 
 def make_batch_options(rules: Mapping[str, Any]) -> BatchOptions:
@@ -64,10 +75,6 @@ def list_assignments(kind: Any, skeleton: Path | None) -> list[Assignment]:
     return ["mp1", "mp2"] if kind == "both" else [kind]
 
 
-def _join_options(names: Sequence[str]) -> str:
-    return join_words(f"--{name.replace('_', '-')}" for name in names)
-
-
 class GradingPlan:
     """What one command grades, with which settings and corrections, and for which grade book.
 
@@ -77,6 +84,8 @@ class GradingPlan:
 
     Attributes:
         book: The class's grade book, which may not exist yet. None if there is just one student.
+        found: The submissions in the folders, and those that only the book has kept.
+        students: The number of students in the folders.
 
     Raises:
         IntakeError: The files or options are invalid, or they contradict a stored book.
@@ -87,6 +96,8 @@ class GradingPlan:
     ) -> None:
         self._folders, self._given, self._nearby = folders, {*given}, NearbyBooks(folders)
         self.book = StoredBook(rules["book"]) if rules["book"] else None
+        self._read_with: object = None
+        self.found = FoundClass([])
         self._read_first(rules)
         kinds = list_assignments(rules["kind"], rules["skeleton"])
         self._preview = preview_class(self.found, kinds)
@@ -94,24 +105,51 @@ class GradingPlan:
             check_same_assignment(self.book, self._preview)
         elif self.is_class:
             self.book = self._nearby.choose(self._preview)
-        stored = self.book.get_missing_options(given) if self.book else {}
-        if kinds:  # In a book of both assignments, the skeleton can choose the other one.
-            stored = {n: v for n, v in stored.items() if n != "kind" or v in (*kinds, "both")}
+        stored = self._list_stored_options(kinds)
         self._reused = [name for name, value in stored.items() if value != rules[name]]
-        if self.rules != {**rules, **stored}:
-            self._read({**rules, **stored})
-            self._preview = preview_class(self.found, self.settings.kinds)
+        self.has_fixed_runs = "runs" in given or "runs" in stored
+        self._read({**rules, **stored}, has_edition="edition" in given or "edition" in stored)
+        self._preview = preview_class(self.found, self.settings.kinds)
         self._submitted = preview_class(self.found, []).assignments
+        self.students = self.found.students
+        self._work = NewestWork(self.found, [], [])
+        columns = rules["columns"]
         if self.book:
             self._check_download(self.book)
+            self._add_kept_work(self.book)
+            columns = complete_columns(self.book, columns, self._preview)
         table = self.rules["corrections"]
         corrections = self._nearby.collect_corrections(
             self.book, table, self._preview, is_given="corrections" in given
         )
-        self.choices = StaffChoices(self.settings.kinds, rules["columns"], corrections)
+        self.choices = StaffChoices(self.settings.kinds, columns, corrections)
         check_columns(self.choices, self.found.roster)
         choices = replace(self._preview.choices, corrections=corrections)
         self._check_books(replace(self._preview, choices=choices))
+
+    def _list_stored_options(self, kinds: Sequence[Assignment]) -> dict[str, Any]:
+        """Return the book's options that are not given. `kinds` are the chosen assignments."""
+        if self.book is None:
+            return {}
+        skipped = {*self._given, "columns"}
+        # In a book of both assignments, the skeleton can choose the other one.
+        if kinds and self.book.options.get("kind") not in (*kinds, "both"):
+            skipped.add("kind")
+        if [*(kinds or self.book.grading.maxima)] == ["mp1"]:
+            skipped.add("staff_mp1")
+        return self.book.get_missing_options(skipped)
+
+    def _add_kept_work(self, book: StoredBook) -> None:
+        self._work = find_newest_work(
+            self._unmatched,
+            self._folders,
+            KeptWork(book.results),
+            self._preview.assignments,
+            self.rules["attempt"],
+        )
+        self.found = self._work.found
+        if self._work.kept:
+            self._preview = preview_class(self.found, self.settings.kinds)
 
     @property
     def is_class(self) -> bool:
@@ -131,9 +169,14 @@ class GradingPlan:
                 raise
             self._read({**rules, "skeleton": skeleton, "staff_mp1": None})
 
-    def _read(self, rules: Mapping[str, Any]) -> None:
-        self.rules, self.options = rules, make_batch_options(rules)
+    def _read(self, rules: Mapping[str, Any], *, has_edition: bool = True) -> None:
+        """Apply `rules`, and read the folders unless they were read with the same options."""
         skeleton, tests, language = rules["skeleton"], rules["tests"], rules["language"]
+        script_edition = find_script_edition(read_skeleton(skeleton))
+        if script_edition and not has_edition:
+            rules = {**rules, "edition": script_edition}
+        self.rules = rules
+        self.options = make_batch_options(rules)
         language = self.options.tests.language if language == "auto" else language
         self.settings = AssignmentSettings(
             "programs",
@@ -143,18 +186,24 @@ class GradingPlan:
             attempt=rules["attempt"],
             language=language,
             logs=rules["logs"],
+            edition=rules["edition"],
+            script_edition=script_edition,
+            count=rules["count"],
+            has_staff_mp1=rules["staff_mp1"] is not None,
         )
-        self.found = find_class(
-            self._folders, skeleton, rules["student"], language, rules["roster"]
-        )
+        arguments = skeleton, rules["student"], language, rules["roster"]
+        if arguments != self._read_with:
+            self._unmatched = find_unmatched_class(self._folders, *arguments)
+            self.found = self._unmatched.with_roster(self._unmatched.roster)
+            self._read_with = arguments
 
     def _check_download(self, book: StoredBook) -> None:
         """Raise `IntakeError` if the download is damaged, or is for the next assignment."""
         for work in self.found.submissions if book.grading.count_left_out(self._preview) else ():
             if work.folder in self._folders and work.folder.name in work.home.unopened:
                 raise IntakeError(
-                    f"{work.problem.rstrip('.')}. The grade book {book.folder} stays unchanged, "
-                    "because it would lose students. Download the submissions again."
+                    f"{work.problem.rstrip('.')}. The grade book {book.folder} stays unchanged. "
+                    "Download the submissions again."
                 )
         if self.rules["regrade"]:
             return
@@ -194,76 +243,75 @@ class GradingPlan:
         settings = replace(self.settings, kinds=kinds, maxima=maxima)
         return [settings.describe(), *settings.warnings] if self.is_class else []
 
-    def list_notes(self) -> Iterator[str]:
-        """Yield sentences about what the command takes from stored books, or does not take."""
-        if self.book and self._reused:
-            names = _join_options(self._reused)
-            yield (
-                f"Using {names} from {self.book.assignment}. To grade without an option, delete "
-                "its line there."
-            )
-        for other in self._nearby.named:
-            if self.book and not self.rules["book"] and other.kinds and other is not self.book:
-                yield (
-                    f"{other.folder} is the grade book of another assignment or class, and stays "
-                    f"unchanged. The book for these submissions is {self.book.folder}."
-                )
-
-    def check_result(self, sheet: MarkSheet) -> list[str]:
-        """Return warnings about what the books have, but the graded class `sheet` has not.
+    def complete(self, book: GradeBook) -> GradeBook:
+        """Return the graded `book` with the memory of earlier gradings, and with notes on them.
 
         This can still raise `IntakeError`, because only a run shows the assignment of a node.
         """
-        warnings = [*filter(None, [self._check_books(sheet)])]
-        warnings += self._nearby.list_warnings(self.book, sheet) if self.is_class else ()
-        for kind, before in self.book.grading.maxima.items() if self.book else ():
-            if sheet.maxima.get(kind, before) != before:
-                warnings.append(
-                    f"Warning: the maximum of {kind.upper()} has changed from {before} to "
-                    f"{sheet.maxima[kind]}. If that is a mistake, check --tests and --edition."
-                )
+        if self.is_class:
+            book = replace(book, memory=self._nearby.recall(self.book, book.sheet))
+        sheet = book.sheet
+        notes = [*filter(None, [self._check_books(sheet)]), *self._describe_kept_work()]
+        routine = [*self._describe_stored_books()]
+        if self.is_class:
+            notes += self._nearby.list_warnings(self.book, sheet)
         others = self._nearby.list_others(self.book, sheet) if self.is_class else []
-        for other in filter(None, (self.book, *others)):
-            stored = {} if other.kinds.isdisjoint(sheet.assignments) else other.options
-            names = stored.keys() - {"kind", "corrections"}
-            if lacking := sorted(n for n in names - self._given if stored[n] != self.rules[n]):
-                warnings.append(
-                    f"Warning: this command leaves out {_join_options(lacking)}, with which "
-                    f"{other.folder} was graded. The points may differ. To get the same points, "
-                    "repeat the command with the same options."
-                )
-        # A new book is compared with the other books of its assignment.
-        for other in [self.book] if self.book and self.book.kinds else others:
-            if self.is_class and (changes := other.grading.list_changed_grades(sheet)):
-                warnings.append(describe_changed_grades(changes, f"the grading in {other.folder}"))
+        comparison = BookComparison(self.book, others, sheet)
+        notes += comparison.list_warnings(self.rules, self._given)
+        if self.is_class:
+            notes += comparison.describe_changes()
+            routine[:0] = comparison.describe_improvements()
         if self.book and (copied := self._nearby.list_copied(self.book, sheet)):
-            warnings.append(
+            notes.append(
                 f"Warning: the corrections for {join_words(row.student for row in copied)} in "
                 f"{self.book.corrections} are the same as for the other assignment. If you copied "
                 "them by mistake, delete them. If not, write mp1 or mp2 in the column `assignment`."
             )
-        if self.book and (removed := self.book.grading.list_omitted(sheet)):
-            warnings.append(
-                "Warning: the last grading had corrections that are no longer in the table. They "
-                f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}. "
-                "To keep them, enter them again, or pass their table with --corrections."
-            )
-        if self.book and (absent := self.book.grading.count_left_out(sheet)):
-            warnings.append(
-                f"Warning: this command leaves out {pluralize(absent, 'student')} of the last "
-                "grading. To grade everybody, pass all downloads."
-            )
-        return warnings
+        return replace(book, notes=notes, routine=routine)
 
-    def save(self, sheet: MarkSheet) -> None:
-        """Store the assignment and the graded class `sheet` in the book."""
+    def _describe_kept_work(self) -> Iterator[str]:
+        if self.book and (kept := self._work.kept):
+            names = dict.fromkeys(attempt.student.name for attempt in kept)
+            yield (
+                f"The book has kept work by {join_words(names, _MAX_NAMES)} that is missing or "
+                "older in these files. To grade without it, delete the student's zip in "
+                f"{KeptWork(self.book.results).folder}."
+            )
+
+    def _describe_stored_books(self) -> Iterator[str]:
+        if self.book and self._reused:
+            yield f"Using {join_options(self._reused)} from {self.book.assignment}."
+        if "roster" in self._reused and self.found.roster and self.found.roster.platform:
+            yield f"If you have changed grades in {self.found.roster.platform}, pass a new roster."
+        for other in self._nearby.named:
+            if self.book and not self.rules["book"] and other.kinds and other is not self.book:
+                yield (
+                    f"{other.folder} is the grade book of another assignment or class, and stays "
+                    "unchanged."
+                )
+
+    def save(self, graded: GradeBook) -> None:
+        """Store the assignment, the `graded` class and its work in the book."""
         assert self.book is not None
+        sheet = graded.sheet
+        if self.is_class:
+            KeptWork(self.book.results).save(
+                self._work.attempts, graded.grades, self._work.obsolete
+            )
+        options = {**self.rules, "columns": list_columns_to_store(self.book, sheet)}
+        self.book.save_assignment(sheet, options, self._given)
         self.book.save_record(sheet, self._preview.assignments, self._submitted)
-        self.book.save_assignment(sheet, self.rules)
         if self.is_class:
             self._nearby.save_location(self.book)
 
-    def save_receipt(self, sheet: MarkSheet) -> None:
-        """Remember the corrections that were passed to a command that writes no book."""
-        if self.is_class and "corrections" in self._given:
-            self._nearby.save_receipt(sheet)
+    def save_receipt(self, sheet: MarkSheet, *, is_export: bool) -> None:
+        """Remember the corrections and the exported grades of a command that writes no book."""
+        if not self.is_class:
+            return
+        has_book = self.book is not None and self.book.results.is_dir()
+        if self.book and has_book:
+            with suppress(OSError):  # The book may be read-only.
+                self.book.save_memory(sheet)
+        has_table = "corrections" in self._given
+        if has_table or (is_export and sheet.roster and not has_book):
+            self._nearby.save_receipt(sheet, has_table=has_table)

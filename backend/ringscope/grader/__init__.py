@@ -49,6 +49,7 @@ if TYPE_CHECKING:
     from ringscope.grader.logs.replay import Replay
     from ringscope.grader.maximum import compute_maxima
     from ringscope.grader.parallel_grading import grade_at_once
+    from ringscope.grader.programs._script_edition import find_script_edition
     from ringscope.grader.programs.batch import Batch, BatchOptions, log_path
     from ringscope.grader.programs.janitor import Janitor
     from ringscope.grader.programs.machine_failures import GraderError
@@ -69,17 +70,24 @@ if TYPE_CHECKING:
         class_in,
         find_class,
         find_submissions,
+        find_unmatched_class,
         read_skeleton,
         submissions_in,
     )
     from ringscope.grader.programs.visible import is_readable_by_programs
     from ringscope.grader.proposal import Proposal, propose_settings
+    from ringscope.grader.reports._kept_work import KeptWork
+    from ringscope.grader.reports._memory import GradingMemory
+    from ringscope.grader.reports._newest_work import NewestWork, find_newest_work
+    from ringscope.grader.reports._remember import remember
+    from ringscope.grader.reports._stored_columns import complete_columns, list_columns_to_store
     from ringscope.grader.reports.book_folder import BookFolder
     from ringscope.grader.reports.corrections import Correction, read_corrections
     from ringscope.grader.reports.earlier_grading import (
         ChangedGrade,
         EarlierGrading,
         describe_changed_grades,
+        describe_improved_grades,
     )
     from ringscope.grader.reports.formats import (
         for_excel,
@@ -113,7 +121,7 @@ if TYPE_CHECKING:
         write_gradescope,
         write_gradescope_folders,
     )
-    from ringscope.grader.reports.stored_book import StoredBook
+    from ringscope.grader.reports.stored_book import OPTION_NAMES, StoredBook
     from ringscope.grader.standing import (
         Standing,
         causes_of_check,
@@ -127,6 +135,7 @@ __all__ = [
     "GRADESCOPE_FILE",
     "IMPORTERS",
     "KIND_TITLES",
+    "OPTION_NAMES",
     "PLATFORMS",
     "RUBRICS",
     "AssignmentSettings",
@@ -146,15 +155,18 @@ __all__ = [
     "GradeBook",
     "GradedLogSet",
     "GraderError",
+    "GradingMemory",
     "IntakeError",
     "Inventory",
     "Janitor",
+    "KeptWork",
     "Language",
     "LogClass",
     "LogSet",
     "LoggedRun",
     "MarkSheet",
     "NearbyBooks",
+    "NewestWork",
     "OwnTests",
     "PlatformTable",
     "ProgramGrade",
@@ -177,15 +189,20 @@ __all__ = [
     "check_same_assignment",
     "class_in",
     "comparison_of",
+    "complete_columns",
     "compute_maxima",
     "confirm_standing",
     "counting_logs",
     "decide_grading",
     "describe_changed_grades",
+    "describe_improved_grades",
     "find_class",
     "find_log_class",
     "find_log_sets",
+    "find_newest_work",
+    "find_script_edition",
     "find_submissions",
+    "find_unmatched_class",
     "folders_of",
     "for_excel",
     "grade_at_once",
@@ -193,6 +210,7 @@ __all__ = [
     "is_for_the_course",
     "is_readable_by_programs",
     "kind_title",
+    "list_columns_to_store",
     "list_common_kinds",
     "log_path",
     "logged_run",
@@ -205,6 +223,7 @@ __all__ = [
     "read_own_tests",
     "read_skeleton",
     "read_staff_mp1",
+    "remember",
     "remove",
     "rubrics_of",
     "scenario_assignment",
@@ -237,7 +256,8 @@ _MODULES = (
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
     "reports.platform_tables", "reports.platforms", "reports.earlier_grading", "autograder",
-    "reports.nearby_books",
+    "reports.nearby_books", "reports.stored_book", "programs._script_edition",
+    "reports._newest_work", "reports._stored_columns",
 )  # fmt: skip
 
 if not TYPE_CHECKING:

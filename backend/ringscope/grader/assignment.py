@@ -39,7 +39,7 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         skeleton: The name of the folder or archive with the starter code, or "" if there is none.
         tests: The name of the file with the course's own tests, or "" if there is none.
         logs: Whether logs count in place of a program. None means that staff have not decided.
-        changed: The names of the settings that differ from the last upload of this class.
+        changed: The names of the settings that differ from earlier uploads of this class.
         edition: The edition of the course's grading scripts that is used. Like `count` and
             `has_staff_mp1`, it is None if it does not apply, or if an older release stored these
             settings.
@@ -87,7 +87,7 @@ class AssignmentSettings(msgspec.Struct, frozen=True):
         warnings = []
         if self.changed:
             warnings.append(
-                "Warning: the last upload of this class had other settings "
+                "Warning: an earlier upload of this class had other settings "
                 f"({', '.join(self.changed)}). If that is a mistake, grade the class again."
             )
         if self.work == "logs" or self.skeleton or self.language == "python":

@@ -120,7 +120,7 @@ class FileTree:
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 with file.open() as source, copy.open("xb") as written:
                     shutil.copyfileobj(source, written)
-                if _is_executable(file):
+                if is_executable(file):
                     copy.chmod(0o755)
 
 
@@ -229,7 +229,8 @@ def _links_outside(path: Path, root: Path) -> bool:
     return not Path(os.path.realpath(path)).is_relative_to(os.path.realpath(root))
 
 
-def _is_executable(file: UserFile) -> bool:
+def is_executable(file: UserFile) -> bool:
+    """Return whether `file` has the permission to be executed."""
     if isinstance(file, ArchiveMember):
         return file.is_executable
     return isinstance(file, DiskFile) and os.access(file.path, os.X_OK)

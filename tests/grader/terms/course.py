@@ -6,7 +6,9 @@ student's source file names, so the right points follow from the course's table 
 
 import base64
 import csv
+import json
 import re
+import shutil
 from io import StringIO
 from pathlib import Path
 from typing import NamedTuple
@@ -21,8 +23,6 @@ POINTS = {
     "mp2": {"create": 3, "delete": 7, "read": 40, "update": 40},
 }
 IDS = {"ann": 101, "bob": 102, "cyd": 103, "dan": 104}
-ROSTER = "Student,ID,SIS Login ID,Section,MP1 (500),MP2 (501)\nPoints Possible,,,,90,90\n"
-ROSTER += "".join(f"{login},{number},{login},A,,\n" for login, number in IDS.items())
 #: The points of the hidden test. Nobody earns them, because no source names its scenario.
 EXTRA_POINTS = 30
 SCENARIOS = {
@@ -39,7 +39,8 @@ def starter(kind):
     node = f"{kind.upper()}Node"
     makefile = (
         f"Application:\n\t! grep -q own {node}.cpp || grep -q own {node}.h\n"
-        f"\tcp {node}.cpp solved\n\tinstall driver.sh Application\n"
+        f"\tcp {node}.cpp solved\n\t! grep -qs broken MP1Node.cpp || : > solved\n"
+        "\tinstall driver.sh Application\n"
     )
     logs = {f"data/{t}.b64": base64.encodebytes(golden(t).encode()) for t in POINTS[kind]}
     return logs | {"Makefile": makefile, "driver.sh": DRIVER, f"{node}.cpp": "", f"{node}.h": ""}
@@ -55,16 +56,41 @@ def solution(kind, solved=4):
     return {f"{node}.cpp": f"// own {tests}\n", f"{node}.h": "// own\n"}
 
 
+#: With this file, a store earns only the 3 points that the course gives for an empty log.
+BROKEN_MP1 = {"MP1Node.cpp": "// broken\n", "MP1Node.h": "// own\n"}
+
+
 def set_up(folder):
     for kind in POINTS:
         written(folder / kind, starter(kind))
         written(folder, {f"{kind}.toml": hidden_test(kind)})
-    written(folder, {"roster.csv": ROSTER})
+    written(folder / "staff", {"MP1Node.cpp": "// the staff's\n", "MP1Node.h": "// members\n"})
+    export_roster(folder / "roster.csv")
 
 
-def download(name="submissions.zip", **students):
-    """Write a Canvas download with the files of each student, and return its name."""
-    files = {f"{s}_{IDS[s]}_700{IDS[s]}_work.zip": zipped(own) for s, own in students.items()}
+def export_roster(path="roster.csv", worth=90, titles=("MP1 (500)", "MP2 (501)"), **grades):
+    """Write Canvas's export. `grades` has each student's grade, which is put into both columns."""
+    rows = [
+        f"Student,ID,SIS Login ID,Section,{','.join(titles)}",
+        f"Points Possible,,,,{worth},{worth}",
+    ]
+    for login, number in IDS.items():
+        existing = grades.get(login, "")
+        rows.append(f"{login},{number},{login},A,{existing},{existing}")
+    Path(path).write_text("\n".join([*rows, ""]), "utf-8")
+
+
+def download(name="submissions.zip", uploads=(), **students):
+    """Write a Canvas download with the files of each student, and return its name.
+
+    `uploads` has the number of a student's upload, which is higher for later ones.
+    """
+    files = {
+        f"{login}_{IDS[login]}_{700 + dict(uploads).get(login, 0)}{IDS[login]}_work.zip": zipped(
+            own
+        )
+        for login, own in students.items()
+    }
     Path(name).write_bytes(zipped(files))
     return name
 
@@ -90,6 +116,15 @@ class Result(NamedTuple):
     stdout: str
     stderr: str
 
+    @property
+    def confirmations(self):
+        """For each student in doubt, the points cell that confirms the correction."""
+        return dict(re.findall(r"Error: (\w+) .*write `(.*?)` as its points", self.stderr))
+
+    @property
+    def warnings(self):
+        return [line for line in self.stderr.splitlines() if line.startswith(("Warning", "Error"))]
+
 
 def grade(*words, roster=("--roster", "roster.csv")):
     line = ["grade-program", *words, *roster, "--runs=1", "--jobs=1"]
@@ -100,3 +135,19 @@ def grade(*words, roster=("--roster", "roster.csv")):
         table = Path(book, "canvas.csv").read_text("utf-8")
     cells = read_cells(table) if table or book else None
     return Result(result.exit_code, cells, book, result.stdout, result.stderr)
+
+
+def make_book_old(release, book=Path("submissions-grades")):
+    """Leave only what a book of `release`, "0.12" or "0.13", has recorded."""
+    state = book / ".ringscope-book"
+    shutil.rmtree(state / "work")
+    (state / "roster").unlink()
+    if release == "0.12":
+        for path in book / "assignment.toml", book / "files.csv", state / "grading.json":
+            path.unlink()
+        return
+    record = json.loads((state / "grading.json").read_bytes())
+    del record["memory"], record["baseline"], record["grading"]["digests"]
+    (state / "grading.json").write_text(json.dumps(record), "utf-8")
+    options = (book / "assignment.toml").read_text("utf-8")
+    (book / "assignment.toml").write_text(re.sub(r"(?m)^(roster|runs) = .*", "", options), "utf-8")

@@ -14,8 +14,8 @@ from tests.grader.terms.course import (
     correct,
     download,
     grade,
+    make_book_old,
     read_cells,
-    set_up,
     snapshot,
     solution,
     starter,
@@ -24,15 +24,9 @@ from tests.intake.forms import golden, written, zipped
 
 from ringscope.cli import main
 
-pytestmark = [NEEDS_MAKE, pytest.mark.slow]
+pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
 BOOK = Path("submissions-grades")
 MP1, PERFECT, WEAK = solution("mp1"), solution("mp2"), solution("mp2", 2)
-
-
-@pytest.fixture(autouse=True)
-def course(tmp_path, monkeypatch):
-    set_up(tmp_path)
-    monkeypatch.chdir(tmp_path)
 
 
 def grade_mp1(*words):
@@ -80,8 +74,10 @@ def test_points_that_differ_from_the_book_are_reported(is_old):
     grade(download(ann=PERFECT, bob=PERFECT), "--skeleton=mp2")
     if is_old:
         forget_assignment()
-    for result in grade_mp2("--format=canvas"), grade_mp2(name="older.zip"), grade_mp2():
+    results = grade_mp2("--format=canvas"), grade_mp2(name="older.zip"), grade_mp2(), grade_mp2()
+    for result in results:
         assert list_changes(result) == [("102", "90", "10")]
+    correct("bob,,10,Checked")
     assert list_changes(grade_mp2()) == []
 
 
@@ -144,12 +140,13 @@ def test_correction_in_the_book_of_the_other_assignment_stops_the_command():
     assert grade_mp2()[:2] == (2, None)
 
 
-def test_export_applies_the_books_corrections_and_leaves_the_book_unchanged():
+def test_export_applies_the_books_corrections_and_changes_only_its_hidden_record():
     grade_mp2()
     correct("bob,mp2,70,Appeal")
     before = snapshot(BOOK)
     assert grade("submissions.zip", "--format=canvas").cells == {"ann": "90", "bob": "70"}
-    assert snapshot(BOOK) == before
+    changed = [path.name for path, content in snapshot(BOOK).items() if before.get(path) != content]
+    assert changed == ["grading.json"]
 
 
 def test_download_with_a_new_name_stops_until_staff_choose_the_book():
@@ -224,10 +221,11 @@ def test_one_table_of_corrections_serves_the_whole_term():
     assert grade_mp1()[:2] == (1, {"ann": "80", "bob": "90"})
 
 
-def test_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out():
+def test_older_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out():
     grade_mp2("--tests=mp2.toml")
     forget_assignment()
     assert "from 120 to 90" in grade_mp2().stderr
+    make_book_old("0.13")
     assert "leaves out 2 students" in grade(download(cyd=PERFECT)).stderr
 
 

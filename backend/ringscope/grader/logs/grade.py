@@ -13,6 +13,7 @@ from ringscope.course.editions import EDITION_OF_LOGS, EDITIONS, EditionName
 from ringscope.course.official import Assignment
 from ringscope.course.official_mp1 import MEMBERSHIP_TESTS
 from ringscope.course.report import Check, LogEvidence, LostPoints, Section
+from ringscope.grader._work_digest import compute_digest
 from ringscope.grader.causes import defects
 from ringscope.grader.causes.explain import explain_section
 from ringscope.grader.causes.summary import ToMend, what_to_mend, with_unknown_cause
@@ -54,6 +55,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
         files: Each submitted file, with its role or the reason why it was not used.
         owner: The student's name for a folder of results. It is "" if no class is graded.
         digests: In a class, a hash of each graded log that is not empty.
+        work: Identifies the submitted work by its content, or "" if that is not known.
 
     Bytes that are not valid UTF-8 are escaped in the notes and in quoted log lines.
     """
@@ -71,6 +73,7 @@ class GradedLogSet(msgspec.Struct, frozen=True):
     files: Sequence[FileUse] = ()
     owner: str = ""
     digests: Sequence[str] = ()
+    work: str = ""
 
     @property
     def section(self) -> Section:
@@ -161,7 +164,14 @@ def grade_log_set(
         problem=escape_undecoded(problem),
         files=_list_files(log_set, {}),
         owner=log_set.owner,
+        work=_identify_work(log_set, ()),
     )
+
+
+def _identify_work(log_set: LogSet, digests: Sequence[str]) -> str:
+    """Return a digest of the graded logs or, if there are none, of what is known of the upload."""
+    paths = (file.path for file in log_set.files)
+    return compute_digest(digests or [log_set.student.attempt, *paths])
 
 
 def with_causes(section: Section, log: CourseLog) -> Section:
@@ -261,6 +271,7 @@ def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSe
         files=_list_files(log_set, used),
         owner=log_set.owner,
         digests=tuple(digests),
+        work=_identify_work(log_set, digests),
     )
     if log_set.kind is None or (log_set.scenario and log_set.scenario.name not in ASSIGNMENT_OF):
         return replace(graded, maximum=graded.section.max)  # The user's scenario is the only test.

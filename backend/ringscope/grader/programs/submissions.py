@@ -86,6 +86,7 @@ class Submission(NamedTuple):
         doubt: Why the student may deserve more points than these files earn, such as an archive
             that cannot be opened.
         home: The student's whole folder. The programs in one folder share this object.
+        digest: Identifies the work by its content, or "" if that has not been computed.
     """
 
     name: str
@@ -99,6 +100,7 @@ class Submission(NamedTuple):
     lent: tuple[str, ...] = ()
     doubt: str = ""
     home: StudentFolder = StudentFolder()
+    digest: str = ""
 
 
 class FoundClass(NamedTuple):
@@ -148,6 +150,18 @@ def find_class(
     Raises:
         IntakeError: The skeleton or the roster is invalid, or no folder has a submission.
     """
+    found = find_unmatched_class(folders, skeleton, student, language, roster)
+    return found.with_roster(found.roster)
+
+
+def find_unmatched_class(
+    folders: Sequence[Path],
+    skeleton: Path | None,
+    student: str | None,
+    language: Language,
+    roster: Path | None,
+) -> FoundClass:
+    """Like `find_class`, but leave it to the caller to match the students with the roster."""
     given, enrolled = read_skeleton(skeleton), read_roster(roster) if roster else None
     index, tables = RosterIndex(enrolled), [roster] if roster else []
     found, inventory, errors = list[tuple[Path, Submission]](), Inventory(), list[IntakeError]()
@@ -197,7 +211,7 @@ def _reconcile(
     students = identify_attempts(kinds)
     submissions = [work._replace(student=students[at, work.student]) for at, work in found]
     submissions = drop_repeated(submissions, lambda work: (work.student, work.files, work.doubt))
-    return FoundClass(_with_unique_names(submissions), inventory).with_roster(roster)
+    return FoundClass(_with_unique_names(submissions), inventory, roster)
 
 
 def is_whole_class(submissions: Sequence[Submission]) -> bool:
@@ -262,7 +276,8 @@ def class_in(
     if student is None and not layout.programs[""]:
         raise _refuse_empty(origin, skeleton)
     submissions, inventory, _ = layout.find_class(origin, language, RosterIndex(roster))
-    return _reconcile([(origin, submission) for submission in submissions], inventory, roster)
+    found = _reconcile([(origin, submission) for submission in submissions], inventory, roster)
+    return found.with_roster(roster)
 
 
 def _refuse_empty(origin: Path, skeleton: Skeleton) -> IntakeError:

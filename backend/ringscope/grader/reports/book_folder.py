@@ -20,7 +20,7 @@ from ringscope.grader.reports.grade_book import (
 )
 from ringscope.grader.reports.platform_tables import IMPORTERS, platform_tables
 from ringscope.grader.reports.platforms import GRADESCOPE_FILE, folder_name
-from ringscope.grader.reports.stored_book import RECORD_FILE
+from ringscope.grader.reports.stored_book import RECORD_FILE, ROSTER_COPY
 from ringscope.intake import IntakeError
 from ringscope.output import replace_file
 from ringscope.system.files import lock_folder
@@ -72,7 +72,7 @@ class BookFolder:
     def forget(self) -> None:
         """Delete the cached results, so that all submissions are graded again."""
         for path in self.results.iterdir():
-            if path != self._journal and path.name != RECORD_FILE:
+            if path.is_file() and path.name not in (self._journal.name, RECORD_FILE, ROSTER_COPY):
                 path.unlink()
 
     def write(self, book: GradeBook) -> None:

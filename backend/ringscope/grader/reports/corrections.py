@@ -10,6 +10,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from ringscope.course.official import Assignment
+from ringscope.grader._work_digest import DIGEST_LENGTH, NO_WORK
 from ringscope.grader.reports.formats import round_points
 from ringscope.intake import IntakeError
 from ringscope.intake.tables import plain_key, rows_of, table_text
@@ -32,9 +33,15 @@ _ASSIGNMENTS: dict[str, Assignment | None] = {"": None, "mp1": "mp1", "mp2": "mp
 #: A number of points. A sign is not allowed, because a spreadsheet saves +5 as 5, so a bonus would
 #: look like a grade. 1,000 is not allowed either, because it can mean one or a thousand.
 _POINTS = re.compile(r"(?![1-9][.,]000$)(\d{1,4}([.,]\d*)?|[.,]\d+)")
-_DECIMAL_COMMA = r"\d+,\d\d?( of \d+)?"
+_DECIMAL_COMMA = r"\d+,\d\d?( of \d+)?( for [\w ]+)?"
 #: Points with their maximum. A slash is not allowed, because a spreadsheet turns 3/90 into a date.
 _WITH_MAXIMUM = re.compile(r"(?i)([\d.,]+)\s*(?:out )?of\s*([1-9]\d{0,6})")
+#: Points with the work that they are for, as in `45 for 3fa9c1d2`.
+_WITH_WORK = re.compile(
+    rf"(?i)(.{{1,40}}?)\s+for((?:\s+(?:[0-9a-f]{{{DIGEST_LENGTH}}}|{NO_WORK}))+)"
+)
+#: In `Correction.work`, this stands for the work of the grading to which a client sends it.
+CURRENT_WORK = "current"
 _Text = Annotated[str, msgspec.Meta(min_length=1, max_length=1000)]
 
 
@@ -48,6 +55,8 @@ class Correction(msgspec.Struct, frozen=True):
         assignment: If this is None, new points apply to the class's only assignment, and "excused"
             or "dropped" applies to all assignments.
         max: The full marks that `points` refer to, or None if that is not recorded yet.
+        work: The digests of the work for which staff confirm this correction, or "current". Without
+            them, a correction is for the work of the last grading before it was entered.
     """
 
     student: _Text
@@ -55,6 +64,7 @@ class Correction(msgspec.Struct, frozen=True):
     reason: _Text
     assignment: Assignment | None = None
     max: Annotated[int, msgspec.Meta(ge=1)] | None = None
+    work: tuple[_Text, ...] = ()
 
     def __post_init__(self) -> None:
         if self.given is not None:
@@ -70,12 +80,14 @@ class Correction(msgspec.Struct, frozen=True):
 
         `maxima` has the full marks of the assignments for which the correction was entered. The
         assignment stays open if there are several, or if the student has dropped the course.
+        The copy has no `work`, because a grading's memory records that.
         """
         kind = self.assignment
         if kind is None and len(maxima) == 1 and self.points != "dropped":
             [kind] = maxima
         full_marks = maxima.get(kind) if kind and self.given is not None else None
-        return msgspec.structs.replace(self, assignment=kind, max=self.max or full_marks or None)
+        maximum = self.max or full_marks or None
+        return msgspec.structs.replace(self, assignment=kind, max=maximum, work=())
 
     def note(self, graded: float | None, most: int) -> str:
         """Return a sentence that explains this correction to the student.
@@ -152,6 +164,10 @@ def _cell(cells: Sequence[str], columns: Sequence[int]) -> str:
 def _parse_correction(student: str, points: str, reason: str, assignment: str) -> Correction:
     if plain_key(assignment) not in _ASSIGNMENTS:
         raise IntakeError(f"the assignment must be mp1, mp2 or empty, not {assignment[:40]!r}")
+    work: tuple[str, ...] = ()
+    if with_work := _WITH_WORK.fullmatch(points):
+        points = with_work[1]
+        work = tuple(with_work[2].lower().split())
     full_marks = None
     if with_maximum := _WITH_MAXIMUM.fullmatch(points):
         points, full_marks = with_maximum[1], int(with_maximum[2])
@@ -167,6 +183,5 @@ def _parse_correction(student: str, points: str, reason: str, assignment: str) -
             f"the {'reason' if student else 'student'} is missing; fill in that column"
         )
     new_points = float(points.replace(",", ".")) if is_number else _STATUS_WORDS[points.casefold()]
-    return Correction(
-        student[:1000], new_points, reason[:1000], _ASSIGNMENTS[plain_key(assignment)], full_marks
-    )
+    kind = _ASSIGNMENTS[plain_key(assignment)]
+    return Correction(student[:1000], new_points, reason[:1000], kind, full_marks, work)

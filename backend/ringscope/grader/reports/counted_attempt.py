@@ -37,12 +37,12 @@ class OtherAttempt(msgspec.Struct, frozen=True):
         if self.is_earlier:
             return (
                 f"The last attempt counts, with {counted_points:g} points. An earlier attempt "
-                f"({self.path}) would earn {self.points:g}. To count it, enter a correction."
+                f"({self.path}) would earn {self.points:g}."
             )
         return (
             f"The order of the attempts is not known, so the best one counts, with "
             f"{counted_points:g} points. Another attempt ({self.path}) would earn "
-            f"{self.points:g}. To count it, enter a correction."
+            f"{self.points:g}."
         )
 
 

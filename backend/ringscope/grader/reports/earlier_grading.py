@@ -6,25 +6,35 @@ So two gradings are compared by their assignments and their students.
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
-from posixpath import basename
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
+from ringscope.grader._work_digest import NO_WORK
+from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet
 from ringscope.intake import label_of
-from ringscope.phrasing import blank_unprintable, join_words
+from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
-    """The points that a student's work earned in an earlier grading and in the current one."""
+    """The points that a student's work earned in an earlier grading and in the current one.
+
+    `is_resubmitted` is true if the two gradings are known to be of different work.
+    """
 
     student: str
     assignment: Assignment
     before: int | float
     after: int | float
+    is_resubmitted: bool = False
+
+    @property
+    def is_routine(self) -> bool:
+        """Whether new work has earned more points, which needs no warning."""
+        return self.is_resubmitted and self.after > self.before
 
 
 def describe_changed_grades(changes: Sequence[ChangedGrade], earlier: str) -> str:
@@ -40,6 +50,14 @@ def describe_changed_grades(changes: Sequence[ChangedGrade], earlier: str) -> st
     )
 
 
+def describe_improved_grades(changes: Sequence[ChangedGrade]) -> list[str]:
+    """Return a sentence that counts the routine `changes`, or no sentence."""
+    count = len({change.student for change in changes if change.is_routine})
+    if not count:
+        return []
+    return [f"{pluralize(count, 'student')} {verb(count)} more points with new work."]
+
+
 class EarlierGrading(msgspec.Struct, frozen=True):
     """The facts about a stored grading that a later grading needs.
 
@@ -49,6 +67,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         corrections: The corrections, each with the assignment and maximum that it was entered for.
         absent: How many of `students` are only on the roster. They come last.
         earned: The points of each of `students` before any correction, if they were not in doubt.
+        digests: The work of each of `students`. Releases up to 0.13 did not record it.
     """
 
     maxima: Mapping[Assignment, int] = {}
@@ -56,6 +75,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     corrections: Sequence[Correction] = ()
     absent: int = 0
     earned: Sequence[Mapping[Assignment, int | float]] = ()
+    digests: Sequence[Mapping[Assignment, str]] = ()
 
     @classmethod
     def of(cls, sheet: MarkSheet) -> "EarlierGrading":
@@ -70,7 +90,29 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             }
             for mark in sheet.everybody
         ]
-        return cls(maxima, _list_students(sheet), sheet.bound_corrections, absent, earned)
+        digests = [{kind: mark.compute_digest(kind) for kind in maxima} for mark in sheet.everybody]
+        return cls(maxima, _list_students(sheet), sheet.bound_corrections, absent, earned, digests)
+
+    def has_same_results(self, other: "EarlierGrading") -> bool:
+        """Return whether `other` has the same submitters, work and points before corrections."""
+        return self.maxima == other.maxima and self._index_results() == other._index_results()
+
+    def _index_results(self) -> dict[tuple[str, ...], object]:
+        results = zip(self.earned, self.digests, strict=False)
+        return dict(zip(map(tuple, self._submitters), results, strict=False))
+
+    @property
+    def _submitters(self) -> Sequence[Sequence[str]]:
+        return self.students[: len(self.students) - self.absent]
+
+    def recall_submitters(self) -> GradingMemory:
+        """Return a memory for a grading that has none: it shows only who had submitted work."""
+        if not self.students:
+            return GradingMemory()
+        seen = {name: SeenWork() for names in self._submitters for name in names}
+        return GradingMemory({
+            name_work(form, kind): seen for form in ("programs", "logs") for kind in self.maxima
+        })  # fmt: skip
 
     def is_same_class(self, sheet: MarkSheet) -> bool:
         """Return whether at least half of the smaller class is also in the other class.
@@ -84,31 +126,50 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     def count_left_out(self, sheet: MarkSheet) -> int:
         """Return how many of the earlier submitters have no submission in `sheet`."""
         present = {name for names in _list_students(sheet)[: len(sheet.marks)] for name in names}
-        submitters = self.students[: len(self.students) - self.absent]
-        return sum(present.isdisjoint(names) for names in submitters)
+        return sum(present.isdisjoint(names) for names in self._submitters)
 
     def list_changed_grades(self, sheet: MarkSheet) -> list[ChangedGrade]:
         """Return the grades of `sheet` whose points before corrections have changed.
 
         This reveals many mistakes without knowing their cause, such as grading an older download.
-        Corrected grades are included, because a correction also replaces a better resubmission.
         """
         indexes = defaultdict(list)
         for index, names in enumerate(self.students[: len(self.earned)]):
             for name in {*names}:
                 indexes[name].append(index)
+        corrected = {(row.student, row.points) for row in self.corrections}
         changes = []
-        for mark, names in zip(sheet.everybody, _list_students(sheet), strict=True):
+        for mark in sheet.everybody:
             # A name that several students share, such as their group's, identifies nobody.
-            matches = {indexes[name][0] for name in names if len(indexes[name]) == 1}
-            before = self.earned[matches.pop()] if len(matches) == 1 else {}
-            changes += [
-                ChangedGrade(label_of(mark.who), kind, before[kind], final.earned)
-                for kind, final in sheet.final_grades.get(mark.who, {}).items()
-                if kind and kind in sheet.assignments
-                if final.earned is not None and before.get(kind, final.earned) != final.earned
-            ]
+            matches = {indexes[name][0] for name in mark.names if len(indexes[name]) == 1}
+            if len(matches) != 1:
+                continue
+            [index] = matches
+            for kind, final in sheet.final_grades.get(mark.who, {}).items():
+                if not kind or kind not in sheet.assignments or final.earned is None:
+                    continue
+                before = self.earned[index].get(kind, final.earned)
+                digest = self.digests[index].get(kind, "") if self.digests else ""
+                if before == final.earned:
+                    continue
+                # Without a digest, an earlier correction may hide a better resubmission.
+                row = final.correction
+                if row and (digest or (row.student, row.points) not in corrected):
+                    continue
+                is_resubmitted = digest not in ("", NO_WORK, mark.compute_digest(kind))
+                changes.append(
+                    ChangedGrade(label_of(mark.who), kind, before, final.earned, is_resubmitted)
+                )
         return changes
+
+    def list_deleted(self, sheet: MarkSheet) -> list[Correction]:
+        """Like `list_omitted`, but without corrections for work that has been replaced since."""
+        omitted = self.list_omitted(sheet)
+        if not omitted:
+            return []
+        restored = replace(sheet, choices=replace(sheet.choices, corrections=omitted))
+        outdated = {*restored.unconfirmed.values()}
+        return [row for row in omitted if row not in outdated]
 
     def list_omitted(self, sheet: MarkSheet) -> list[Correction]:
         """Return the earlier corrections for grades that `sheet` leaves without any correction."""
@@ -137,8 +198,4 @@ class EarlierGrading(msgspec.Struct, frozen=True):
 
 
 def _list_students(sheet: MarkSheet) -> list[list[str]]:
-    # Adding a roster changes names and ids, but not the names of the folders.
-    return [
-        sorted({mark.name, mark.id, *map(basename, mark.folders)} - {""})
-        for mark in sheet.everybody
-    ]
+    return [sorted(mark.names) for mark in sheet.everybody]

@@ -17,6 +17,7 @@ from ringscope.grader.causes.summary import with_unknown_cause
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
+from ringscope.grader.programs._submission_digest import get_digest
 from ringscope.grader.programs.batch import BatchOptions
 from ringscope.grader.programs.own_tests import HIDDEN
 from ringscope.grader.programs.program import Build
@@ -35,6 +36,7 @@ from ringscope.grader.programs.submissions import (
     read_skeleton,
     unique_name,
 )
+from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import (
     escape_csv_cell,
@@ -45,10 +47,15 @@ from ringscope.grader.reports.formats import (
     write_markdown,
 )
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.platform_tables import platform_tables, write_platform_table
+from ringscope.grader.reports.platform_tables import (
+    PlatformTable,
+    platform_tables,
+    write_platform_table,
+)
 from ringscope.grader.reports.platforms import write_github, write_gradescope, write_prairielearn
 from ringscope.intake import Member, Roster, Student, label_of
 from ringscope.intake.files import head_of
+from ringscope.phrasing import pluralize
 
 #: How many bytes at the start of a solution are used in the similarity check.
 _MAX_COMPARED_BYTES = 1 << 18
@@ -96,6 +103,9 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
         has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
         maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
         settings: The assignment's settings. Releases up to 0.12 did not store them.
+        digests: The content of each submission, by its name. Releases up to 0.13 stored none.
+        memory: What the class's earlier gradings have shown and exported.
+        notes, routine: Lines and sentences for staff that only the grading command knows.
     """
 
     edition: EditionName
@@ -109,6 +119,10 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     has_staff_mp1: bool = False
     maxima: Mapping[Assignment, int] = {}
     settings: AssignmentSettings | None = None
+    digests: Mapping[str, str] = {}
+    memory: GradingMemory = GradingMemory()
+    notes: Sequence[str] = ()
+    routine: Sequence[str] = ()
 
     @classmethod
     def of(
@@ -120,10 +134,17 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
     ) -> "GradeBook":
         """Create the book for a graded batch, and compare the submissions for similar code."""
         similar = [*_find_similar_pairs(submissions, options)] if len(submissions) > 1 else []
-        book = cls(
-            options.edition, options.runs, options.counted, grades, similar, settings=settings
+        return cls(
+            options.edition,
+            options.runs,
+            options.counted,
+            grades,
+            similar,
+            has_staff_mp1=options.staff_mp1 is not None,
+            maxima=options.maxima,
+            settings=settings,
+            digests={work.name: get_digest(work) for work in submissions},
         )
-        return replace(book, has_staff_mp1=options.staff_mp1 is not None, maxima=options.maxima)
 
     def of_class(self, found: FoundClass, choices: StaffChoices | None = None) -> "GradeBook":
         """Return a copy of the book with the class's roster and inventory, and staff `choices`.
@@ -143,14 +164,22 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def remarks(self) -> list[str]:
-        """Notes for staff about the class, such as missing submissions and applied corrections."""
+        """Notes for staff about the class: warnings first, and one line of routine last."""
+        return self._list_notes([])
+
+    def _list_notes(self, more: Sequence[str]) -> list[str]:
         if self.inventory is None:
-            return []
-        remarks, rows = self.inventory.remarks, self.rows
-        if with_staff_mp1 := [row.label for row in rows if row.has_staff_mp1]:
-            remarks.append(f"Graded with the staff's MP1: {'; '.join(with_staff_mp1)}.")
+            return [*self.notes, *self.routine]
+        rows = self.rows
+        remarks = [*self.notes, *_describe_missing_work(rows)]
+        routine = [] if self.inventory.is_notable else self.inventory.remarks
+        if count := sum(row.has_staff_mp1 for row in rows):
+            routine.append(f"The staff's MP1 counts for {pluralize(count, 'student')}.")
         without_mp1 = [
-            row.label for row in rows if any(grade.lacks_mp1 for grade in row.grades.values())
+            row.label
+            for row in rows
+            for kind, grade in row.grades.items()
+            if grade.lacks_mp1 and not row.finals[kind].correction
         ]
         if without_mp1 and not self.has_staff_mp1:
             remarks.append(
@@ -168,19 +197,23 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
                 f"{'; '.join(with_node)}. `ringscope new --example` writes a perfect node. Use "
                 "--language cpp to reject nodes, or --language any to accept them."
             )
-        return [*remarks, *_describe_missing_work(rows), *self.sheet.remarks]
+        return self.sheet.list_notes([*remarks, *more], [*routine, *self.routine])
 
     @property
     def account(self) -> list[str]:
         """The notes for staff (`remarks`), plus the effects of an import into Canvas or Moodle."""
-        tables = platform_tables(self.sheet) if self.inventory else ()
-        return self.remarks + [line for table in tables for line in table.account]
+        tables = self._tables if self.inventory else []
+        lines = self._list_notes([line for table in tables for line in table.notes])
+        return lines + [line for table in tables for line in table.routine]
+
+    @cached_property
+    def _tables(self) -> list[PlatformTable]:
+        return platform_tables(self.sheet)
 
     @property
     def problems(self) -> list[str]:
         """Messages about the problems that staff must solve before the grades are complete."""
-        tables = platform_tables(self.sheet)
-        return self.sheet.problems + [line for table in tables for line in table.problems]
+        return self.sheet.problems + [line for table in self._tables for line in table.problems]
 
     @cached_property
     def sheet(self) -> MarkSheet:
@@ -191,11 +224,16 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
             for grade in self.grades
             if grade.unread and grade.built and not grade.doubt
         )
+        graded = [
+            (student, replace(grade, work=self.digests.get(grade.path, "")))
+            for student, grade in graded
+        ]
         stored = {grade.kind: grade.max for grade in self.grades if grade.kind}
         maxima = self.maxima or {**compute_maxima(self.edition), **stored}
-        return MarkSheet.of_logs(
+        sheet = MarkSheet.of_logs(
             graded, self.roster, self.choices, self.inventory, maxima, self.settings
         )
+        return replace(sheet, memory=self.memory)
 
     @property
     def rules(self) -> str:
@@ -287,23 +325,26 @@ class GradeBook(msgspec.Struct, frozen=True, dict=True):
 
 
 def _describe_missing_work(rows: Sequence[StudentRow]) -> Iterator[str]:
-    """Yield warnings about certain grades that suggest a mistake in handing in the work."""
+    """Yield one line about certain grades that suggest a mistake in handing in the work."""
     certain = [
         (row.label, row.grades[kind])
         for row in rows
         for kind, final in row.finals.items()
         if final.earned is not None and not final.correction
     ]
+    sentences = []
     if unbuilt := dict.fromkeys(label for label, grade in certain if not grade.built):
-        yield (
+        sentences.append(
             "Warning: these students have 0 points, because no program could be built or "
             f"loaded: {'; '.join(unbuilt)}. Check the reasons before you publish the grades."
         )
     if blank := dict.fromkeys(label for label, grade in certain if grade.is_starter_code):
-        yield (
+        sentences.append(
             "Warning: the solution file of these students is empty, or is still the starter code: "
             f"{'; '.join(blank)}. They may have submitted the wrong folder or branch."
         )
+    if sentences:
+        yield " ".join(sentences)
 
 
 def _student_of(grade: ProgramGrade) -> Student:

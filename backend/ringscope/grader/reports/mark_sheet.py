@@ -7,6 +7,7 @@ A `MarkSheet` stores the points that each person has earned, and the decisions o
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from functools import cached_property
+from itertools import product
 from posixpath import basename
 from typing import NamedTuple
 
@@ -14,17 +15,19 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.official import TESTS, Assignment
+from ringscope.grader._work_digest import NO_WORK
 from ringscope.grader.assignment import AssignmentSettings, list_common_kinds
 from ringscope.grader.inventory import Inventory
 from ringscope.grader.logs.grade import GradedLogSet
 from ringscope.grader.maximum import compute_maxima
+from ringscope.grader.reports._memory import GradingMemory, name_work
 from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.counted_attempt import with_uncounted_files
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.person_mark import CountedWork as CountedWork
 from ringscope.grader.reports.person_mark import PersonMark as PersonMark
-from ringscope.grader.reports.remarks import list_remarks
+from ringscope.grader.reports.remarks import describe_routine, list_remarks
 from ringscope.grader.reports.shared_logs import find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 from ringscope.intake.tables import plain_key
@@ -82,6 +85,15 @@ def _describe_old_scale(correction: Correction, full_marks: int) -> str:
     )
 
 
+def _describe_other_work(correction: Correction, digest: str, earned: float | None) -> str:
+    worth = "" if earned is None else f", which earns {earned:g} points"
+    return (
+        f"the correction `{correction.points}` was entered before this work arrived{worth}. "
+        f"Confirm the correction (in a table, write `{correction.points} for {digest}` as its "
+        "points), change it, or delete it"
+    )
+
+
 class Decisions(NamedTuple):
     """The result of matching the staff's corrections to people.
 
@@ -89,11 +101,13 @@ class Decisions(NamedTuple):
         of: The corrections that apply, by person and assignment.
         problems: A message for each correction that could not be applied.
         unclear: The people to whom an ambiguous correction may refer.
+        overridden: For a grade with several corrections, the first one. It does not count.
     """
 
     of: Mapping[Member, Mapping[Assignment, Correction]]
     problems: Sequence[str]
     unclear: Set[Member] = frozenset()
+    overridden: Mapping[tuple[Member, Assignment], Correction] = {}
 
 
 class MarkSheet(msgspec.Struct, frozen=True, dict=True):
@@ -101,7 +115,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
     those that the grading began with. Releases up to 0.12 did not store them. `shared_logs` has the
-    names of students whose logs are identical.
+    names of students whose logs are identical. `memory` comes from the class's earlier gradings.
     """
 
     marks: Sequence[PersonMark]
@@ -111,6 +125,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
     inventory: Inventory = Inventory()
     settings: AssignmentSettings | None = None
     shared_logs: Sequence[Sequence[str]] = ()
+    memory: GradingMemory = GradingMemory()
 
     @classmethod
     def of_logs(
@@ -199,6 +214,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         If two corrections apply to the same grade, the later one wins.
         """
         decided: dict[Member, dict[Assignment, Correction]] = {}
+        overridden: dict[tuple[Member, Assignment], Correction] = {}
         problems, unclear = [], set()
         for correction in self.choices.corrections:
             found = [index.find_by_name(correction.student) for index in self._indexes]
@@ -237,9 +253,32 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                     "move the row to that assignment's corrections."
                 )
             else:
-                for mark in marks:
-                    decided.setdefault(mark.who, {}).update(dict.fromkeys(kinds, correction))
-        return Decisions(decided, problems, unclear)
+                for mark, kind in product(marks, kinds):
+                    rows = decided.setdefault(mark.who, {})
+                    if kind in rows:
+                        overridden.setdefault((mark.who, kind), rows[kind])
+                    rows[kind] = correction
+        return Decisions(decided, problems, unclear, overridden)
+
+    @property
+    def work_form(self) -> str:
+        """Either "programs" or "logs". It is "" for a class that a release up to 0.12 stored."""
+        return self.settings.work if self.settings else ""
+
+    def list_corrected_work(self, mark: PersonMark, kind: Assignment) -> list[str]:
+        """Return the digests of the work that the correction of this grade is for."""
+        seen = self.memory.get_seen(name_work(self.work_form, kind), mark.names)
+        return seen.list_accepted(self.decisions.of[mark.who][kind], mark.compute_digest(kind))
+
+    @cached_property
+    def unconfirmed(self) -> dict[tuple[Member, Assignment | None], Correction]:
+        """The corrections that were entered for other work, by person and assignment."""
+        return {
+            (mark.who, kind): correction
+            for mark in self.marks
+            for kind, correction in self.decisions.of.get(mark.who, {}).items()
+            if mark.compute_digest(kind) not in ("", NO_WORK, *self.list_corrected_work(mark, kind))
+        }
 
     def _list_members(self, name: str) -> list[PersonMark]:
         """Return the members of the roster's group `name`, or [] if a student has that name."""
@@ -348,6 +387,10 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 doubt = ""  # An ungraded submission cannot be better than full marks.
             earned = None if doubt else 0 if work is unknown_work and not earned else earned
             correction = corrections.get(kind) if kind else None
+            # This comes first, because points on a new scale would also confirm the new work.
+            if kind and correction and (mark.who, kind) in self.unconfirmed:
+                doubt = _describe_other_work(correction, mark.compute_digest(kind), earned)
+                earned = correction = None
             # Zero points mean the same on every scale.
             scales = None, full_marks, kind and self.maxima.get(kind)
             if correction and correction.given and correction.max not in scales:
@@ -413,13 +456,21 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             if all(correction.given is None for correction in corrections.values())
         }
         doubts = dict.fromkeys(
-            f"{_name_work(who, final.source[0])}: {final.doubt.rstrip('.')}. This grade is in "
-            "doubt. Fix the problem and grade again, or enter a correction."
+            self._describe_doubt(who, final)
             for who, grades in self.final_grades.items()
             for final in grades.values()
             if final.doubt not in ("", _UNCLEAR_CORRECTION)
         )
         return [*self.inventory.without(settled).problems, *self.decisions.problems, *doubts]
+
+    def _describe_doubt(self, who: Member, final: FinalGrade) -> str:
+        doubt = final.doubt.rstrip(".")
+        if (who, final.kind) in self.unconfirmed:
+            return f"{label_of(who)}: {doubt}. Until then, this grade is in doubt."
+        return (
+            f"{_name_work(who, final.source[0])}: {doubt}. This grade is in doubt. Fix the problem "
+            "and grade again, or enter a correction."
+        )
 
     @property
     def warnings(self) -> list[str]:
@@ -433,15 +484,26 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
 
     @property
     def remarks(self) -> list[str]:
-        """Notes for staff about applied corrections, logs that may be copies, and unused work."""
+        """Notes for staff: what they may want to correct, and then one line of routine."""
+        return self.list_notes()
+
+    def list_notes(self, notes: Iterable[str] = (), routine: Iterable[str] = ()) -> list[str]:
+        """Return the `remarks` with more `notes`, and with more sentences in the `routine` line.
+
+        Warnings come first.
+        """
         remarks = list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
-        # In the opposite order, the first correction of each grade would count.
-        choices = replace(self.choices, corrections=self.choices.corrections[::-1])
-        firsts = replace(self, choices=choices).decisions.of
-        overridden = (
+        lines = [*notes, *remarks, *self._describe_overridden()]
+        lines.sort(key=lambda line: not line.startswith("Warning:"))
+        if sentences := [*describe_routine(self.inventory, self.final_grades), *routine]:
+            lines.append(" ".join(sentences))
+        return lines
+
+    def _describe_overridden(self) -> Iterator[str]:
+        descriptions = dict.fromkeys(
             f"{label_of(who)} has several corrections: {last.points} counts, not {first.points}."
-            for who, corrections in self.decisions.of.items()
-            for kind, last in corrections.items()
-            if (first := firsts[who][kind]).points != last.points
+            for (who, kind), first in self.decisions.overridden.items()
+            if (last := self.decisions.of[who][kind]).points != first.points
         )
-        return [*remarks, *dict.fromkeys(overridden)]
+        if descriptions:
+            yield " ".join(descriptions)

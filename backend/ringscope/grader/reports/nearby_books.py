@@ -8,7 +8,7 @@ A book is named after the download, but a name proves nothing. So there are thre
    another hand-in of the same assignment, so staff have to decide.
 
 A command that writes no book, such as `grade-log`, leaves a hidden receipt of its corrections
-beside the download. Rules 2 and 3 apply to receipts, too.
+and exports beside the download. Rules 2 and 3 apply to receipts, too.
 """
 
 import os
@@ -31,9 +31,10 @@ from ringscope.grader.programs.submissions import (
     Submission,
     assignment_of,
 )
+from ringscope.grader.reports._memory import GradingMemory
 from ringscope.grader.reports.corrections import Correction, read_corrections
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grader.reports.stored_book import StoredBook
+from ringscope.grader.reports.stored_book import RECORD_FILE, StoredBook
 from ringscope.intake import IntakeError
 from ringscope.intake.decoding import decode_leniently
 from ringscope.intake.files import head_of
@@ -176,6 +177,15 @@ class NearbyBooks:
             rows = [*rows, *bound] if is_given else [*bound, *rows]
         return rows
 
+    def recall(self, book: StoredBook | None, sheet: MarkSheet) -> GradingMemory:
+        """Return the memory of all gradings of the class of `sheet`. That of `book` prevails."""
+        memory = GradingMemory()
+        others = [*self.list_others(book, sheet), *self._list_receipts(sheet)]
+        for other in *sorted(others, key=_find_time_of_record), *filter(None, [book]):
+            if not other.kinds.isdisjoint(sheet.assignments):
+                memory = memory.merge(other.memory)
+        return memory
+
     def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:
         return [receipt for receipt in self._receipts if receipt.grading.is_same_class(sheet)]
 
@@ -188,19 +198,26 @@ class NearbyBooks:
                 home.mkdir(exist_ok=True)
                 replace_file(home / _BOOK_LIST, os.fsencode("\n".join(sorted(paths))))
 
-    def save_receipt(self, sheet: MarkSheet) -> None:
-        """Record the corrections of `sheet`, unless the download's folder is read-only."""
+    def save_receipt(self, sheet: MarkSheet, *, has_table: bool = True) -> None:
+        """Record the grading `sheet`, unless the download's folder is read-only.
+
+        If the command has no table of corrections, the receipt keeps its earlier corrections.
+        """
         kinds = sheet.assignments
         paths = (self._receipts_folder / f"{'-'.join(kinds)}-{number}" for number in count(1))
         with suppress(OSError):
             new = StoredBook(next(path for path in paths if not path.exists()))
             known = (old for old in self._list_receipts(sheet) if old.kinds == {*kinds})
-            next(known, new).save_record(sheet)
+            receipt = next(known, new)
+            if has_table or receipt is new:
+                receipt.save_record(sheet)
+            else:
+                receipt.save_memory(sheet)
 
     def list_warnings(self, book: StoredBook | None, sheet: MarkSheet) -> Iterator[str]:
         """Yield warnings if `sheet` lacks a receipt's corrections, or contradicts another book."""
         for receipt in self._list_receipts(sheet):
-            if omitted := receipt.grading.list_omitted(sheet):
+            if omitted := receipt.find_baseline(sheet).list_deleted(sheet):
                 yield (
                     "Warning: an earlier command had corrections that this command leaves out. "
                     f"They were for {join_words(f'{r.student} ({r.points})' for r in omitted)}. "
@@ -227,7 +244,7 @@ class NearbyBooks:
             if row.assignment and row.assignment not in sheet.assignments
         }
         rows = read_corrections(book.corrections) if elsewhere and book.corrections.exists() else []
-        return [row for row in rows if replace(row, max=None) in elsewhere]
+        return [row for row in rows if replace(row, max=None, work=()) in elsewhere]
 
     def find_omitted(
         self, book: StoredBook | None, sheet: MarkSheet
@@ -243,6 +260,13 @@ class NearbyBooks:
             if omitted := replace(other.grading, corrections=rows).list_omitted(sheet):
                 return other, omitted
         return None
+
+
+def _find_time_of_record(book: StoredBook) -> float:
+    try:
+        return (book.results / RECORD_FILE).stat().st_mtime
+    except OSError:
+        return 0
 
 
 def _read_book_list(home: Path) -> list[str]:
@@ -277,4 +301,4 @@ def _bind(row: Correction, home: StoredBook, others: Sequence[StoredBook] = ()) 
     assignment and maximum apply.
     """
     recorded = filter(None, (book.find_recorded(row) for book in (home, *others)))
-    return next(recorded, None) or row.bind(home.grading.maxima)
+    return next(recorded, None) or replace(row.bind(home.grading.maxima), work=row.work)

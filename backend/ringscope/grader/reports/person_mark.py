@@ -1,10 +1,12 @@
 """Collect one person's points from all of their submissions, before any correction."""
 
 from collections.abc import Mapping, Sequence
+from posixpath import basename
 
 import msgspec
 
 from ringscope.course.official import Assignment
+from ringscope.grader._work_digest import combine_digests
 from ringscope.grader.assignment import CountedAttempt
 from ringscope.grader.logs.evidence import IDENTICAL_LOGS
 from ringscope.grader.logs.grade import GradedLogSet
@@ -26,6 +28,7 @@ class CountedWork(msgspec.Struct, frozen=True):
         unused: The person's own sources or logs that were not used for the grade.
         is_last: Whether it counts because it has replaced all other submissions.
         other: An attempt that staff should know about, or None.
+        digests: The content of each submission that may count. Releases up to 0.13 stored none.
     """
 
     path: str = ""
@@ -35,6 +38,7 @@ class CountedWork(msgspec.Struct, frozen=True):
     unused: Sequence[str] = ()
     is_last: bool = False
     other: OtherAttempt | None = None
+    digests: Sequence[str] = ()
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -90,8 +94,9 @@ class PersonMark(msgspec.Struct, frozen=True):
                     f"{other.points:g} points; remove the attempt that should not count"
                 )
             count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
+            digests = [grade.work for grade in of_kind]
             counted[kind or ""] = CountedWork(
-                best.path, best.maximum, doubt, count, unused, is_last, other
+                best.path, best.maximum, doubt, count, unused, is_last, other, digests
             )
             if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)
@@ -106,6 +111,24 @@ class PersonMark(msgspec.Struct, frozen=True):
     def who(self) -> Member:
         """The name, id and platform of the person who has this mark."""
         return Member(self.name, self.id, self.platform)
+
+    @property
+    def names(self) -> list[str]:
+        """The id, name and folder names by which another grading recognises this person."""
+        # Adding a roster changes names and ids, but not the names of the folders.
+        names = dict.fromkeys((self.id, self.name, *map(basename, self.folders)))
+        return [name for name in names if name]
+
+    def compute_digest(self, kind: Assignment) -> str:
+        """Return a digest of the person's work for `kind`, or "" if its content is not known."""
+        if not self.counted and (self.points or self.has_other):
+            return ""
+        works = [self.counted[kind]] if kind in self.counted else []
+        # Work of an unknown assignment matters if it is all there is, or if it is unreadable.
+        unknown = self.counted.get("")
+        if unknown and (unknown.doubt or not works):
+            works.append(unknown)
+        return combine_digests(digest for work in works for digest in work.digests or [""])
 
 
 def _rank_key(grade: GradedLogSet) -> tuple[object, ...]:

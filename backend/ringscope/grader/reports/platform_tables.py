@@ -8,18 +8,22 @@ import csv
 import re
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from math import inf
 from typing import TextIO
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
+from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._sent_grade import SentGrade, is_excused, is_same_grade, parse_number
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import escape_csv_cell, round_points
 from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
 from ringscope.intake import Enrolled, IntakeError, Member, Roster, label_of
 from ringscope.intake.tables import plain_key
-from ringscope.intake.values import UnreadableError, read_number, shown
+from ringscope.intake.values import shown
 from ringscope.phrasing import join_words, pluralize
 
 #: The name of each platform that imports a table, by the name of its format.
@@ -52,12 +56,16 @@ _MOODLE_GROUPS_NOTE = (
 
 
 class GradeChange(msgspec.Struct, frozen=True):
-    """An existing grade on the learning platform that importing the table would replace."""
+    """An existing grade on the learning platform that differs from ours.
+
+    `is_ours` is true if `before` comes from one of our earlier tables.
+    """
 
     student: str
     column: str
     before: str
     after: str
+    is_ours: bool = False
 
 
 class PlatformTable(msgspec.Struct, frozen=True):
@@ -73,6 +81,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
         problem: The reason why the table cannot be written, or "".
         maxima: The platform's full marks for each column, if known. Points are scaled to them.
         doubts: Questions for staff to decide, which do not prevent writing the table.
+        kept: The grades that were changed on the platform, and that the table leaves out.
     """
 
     form: str
@@ -85,6 +94,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     problem: str = ""
     maxima: Mapping[str, float] = {}
     doubts: Sequence[str] = ()
+    kept: Sequence[GradeChange] = ()
 
     @property
     def problems(self) -> list[str]:
@@ -93,20 +103,42 @@ class PlatformTable(msgspec.Struct, frozen=True):
 
     @property
     def account(self) -> list[str]:
-        """Sentences on what importing the grades would do, such as overwriting existing grades."""
-        if not self.changes:
-            return [*self.remarks]
+        """Lines on what importing the grades would do. The last one is the routine."""
+        return [*self.notes, *self.routine]
+
+    @property
+    def notes(self) -> list[str]:
+        """Lines about the grades that staff have entered on the platform, and any warnings."""
+        notes = [remark for remark in self.remarks if remark.startswith("Warning:")]
+        if self.kept:
+            grades = "; ".join(
+                f"{self._name_grade(grade)} has {grade.before or 'no grade'}, not {grade.after}"
+                for grade in self.kept
+            )
+            notes.append(
+                f"These grades were changed in {self.platform}, so the table leaves them out: "
+                f"{grades}. To replace one, enter a new correction."
+            )
+        if changes := [change for change in self.changes if not change.is_ours]:
+            descriptions = "; ".join(
+                f"{self._name_grade(change)} from {change.before} to {change.after}"
+                for change in changes
+            )
+            grades = pluralize(len(changes), "grade")
+            notes.append(f"This replaces {grades} in {self.platform}: {descriptions}.")
+        return notes
+
+    @property
+    def routine(self) -> list[str]:
+        """One line about the column and the students who are left out, or no line."""
+        sentences = [remark for remark in self.remarks if not remark.startswith("Warning:")]
+        if count := sum(change.is_ours for change in self.changes):
+            sentences.append(f"This updates {pluralize(count, 'grade')} of an earlier import.")
+        return [" ".join(sentences)] if sentences else []
+
+    def _name_grade(self, change: GradeChange) -> str:
         has_both = len({*self.columns.values()}) > 1
-        descriptions = (
-            f"{change.student}{f' in {change.column}' if has_both else ''} "
-            f"from {change.before} to {change.after}"
-            for change in self.changes
-        )
-        grades = pluralize(len(self.changes), "grade")
-        return [
-            *self.remarks,
-            f"This replaces {grades} in {self.platform}: {'; '.join(descriptions)}.",
-        ]
+        return f"{change.student} in {change.column}" if has_both else change.student
 
 
 def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
@@ -126,6 +158,30 @@ def platform_tables(sheet: MarkSheet) -> list[PlatformTable]:
                     PlatformTable(form, platform, sheet.assignments, {}, choices, problem=problem)
                 )
     return tables
+
+
+def remember_tables(sheet: MarkSheet) -> GradingMemory:
+    """Return what the tables of `sheet` say, as the memory for the next grading."""
+    memory = GradingMemory()
+    for form in IMPORTERS:
+        if sheet.assignments and any(can_import(who, form) for who in sheet.final_grades):
+            with suppress(IntakeError):  # There is no table.
+                memory = memory.merge(_Export(sheet, form).remember())
+    return memory
+
+
+def name_column(form: str, kinds: Iterable[Assignment], heading: str) -> str:
+    """Return the key of `GradingMemory.sent` for a column. A new title does not change it."""
+    return " ".join((form, *kinds, *_ID.findall(heading)))
+
+
+def find_same_column(heading: str, roster: Roster | None) -> str | None:
+    """Return the heading on a Canvas `roster` that has the id of `heading`, or None."""
+    number = _ID.findall(heading)
+    for other in _roster_of(roster, "canvas").maxima:
+        if number and _ID.findall(other) == number:
+            return other
+    return None
 
 
 def write_platform_table(sheet: MarkSheet, form: str, out: TextIO) -> None:
@@ -183,7 +239,7 @@ def check_columns(choices: StaffChoices, roster: Roster | None) -> None:
 def _check_worksheet(roster: Roster | None) -> None:
     """Raise `IntakeError` if Moodle grades by a scale of words, since it then ignores points."""
     for text in _roster_of(roster, "moodle").maxima.values():
-        if "\n" in text or (text and _parse_number(text.replace(",", ".")) is None):
+        if "\n" in text or (text and parse_number(text.replace(",", ".")) is None):
             raise IntakeError(
                 f"the assignment uses the scale {shown(', '.join(text.splitlines()))}, so Moodle "
                 "cannot import points; choose the grade type Point in Moodle, and export the "
@@ -241,7 +297,14 @@ class _Export:
         )
         self._titles = [*dict.fromkeys(self._columns.values())]
         self._maxima = {title: most for title in self._titles if (most := self._maximum(title))}
-        self._scaled: list[str] = []
+        self._has_scaled_correction = False
+        self._sent = {title: dict(self._recall_column(title)) for title in self._titles}
+        self._filled_titles = {
+            title
+            for title in self._titles
+            if any(student.grades.get(title) for student in self._roster.students)
+        }
+        self._kept: list[GradeChange] = []
         self._warnings: list[str] = []
         self._rows: dict[Member, list[str]] = {}
         # The names of the people who get no row, by reason.
@@ -260,6 +323,9 @@ class _Export:
         columns = {}
         for kind in kinds:
             matches = [title for title in self._roster.maxima if _is_title_of(kind, title)]
+            last = find_same_column(self._sheet.memory.columns.get(kind, ""), self._roster)
+            if last:
+                matches = [last]
             if title := chosen.get(kind) or chosen.get(None):
                 matches = [*filter(None, [_chosen_column(title, self._roster)])]
             if len(matches) > 1:
@@ -290,6 +356,21 @@ class _Export:
             )
         return dict.fromkeys(sheet.assignments, title)
 
+    def _recall_column(self, title: str) -> Mapping[str, SentGrade]:
+        sent, kinds = self._sheet.memory.sent, self._kinds(title)
+        # Without a roster, or for a new column, we did not know where our grades went.
+        unplaced = sent.get(name_column(self._form, kinds, ""), {})
+        return sent.get(name_column(self._form, kinds, title), unplaced)
+
+    def remember(self) -> GradingMemory:
+        """Return what this table says, as the memory for the next grading."""
+        sent = {
+            name_column(self._form, self._kinds(title), title): grades
+            for title, grades in self._sent.items()
+        }
+        columns = {kind: title for kind, title in self._columns.items() if _ID.search(title)}
+        return GradingMemory(sent=sent, columns=columns)
+
     def _maximum(self, title: str) -> float | None:
         """Return the full marks of a column on the roster.
 
@@ -298,7 +379,7 @@ class _Export:
         """
         text, is_canvas = self._roster.maxima.get(title, ""), self._form == "canvas"
         # Moodle uses no thousands separator, so a comma is a decimal mark even before three digits.
-        most = _parse_number(text if is_canvas else text.replace(",", "."))
+        most = parse_number(text if is_canvas else text.replace(",", "."))
         return round_points(most) if most is not None and 0 < most < inf else None
 
     def _kinds(self, title: str) -> list[Assignment]:
@@ -334,6 +415,12 @@ class _Export:
                 f"Moodle does not import grades above its maximum of {maximum}; lower the "
                 "corrected grades of these students to full marks"
             )
+        cells = [
+            self._unless_overruled(who, grades, title, cell)
+            for title, cell in zip(self._titles, cells, strict=True)
+        ]
+        if not any(cells):
+            return ""  # `_kept` has the reason.
         # Canvas deletes a grade if its cell is empty, so we repeat the roster's existing grade.
         before = [self._existing_grade(who, title) for title in self._titles]
         merged = [new or old for new, old in zip(cells, before, strict=True)]
@@ -344,6 +431,44 @@ class _Export:
             )
         self._rows[who] = [cell or "" for cell in merged]
         return ""
+
+    def _unless_overruled(self, who: Member, grades: _Grades, title: str, cell: str) -> str:
+        """Record that our grade is `cell`. Return it, or "" if the platform has a newer grade."""
+        finals = [grades[kind] for kind in self._kinds(title) if kind in grades]
+        is_corrected = any(final.correction for final in finals)
+        existing = self._existing_grade(who, title)
+        last = self._sent[title].get(who.id)
+        if not cell:
+            return cell
+        if cell == EXCUSED and not is_corrected:
+            # This is the platform's own status. If staff remove it, our grade may fill the gap.
+            if last:
+                self._sent[title][who.id] = replace(last, found="")
+            return cell
+        points = "+".join(f"{final.points}/{final.max}" for final in finals)
+        if is_corrected:
+            points += " corrected"
+        if last is None:
+            self._sent[title][who.id] = SentGrade(cell, points, found=existing or "")
+            return cell
+        if is_corrected and not last.points:
+            # An older release recorded only its last table. The one before had no correction.
+            last = replace(last, earlier=[self._scale_earned(title, grades)])
+        # A column without any grade comes from an old export, or was cleared for a new import.
+        if title not in self._filled_titles:
+            last = replace(last, found="")
+        self._sent[title][who.id] = sent = last.update(cell, points, existing)
+        if not sent.is_overruled:
+            return cell
+        if existing is None or not is_same_grade(existing, cell):
+            self._kept.append(GradeChange(label_of(who), title, existing or "", cell))
+        return ""
+
+    def _scale_earned(self, title: str, grades: _Grades) -> str:
+        kinds = self._kinds(title)
+        earned = sum(grades[kind].earned or 0 for kind in kinds if kind in grades)
+        our_max = self._full_marks(kinds, grades)
+        return str(round_points(earned * self._maxima.get(title, our_max) / our_max))
 
     def _explain_unusable_id(self, who: Member) -> str:
         # An id that the roster lacks is known, but is never imported. It may be another person's.
@@ -362,7 +487,7 @@ class _Export:
         kinds, before = self._kinds(title), self._existing_grade(who, title)
         finals = [grades[kind] for kind in kinds if kind in grades]
         is_corrected = any(final.correction for final in finals)
-        if _is_excused(before) and not is_corrected:
+        if is_excused(before) and not is_corrected:
             return EXCUSED
         if not finals and None in grades and (len(self._titles) == 1 or before == ""):
             finals = [grades[None]]
@@ -373,9 +498,7 @@ class _Export:
         platform_max = self._maxima.get(title, our_max)
         cell = str(round_points(total * platform_max / our_max))
         if is_corrected and platform_max != our_max:
-            self._scaled.append(
-                f"{who.name}'s {total} of {our_max} points become {cell} of {platform_max}"
-            )
+            self._has_scaled_correction = True
         if total > our_max * _MAX_BONUS_FACTOR:
             self._warnings.append(
                 f"Warning: the correction gives {who.name} {total} of {our_max} points. Check that "
@@ -406,7 +529,7 @@ class _Export:
             enrolled, name = self._enrolled.get(who.id, Enrolled("")), escape_csv_cell(who.name)
             if self._form == "canvas":
                 kept = (
-                    cell if _parse_number(cell) is not None else escape_csv_cell(cell)
+                    cell if parse_number(cell) is not None else escape_csv_cell(cell)
                     for cell in cells
                 )
                 yield name, who.id, escape_csv_cell(enrolled.section), *kept
@@ -419,18 +542,22 @@ class _Export:
     def table(self) -> PlatformTable:
         """Return a description of what importing this table would do."""
         changes = [
-            GradeChange(label_of(who), title, before, cell)
+            GradeChange(label_of(who), title, before, cell, self._is_ours(who, title, before))
             for who, cells in self._rows.items()
             for title, cell in zip(self._titles, cells, strict=True)
-            if (before := self._existing_grade(who, title)) and not _is_same(before, cell)
+            if (before := self._existing_grade(who, title)) and not is_same_grade(before, cell)
         ]
         choices = [*self._roster.maxima] if self._form == "canvas" else []
         remarks = [*self._remarks_on_columns(), *self._remarks_on_people()]
         columns = {str(kind): title for kind, title in self._columns.items()}
         return PlatformTable(
             self._form, self._platform, [*self._columns], columns, choices, changes, remarks,
-            maxima=self._maxima, doubts=self._list_doubts(),
+            maxima=self._maxima, doubts=self._list_doubts(), kept=self._kept,
         )  # fmt: skip
+
+    def _is_ours(self, who: Member, title: str, grade: str) -> bool:
+        sent = self._sent[title].get(who.id)
+        return sent is not None and sent.is_ours(grade)
 
     def _list_doubts(self) -> list[str]:
         """Return a warning if some students submitted only an assignment that is not exported.
@@ -487,8 +614,8 @@ class _Export:
                 )
             elif not worth:
                 yield f"The points are not scaled, so that column must be worth {most} points."
-        if self._scaled:
-            yield f"Corrections are scaled, too: {'; '.join(self._scaled)}."
+        if self._has_scaled_correction:
+            yield "Corrections are scaled, too."
         yield from self._warnings
         for kind in sorted(sheet.maxima.keys() - self._columns.keys()):
             names = [who.name for who, grades in sheet.final_grades.items() if kind in grades]
@@ -504,7 +631,7 @@ class _Export:
             who.name
             for who in self._rows
             if who not in self._sheet.decisions.of
-            if any(_is_excused(self._existing_grade(who, title)) for title in self._titles)
+            if any(is_excused(self._existing_grade(who, title)) for title in self._titles)
         ]
         if excused:
             yield (
@@ -516,20 +643,3 @@ class _Export:
                 f"These students are not in the table for {self._platform}: {'; '.join(names)}. "
                 f"The reason is that {reason}."
             )
-
-
-def _is_excused(grade: str | None) -> bool:
-    return (grade or "").casefold() in ("ex", "excused")
-
-
-def _is_same(before: str, after: str) -> bool:
-    if _is_excused(after):
-        return _is_excused(before)
-    return before == after or _parse_number(before) == _parse_number(after) is not None
-
-
-def _parse_number(text: str) -> float | None:
-    try:
-        return read_number(text)
-    except UnreadableError:
-        return None

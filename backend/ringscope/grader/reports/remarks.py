@@ -1,13 +1,20 @@
-"""Tell staff what they should know about a class's grades, although it needs no decision."""
+"""Tell staff what they should know about a class's grades, although no grade is in doubt.
+
+Staff skip long notes. So there is one line for each kind of note, however many students it names,
+and a note about a grade disappears when staff correct that grade.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 
+from msgspec.structs import replace
+
 from ringscope.course.official import Assignment
+from ringscope.grader.inventory import Inventory
 from ringscope.grader.reports.final_grade import FinalGrade
-from ringscope.grader.reports.person_mark import PersonMark
+from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 from ringscope.grader.reports.shared_logs import describe_shared_logs
 from ringscope.intake import Member, label_of
-from ringscope.phrasing import join_words
+from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
 
 _FinalGrades = Mapping[Member, Mapping[Assignment | None, FinalGrade]]
 _MAX_FILES_LISTED = 8
@@ -19,27 +26,40 @@ def list_remarks(
     assignments: Sequence[Assignment],
     shared_logs: Sequence[Sequence[str]],
 ) -> list[str]:
-    """Return notes about applied corrections, logs that may be copies, and unused work."""
-    remarks = (
-        f"{label_of(who)}{f', {kind.upper()}' if final.correction.assignment else ''}. "
-        f"{final.notes[0]}"
-        for who, grades in final_grades.items()
-        for kind, final in grades.items()
-        if kind and final.correction
-    )
-    warnings = (
-        f"Warning: {label_of(mark.who)} has identical logs for different scenarios. They are "
-        "graded, but one may be a copy."
-        for mark in marks
-        if mark.has_identical_logs
-    )
+    """Return notes about logs that may be copies, and about work that does not count."""
     return [
-        *dict.fromkeys(remarks),
-        *warnings,
+        *_describe_identical_logs(marks),
+        *_describe_unused_work(marks, final_grades),
+        *_describe_other_attempts(marks, final_grades),
         *describe_shared_logs(shared_logs),
         *_describe_other_assignments(final_grades, assignments),
-        *_describe_unused_work(marks, final_grades),
     ]
+
+
+def describe_routine(inventory: Inventory, final_grades: _FinalGrades) -> list[str]:
+    """Return the sentences on a class that need no decision."""
+    corrected = [
+        label_of(who)
+        for who, grades in final_grades.items()
+        if any(final.correction for final in grades.values())
+    ]
+    settled = {*map(blank_unprintable, corrected)}
+    missing = [name for name in inventory.missing if name not in settled]
+    left = [name for name in inventory.left if name not in settled]
+    sentences = replace(inventory, missing=missing, left=left).remarks
+    if not inventory.is_notable:
+        sentences = []
+    if corrected:
+        sentences.append(f"Corrections are applied for {pluralize(len(corrected), 'student')}.")
+    return sentences
+
+
+def _describe_identical_logs(marks: Sequence[PersonMark]) -> Iterator[str]:
+    if names := [label_of(mark.who) for mark in marks if mark.has_identical_logs]:
+        yield (
+            f"Warning: {join_words(names)} {verb(len(names))} identical logs for different "
+            "scenarios. They are graded, but one may be a copy."
+        )
 
 
 def _describe_other_assignments(
@@ -54,19 +74,38 @@ def _describe_other_assignments(
             )
 
 
-def _describe_unused_work(marks: Sequence[PersonMark], final_grades: _FinalGrades) -> Iterator[str]:
+def _list_uncorrected(
+    marks: Sequence[PersonMark], final_grades: _FinalGrades
+) -> Iterator[tuple[str, FinalGrade, float, CountedWork]]:
+    """Yield the student's label, the grade, its points and its work, for each certain grade."""
     for mark in marks:
         for final in final_grades.get(mark.who, {}).values():
             work = mark.counted.get(final.source[1] or "")
-            if work is None or final.earned is None or final.correction:
-                continue
-            if work.other:
-                title = f", {final.kind.upper()}" if final.kind else ""
-                yield f"{label_of(mark.who)}{title}. {work.other.describe(final.earned)}"
-            if work.unused and final.earned < final.max:
-                yield (
-                    f"Warning: {label_of(mark.who)} has {final.earned} of {final.max} points, "
-                    "and some of this student's own work was not used: "
-                    f"{join_words(work.unused, _MAX_FILES_LISTED)}. If it should count, enter "
-                    "a correction."
-                )
+            if work is not None and final.earned is not None and not final.correction:
+                yield label_of(mark.who), final, final.earned, work
+
+
+def _describe_unused_work(marks: Sequence[PersonMark], final_grades: _FinalGrades) -> Iterator[str]:
+    students = [
+        f"{label} has {earned} of {final.max} points without "
+        f"{join_words(work.unused, _MAX_FILES_LISTED)}"
+        for label, final, earned, work in _list_uncorrected(marks, final_grades)
+        if work.unused and earned < final.max
+    ]
+    if students:
+        yield (
+            f"Warning: some of these students' own work was not used: {'; '.join(students)}. If "
+            "it should count, enter a correction."
+        )
+
+
+def _describe_other_attempts(
+    marks: Sequence[PersonMark], final_grades: _FinalGrades
+) -> Iterator[str]:
+    students = []
+    for label, final, earned, work in _list_uncorrected(marks, final_grades):
+        if work.other:
+            title = f", {final.kind.upper()}" if final.kind else ""
+            students.append(f"{label}{title}. {work.other.describe(earned)}")
+    if students:
+        yield f"{' '.join(students)} To count another attempt, enter a correction."

@@ -1,19 +1,19 @@
 """Save and read what a grade book's folder records about its assignment.
 
-`assignment.toml` is for staff, who may edit its options. A hidden file records the class, and the
-assignment and maximum for which each correction was entered.
+`assignment.toml` is for staff, who may edit its options. A hidden file records the class, what
+each correction was entered for, and what the book has exported.
 """
 
 import json
 import os
 import tomllib
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import cached_property
 from pathlib import Path
 from posixpath import basename
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
 import msgspec
 from msgspec.structs import replace
@@ -23,6 +23,9 @@ from ringscope.course.official import Assignment
 from ringscope.grader.assignment import CountedAttempt, Language, list_common_kinds
 from ringscope.grader.programs.program_grade import CountedRun, GradedPerson
 from ringscope.grader.programs.submissions import BOOK_STATE
+from ringscope.grader.reports._memory import GradingMemory
+from ringscope.grader.reports._old_books import recover_memory, recover_options
+from ringscope.grader.reports._remember import remember
 from ringscope.grader.reports.corrections import CORRECTIONS_FILE, Correction
 from ringscope.grader.reports.earlier_grading import EarlierGrading
 from ringscope.grader.reports.mark_sheet import MarkSheet
@@ -32,9 +35,13 @@ from ringscope.scenario import MAX_FILE
 from ringscope.teaching.lessons.toml_spelling import read_toml
 
 ASSIGNMENT_FILE, RECORD_FILE = "assignment.toml", "grading.json"
-_PATH_OPTIONS = ("skeleton", "tests", "staff_mp1", "corrections")
-#: These options change points, but staff have always turned them off by leaving them out.
-_NOT_REUSED = ("staff_mp1", "count")
+#: The last roster is copied to this hidden file, because staff delete their downloads.
+ROSTER_COPY = "roster"
+_PATH_OPTIONS = ("skeleton", "tests", "staff_mp1", "corrections", "roster")
+#: These options are stored only if staff have passed them.
+_OPTIONAL = ("runs", "seconds", "memory", "output", "processes")
+#: The options whose names in the shell differ from their parameters.
+OPTION_NAMES = {"seconds": "time", "columns": "column"}
 _TEMPLATE = """\
 # The assignment of this grade book. Ringscope computes these three lines.
 assignments = {kinds}
@@ -45,13 +52,11 @@ maximum = {{ {maxima} }}
 # You may change or delete a line. Paths start in this folder.
 [options]
 {options}
-
-# The following options are not reused. If a later command leaves one out, it prints a warning.
-{others}
 """
+_Count = Annotated[int, msgspec.Meta(ge=1)]
 
 
-class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True, rename=OPTION_NAMES):
     kind: Literal["mp1", "mp2", "both", "auto"] | None = None
     language: Language | None = None
     logs: bool | None = None
@@ -62,6 +67,13 @@ class _Options(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     count: CountedRun | None = None
     attempt: CountedAttempt | None = None
     corrections: str | None = None
+    roster: str | None = None
+    columns: str | tuple[str, ...] | None = None
+    runs: Annotated[int, msgspec.Meta(ge=1, le=1000)] | None = None
+    seconds: Annotated[float, msgspec.Meta(ge=0.1, le=1e9)] | None = None
+    memory: Annotated[int, msgspec.Meta(ge=0)] | None = None
+    output: _Count | None = None
+    processes: _Count | None = None
 
 
 class _AssignmentFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -72,9 +84,18 @@ class _AssignmentFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class _Record(msgspec.Struct, frozen=True):
+    """The hidden file of a book.
+
+    Attributes:
+        baseline: What `grading` was compared with. A repeated command is compared with it, too.
+        memory: It is None in the books of releases up to 0.13, like `baseline`.
+    """
+
     kinds: Sequence[Assignment] = ()
     grading: EarlierGrading = EarlierGrading()
     submitted: Sequence[Assignment] = ()
+    baseline: EarlierGrading | None = None
+    memory: GradingMemory | None = None
 
 
 class _Line(msgspec.Struct, frozen=True):
@@ -89,6 +110,7 @@ class _Line(msgspec.Struct, frozen=True):
     notes: Sequence[str] = ()
     doubt: str = ""
     is_superseded: bool = False
+    reason: str = ""
 
     def find_correction(self) -> Correction | None:
         # A correction from a table outside the book has left no trace but the first note.
@@ -118,12 +140,35 @@ class StoredBook:
             record = _recover_record(folder / "grades.jsonl")
         self.kinds, self.grading = {*record.kinds}, record.grading
         self.submitted = {*record.submitted}
+        self._record = record
+
+    @cached_property
+    def memory(self) -> GradingMemory:
+        """What the book's gradings have shown to staff, and have exported."""
+        if self._record.memory is None:
+            return recover_memory(self.folder, self.grading)
+        return self._record.memory
+
+    def find_baseline(self, sheet: MarkSheet) -> EarlierGrading:
+        """Return the grading that `sheet` is compared with: the last one that differs from it.
+
+        So a warning about a change does not disappear if staff only repeat their command.
+        """
+        current = EarlierGrading.of(sheet)
+        baseline = self._record.baseline
+        if baseline is None or not current.has_same_results(self.grading):
+            return self.grading
+        others = self.kinds - current.maxima.keys()
+        recorded = {row for row in self.grading.corrections if row.assignment not in others}
+        if {*current.corrections} == recorded:
+            return baseline
+        return replace(baseline, corrections=self.grading.corrections)
 
     @cached_property
     def options(self) -> dict[str, Any]:
         """The stored options of `grade-program`. Raises `IntakeError` if they are invalid."""
         if not self.assignment.exists():
-            return {}
+            return recover_options(self.folder) if self.kinds else {}
         try:
             text = read_file(self.assignment, MAX_FILE).log_notes(ASSIGNMENT_FILE)
             options = msgspec.convert(read_toml(text, _AssignmentFile), _AssignmentFile).options
@@ -131,6 +176,8 @@ class StoredBook:
             raise IntakeError(
                 f"{self.assignment}: {error}; correct the file, or delete it and pass all options"
             ) from None
+        if isinstance(options.columns, str):
+            options = replace(options, columns=(options.columns,))
         return {
             name: (self.folder / value).resolve() if name in _PATH_OPTIONS else value
             for name, value in msgspec.structs.asdict(options).items()
@@ -139,8 +186,11 @@ class StoredBook:
 
     def get_missing_options(self, given: Iterable[str]) -> dict[str, Any]:
         """Return the stored options that are not `given`. Raises `IntakeError` for a lost file."""
-        skipped = {*given, *_NOT_REUSED}
+        skipped = {*given}
         missing = {name: value for name, value in self.options.items() if name not in skipped}
+        copy = self.results / ROSTER_COPY
+        if "roster" in missing and not missing["roster"].exists() and copy.exists():
+            missing["roster"] = copy.resolve()
         for name, value in missing.items():
             if isinstance(value, Path) and not value.exists():
                 raise IntakeError(
@@ -182,22 +232,43 @@ class StoredBook:
         others = self.kinds - grading.maxima.keys()
         kept = [row for row in self.grading.corrections if row.assignment in others]
         grading = replace(grading, corrections=[*dict.fromkeys((*grading.corrections, *kept))])
-        record = _Record(sorted({*self.kinds, *kinds, *grading.maxima}), grading, submitted)
+        all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
+        baseline = self.find_baseline(sheet)
+        self._save(_Record(all_kinds, grading, submitted, baseline, remember(sheet)))
+
+    def save_memory(self, sheet: MarkSheet) -> None:
+        """Record only what `sheet` shows and exports. This is for a command that writes no book."""
+        self._save(replace(self._record, memory=remember(sheet)))
+
+    def _save(self, record: _Record) -> None:
         self.results.mkdir(0o700, parents=True, exist_ok=True)
         replace_file(self.results / RECORD_FILE, msgspec.json.encode(record))
 
-    def save_assignment(self, sheet: MarkSheet, options: Mapping[str, Any]) -> None:
-        """Write the assignment of `sheet`, and those `options` that belong to it."""
-        lines = {
-            name: f"{name} = {self._format_value(options[name])}"
-            for name in _Options.__struct_fields__
-            if options.get(name) not in (None, "auto")
-        }
+    def save_assignment(
+        self, sheet: MarkSheet, options: Mapping[str, Any], given: Collection[str] = ()
+    ) -> None:
+        """Write the assignment of `sheet`, and those `options` that belong to it.
+
+        `given` are the names of the options that staff have passed.
+        """
+        values = {name: options.get(name) for name in _Options.__struct_fields__}
+        # The staff's MP1 is not used while only MP1 is graded.
+        values["staff_mp1"] = values["staff_mp1"] or self.options.get("staff_mp1")
+        copy = self.results / ROSTER_COPY
+        if values["roster"] == copy.resolve():
+            values["roster"] = self.options["roster"]
+        elif values["roster"] and values["roster"].is_file():
+            replace_file(copy, values["roster"].read_bytes())
+        lines = [
+            f"{OPTION_NAMES.get(name, name)} = {self._format_value(value)}"
+            for name, value in values.items()
+            if value not in (None, "auto", ())
+            if name not in _OPTIONAL or name in given or name in self.options
+        ]
         text = _TEMPLATE.format(
             kinds=json.dumps(sheet.assignments),
             maxima=", ".join(f"{kind} = {sheet.maxima[kind]}" for kind in sheet.assignments),
-            options="\n".join(line for name, line in lines.items() if name not in _NOT_REUSED),
-            others="\n".join(line for name, line in lines.items() if name in _NOT_REUSED),
+            options="\n".join(lines),
         )
         replace_file(self.assignment, text.encode(errors="replace"))
 
@@ -224,4 +295,7 @@ def _recover_record(grades: Path) -> _Record:
     maxima = {kind: max(line.max for line in lines if line.kind == kind) for kind in kinds}
     corrections = [row for line in lines if (row := line.find_correction())]
     points = [earned[names] for names in students]
-    return _Record(kinds, EarlierGrading(maxima, [*students], corrections, earned=points))
+    # Students with a correction but without a submission come last.
+    absent = [line for line in lines if line.reason == "nothing was submitted"]
+    count = len({(line.student, line.student_id) for line in absent})
+    return _Record(kinds, EarlierGrading(maxima, [*students], corrections, count, points))

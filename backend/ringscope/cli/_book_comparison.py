@@ -1,0 +1,87 @@
+"""Warn if a grading lacks something that its book, or another book of the class, has."""
+
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from typing import Any
+
+from ringscope.grader import (
+    OPTION_NAMES,
+    ChangedGrade,
+    EarlierGrading,
+    MarkSheet,
+    StoredBook,
+    describe_changed_grades,
+    describe_improved_grades,
+)
+from ringscope.phrasing import join_words, pluralize
+
+
+def join_options(names: Iterable[str]) -> str:
+    """Return the options of the parameters `names` as a list in words."""
+    return join_words(f"--{OPTION_NAMES.get(name, name).replace('_', '-')}" for name in names)
+
+
+class BookComparison:
+    """Compares the grading `sheet` with its `book`, and with the `others` of the same class."""
+
+    def __init__(
+        self, book: StoredBook | None, others: Sequence[StoredBook], sheet: MarkSheet
+    ) -> None:
+        self._book = book
+        self._sheet = sheet
+        self._others = [other for other in others if not other.kinds.isdisjoint(sheet.assignments)]
+        self._baseline = book.find_baseline(sheet) if book else EarlierGrading()
+        self._changes: list[tuple[StoredBook, list[ChangedGrade]]] = []
+        if book and self._baseline.students:
+            self._changes.append((book, self._baseline.list_changed_grades(sheet)))
+        else:  # A new book is compared with the other books of its assignment.
+            for other in self._others:
+                self._changes.append((other, other.grading.list_changed_grades(sheet)))
+
+    def describe_changes(self) -> Iterator[str]:
+        """Yield warnings about points that have changed, unless new work has earned more."""
+        for book, changes in self._changes:
+            if unusual := [change for change in changes if not change.is_routine]:
+                yield describe_changed_grades(unusual, f"the grading in {book.folder}")
+
+    def describe_improvements(self) -> list[str]:
+        """Return a sentence that counts the students whose new work has earned more, if any."""
+        return describe_improved_grades([one for _, changes in self._changes for one in changes])
+
+    def list_warnings(self, rules: Mapping[str, Any], given: Collection[str]) -> Iterator[str]:
+        """Yield the other warnings. `given` are the names of the `rules` that staff have passed."""
+        sheet, baseline = self._sheet, self._baseline
+        for kind, before in baseline.maxima.items():
+            if sheet.maxima.get(kind, before) != before:
+                yield (
+                    f"Warning: the maximum of {kind.upper()} has changed from {before} to "
+                    f"{sheet.maxima[kind]}. If that is a mistake, check --tests and --edition."
+                )
+        for other in self._others:
+            if lacking := self._list_lacking_options(other, rules, given):
+                yield (
+                    f"Warning: this command leaves out {join_options(lacking)}, with which "
+                    f"{other.folder} was graded. The points may differ. To continue that book, "
+                    f'pass --book "{other.folder}".'
+                )
+        if removed := baseline.list_deleted(sheet):
+            yield (
+                "Warning: the last grading had corrections that are no longer in the table. They "
+                f"were for {join_words(f'{row.student} ({row.points})' for row in removed)}. "
+                "To keep them, enter them again, or pass their table with --corrections."
+            )
+        if absent := baseline.count_left_out(sheet):
+            yield (
+                f"Warning: this command leaves out {pluralize(absent, 'student')} of the last "
+                "grading. To grade everybody, pass all downloads."
+            )
+
+    def _list_lacking_options(
+        self, other: StoredBook, rules: Mapping[str, Any], given: Collection[str]
+    ) -> list[str]:
+        own = self._book.options if self._book else {}
+        decided = {*given, *own, "kind", "corrections"}
+        return sorted(
+            name
+            for name, value in other.options.items()
+            if name not in decided and value != rules[name]
+        )

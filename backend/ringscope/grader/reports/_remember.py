@@ -1,0 +1,32 @@
+"""Compute the memory that a grading passes on to the next one."""
+
+from collections import Counter
+
+from ringscope.grader._work_digest import NO_WORK
+from ringscope.grader.reports._memory import GradingMemory, SeenWork, name_work
+from ringscope.grader.reports.mark_sheet import MarkSheet
+from ringscope.grader.reports.platform_tables import remember_tables
+
+
+def remember(sheet: MarkSheet) -> GradingMemory:
+    """Return the memory of `sheet`, with the work, corrections and tables of `sheet` added."""
+    return sheet.memory.merge(_remember_work(sheet)).merge(remember_tables(sheet))
+
+
+def _remember_work(sheet: MarkSheet) -> GradingMemory:
+    uses = Counter(name for mark in sheet.everybody for name in mark.names)
+    seen: dict[str, dict[str, SeenWork]] = {}
+    for kind in sheet.maxima:
+        work_name = name_work(sheet.work_form, kind)
+        students = seen.setdefault(work_name, {})
+        for mark in sheet.everybody:
+            correction = sheet.decisions.of.get(mark.who, {}).get(kind)
+            digest = mark.compute_digest(kind)
+            before = sheet.memory.get_seen(work_name, mark.names)
+            # Another section's book may know the work of a student who is only on our roster.
+            if digest == NO_WORK and not correction and before.digest in ("", NO_WORK):
+                continue
+            after = before.update(digest, correction)
+            # A name that several students share, such as their group's, identifies nobody.
+            students.update((name, after) for name in mark.names if uses[name] == 1)
+    return GradingMemory(seen)

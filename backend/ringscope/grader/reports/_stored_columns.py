@@ -1,0 +1,62 @@
+"""Carry the Canvas columns that staff have chosen from one grading of a book to the next."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+
+from ringscope.course.official import Assignment
+from ringscope.grader.reports.mark_sheet import MarkSheet, StaffChoices
+from ringscope.grader.reports.platform_tables import NEW_COLUMN, check_columns, find_same_column
+from ringscope.grader.reports.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
+from ringscope.intake import IntakeError, Roster, read_roster
+
+
+def complete_columns(book: StoredBook, given: Sequence[str], sheet: MarkSheet) -> list[str]:
+    """Return the `given` values of --column, and the book's for the other assignments of `sheet`.
+
+    Raises `IntakeError` if the roster of `sheet` lacks a stored column.
+    """
+    chosen = StaffChoices(columns=given).titles
+    stored = StaffChoices(columns=book.options.get("columns", ())).titles
+    columns = [*given]
+    for kind in sheet.assignments:
+        title = stored.get(kind) or stored.get(None)
+        if title and kind not in chosen and None not in chosen:
+            columns.append(f"{kind}={_find_title(book, kind, title, sheet.roster)}")
+    return columns
+
+
+def list_columns_to_store(book: StoredBook, sheet: MarkSheet) -> tuple[str, ...]:
+    """Return the columns of `sheet`, and those of the book's other assignment, as `mp2=TITLE`."""
+    titles = StaffChoices(columns=book.options.get("columns", ())).titles
+    titles.pop(None, None)
+    chosen = sheet.choices.titles
+    for kind in sheet.assignments:
+        if title := chosen.get(kind) or chosen.get(None):
+            titles[kind] = title
+    return tuple(f"{kind}={title}" for kind, title in titles.items())
+
+
+def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:
+    """Return how `roster` calls the stored column `title`."""
+    if title.casefold() == NEW_COLUMN:
+        return _find_created_column(book, kind, roster) or title
+    try:
+        check_columns(StaffChoices(columns=[f"{kind}={title}"]), roster)
+    except IntakeError as error:
+        if renamed := find_same_column(book.memory.columns.get(kind, ""), roster):
+            return renamed
+        raise IntakeError(
+            f"{book.assignment}: {error}. Pass another --column, or delete the line `column` "
+            f"from {ASSIGNMENT_FILE}"
+        ) from None
+    return title
+
+
+def _find_created_column(book: StoredBook, kind: Assignment, roster: Roster | None) -> str | None:
+    """Return the column that an import of our table has added to the roster since the last one."""
+    with suppress(IntakeError, OSError):
+        before = read_roster(book.results / ROSTER_COPY).maxima
+        for heading in roster.maxima if roster else ():
+            if heading not in before and heading.startswith(f"{kind.upper()} ("):
+                return heading
+    return None

@@ -1,0 +1,131 @@
+"""A correction belongs to the work that staff saw. Other work is in doubt until they decide."""
+
+from pathlib import Path
+
+import pytest
+from click.testing import CliRunner
+from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grader.terms.course import (
+    Result,
+    correct,
+    download,
+    grade,
+    make_book_old,
+    read_cells,
+    solution,
+)
+from tests.intake.forms import golden
+
+from ringscope.cli import main
+
+pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
+PERFECT, WEAK = solution("mp2"), solution("mp2", 2)
+LATER = {"bob": 1, "cyd": 1}
+
+
+def grade_class(*words, name="submissions.zip", uploads=(), **students):
+    return grade(download(name, uploads, ann=PERFECT, **students), "--skeleton=mp2", *words)
+
+
+@pytest.mark.parametrize("points", ["0", "excused", "dropped"])
+@pytest.mark.parametrize("is_graded_between", [False, True])
+def test_work_that_arrives_after_a_correction_stays_in_doubt(points, is_graded_between):
+    grade_class(bob=WEAK)
+    correct(f"cyd,,{points},No submission")
+    if is_graded_between:
+        assert grade_class(bob=WEAK).exit_code == 1
+    for words in ["--format=canvas"], [], [], ["--regrade"]:
+        result = grade_class(*words, bob=WEAK, cyd=PERFECT)
+        assert result[:2] == (2, {"ann": "90", "bob": "10"})
+        assert [*result.confirmations] == ["cyd"]
+
+
+@pytest.mark.parametrize(
+    ("row", "cell"),
+    [
+        ("bob,,{confirmed},Late", "5"),
+        ("bob,,80,Late", "80"),
+        ("", "90"),
+        ("bob,,5,Another reason", None),
+        ("102,mp2,5.0,Late", None),
+        ("bob,,5,Late\nbob,,5,Late", None),
+    ],
+)
+@pytest.mark.parametrize("words", [[], ["--format=canvas"]])
+def test_one_edit_confirms_changes_or_deletes_the_correction(row, cell, words):
+    grade_class(bob=WEAK)
+    correct("bob,,5,Late")
+    grade_class(bob=WEAK)
+    confirmed = grade_class(*words, uploads=LATER, bob=PERFECT).confirmations["bob"]
+    correct(row.format(confirmed=confirmed))
+    for _ in range(2):
+        result = grade_class(*words, uploads=LATER, bob=PERFECT)
+        assert (result.cells.get("bob"), bool(result.warnings)) == (cell, cell is None)
+
+
+def test_confirmation_does_not_cover_the_next_resubmission():
+    grade_class(bob=WEAK)
+    correct("bob,,5,Late")
+    correct(f"bob,,{grade_class(uploads=LATER, bob=PERFECT).confirmations['bob']},Late")
+    assert grade_class(uploads=LATER, bob=PERFECT).cells["bob"] == "5"
+    assert "bob" not in grade_class(uploads={"bob": 2}, bob=solution("mp2", 3)).cells
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        WEAK,
+        WEAK | {"report.pdf": "%PDF-1.4", "dbg.log": "131\n", "MP2Node.o": "\0"},
+        {name: text.replace("\n", "\r\n") for name, text in WEAK.items()},
+        {f"project/{name}": text for name, text in WEAK.items()},
+    ],
+)
+def test_same_sources_in_a_new_upload_change_nothing(files):
+    grade_class(bob=WEAK)
+    correct("bob,,70,Appeal")
+    result = grade_class("--book=submissions-grades", name="new.zip", uploads=LATER, bob=files)
+    assert (result.cells["bob"], result.warnings) == ("70", [])
+
+
+def test_correction_keeps_its_work_in_a_new_book():
+    grade_class(bob=WEAK)
+    correct("cyd,,0,No submission", "bob,,70,Appeal")
+    table = "--corrections=submissions-grades/corrections.csv"
+    result = grade_class(table, name="submissions (1).zip", bob=WEAK, cyd=PERFECT)
+    assert result[:3] == (2, {"ann": "90", "bob": "70"}, "submissions (1)-grades")
+
+
+def test_points_for_an_unreadable_archive_do_not_cover_the_readable_one():
+    grade_class(bob={"work.rar": "Rar!\x1a\x07"})
+    correct("bob,,45,Graded by hand")
+    assert grade_class(bob={"work.rar": "Rar!\x1a\x07"}).cells["bob"] == "45"
+    for number, files in enumerate([{"work.rar": "Rar!\x1a\x07 again"}, PERFECT], 1):
+        assert [*grade_class(uploads={"bob": number}, bob=files).confirmations] == ["bob"]
+
+
+@pytest.mark.parametrize("release", ["0.12", "0.13"])
+def test_corrections_of_an_older_book_bind_at_its_next_grading(release):
+    correct("bob,,70,Appeal", "cyd,,0,No submission")
+    grade_class(bob=WEAK)
+    make_book_old(release)
+    result = grade_class(bob=WEAK, cyd=PERFECT)
+    assert (result.cells["bob"], [*result.confirmations]) == ("70", ["cyd"])
+    result = grade_class(uploads=LATER, bob=PERFECT, cyd=PERFECT)
+    assert [*result.confirmations] == ["bob", "cyd"]
+
+
+def test_correction_of_submitted_logs_belongs_to_those_logs():
+    def grade_logs(*tests):
+        logs = {f"{test}.log": golden(test) for test in tests}
+        name = download(ann={"read.log": golden("read")}, bob=logs)
+        line = ["grade-log", name, "--format=canvas", "--corrections=fixes.csv"]
+        done = CliRunner().invoke(main, line, catch_exceptions=False)
+        return Result(done.exit_code, read_cells(done.stdout), None, done.stdout, done.stderr)
+
+    correct("bob,mp2,5,Late", table="fixes.csv")
+    assert grade_logs("read").cells["bob"] == "5"
+    for _ in range(2):
+        result = grade_logs("read", "update")
+        assert (result.exit_code, "bob" in result.cells) == (2, False)
+    Path("fixes.csv").write_text(f"student,points,reason\nbob,{result.confirmations['bob']},Late")
+    assert grade_logs("read", "update").cells["bob"] == "5"
