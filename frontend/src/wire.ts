@@ -617,8 +617,9 @@ export interface Proposal {
  *     omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
  *     declined: Corrections that staff have declined or undone. Later uploads do not need them.
  *     has_hidden_corrections: Whether the assignment had corrections that the uploader may not
- *         see. They are not in `omitted`, and may be for other students.
+ *         see, or has a damaged class. They are not in `omitted`, and may be for other students.
  *     changed_grades: The points that differ from the last upload of this class and assignment.
+ *     corrected_work: An entry for each of the corrections in `sheet`, in the same order.
  */
 export interface LogGrading {
   id: string;
@@ -637,6 +638,7 @@ export interface LogGrading {
   declined: readonly Correction[];
   has_hidden_corrections: boolean;
   changed_grades: readonly ChangedGrade[];
+  corrected_work: readonly CorrectedWork[];
 }
 
 /** Consecutive lines of a log, starting at line number `first`. The log has `total` lines. */
@@ -2010,7 +2012,7 @@ export interface ResultLine {
  *     skeleton: The name of the folder or archive with the starter code, or "" if there is none.
  *     tests: The name of the file with the course's own tests, or "" if there is none.
  *     logs: Whether logs count in place of a program. None means that staff have not decided.
- *     changed: The names of the settings that differ from the last upload of this class.
+ *     changed: The names of the settings that differ from earlier uploads of this class.
  *     edition: The edition of the course's grading scripts that is used. Like `count` and
  *         `has_staff_mp1`, it is None if it does not apply, or if an older release stored these
  *         settings.
@@ -2083,6 +2085,7 @@ export interface LogSetGrade {
  *     problem: The reason why the table cannot be written, or "".
  *     maxima: The platform's full marks for each column, if known. Points are scaled to them.
  *     doubts: Questions for staff to decide, which do not prevent writing the table.
+ *     kept: The grades that were changed on the platform, and that the table leaves out.
  */
 export interface PlatformTable {
   form: string;
@@ -2095,6 +2098,7 @@ export interface PlatformTable {
   problem: string;
   maxima: Readonly<Record<string, number>>;
   doubts: readonly string[];
+  kept: readonly GradeChange[];
 }
 
 /**
@@ -2102,7 +2106,7 @@ export interface PlatformTable {
  *
  * `maxima` holds the full marks of each assignment for which the class is graded. `settings` are
  * those that the grading began with. Releases up to 0.12 did not store them. `shared_logs` has the
- * names of students whose logs are identical.
+ * names of students whose logs are identical. `memory` comes from the class's earlier gradings.
  */
 export interface MarkSheet {
   marks: readonly PersonMark[];
@@ -2112,6 +2116,7 @@ export interface MarkSheet {
   inventory: Inventory;
   settings: AssignmentSettings | null;
   shared_logs: readonly (readonly string[])[];
+  memory: GradingMemory;
 }
 
 /**
@@ -2124,6 +2129,8 @@ export interface MarkSheet {
  *     assignment: If this is None, new points apply to the class's only assignment, and "excused"
  *         or "dropped" applies to all assignments.
  *     max: The full marks that `points` refer to, or None if that is not recorded yet.
+ *     work: The digests of the work for which staff confirm this correction, or "current". Without
+ *         them, a correction is for the work of the last grading before it was entered.
  */
 export interface Correction {
   student: string;
@@ -2131,14 +2138,33 @@ export interface Correction {
   reason: string;
   assignment: "mp1" | "mp2" | null;
   max: number | null;
+  work: readonly string[];
 }
 
-/** The points that a student's work earned in an earlier grading and in the current one. */
+/**
+ * The points that a student's work earned in an earlier grading and in the current one.
+ *
+ * `is_resubmitted` is true if the two gradings are known to be of different work.
+ */
 export interface ChangedGrade {
   student: string;
   assignment: "mp1" | "mp2";
   before: number;
   after: number;
+  is_resubmitted: boolean;
+}
+
+/**
+ * The work that a correction is for.
+ *
+ * Attributes:
+ *     digests: Identify that work. "none" means no submission. It is empty if nothing is known.
+ *     is_unconfirmed: Whether other work has arrived, so that the grade is in doubt. To confirm
+ *         the correction, send it again with `work` set to `["current"]`.
+ */
+export interface CorrectedWork {
+  digests: readonly string[];
+  is_unconfirmed: boolean;
 }
 
 /**
@@ -3938,6 +3964,9 @@ export interface ExerciseStep {
  *     has_staff_mp1: Whether staff supplied their own MP1 to run the students' stores with.
  *     maxima: The full marks of each assignment. It is empty in books stored by release 0.11.
  *     settings: The assignment's settings. Releases up to 0.12 did not store them.
+ *     digests: The content of each submission, by its name. Releases up to 0.13 stored none.
+ *     memory: What the class's earlier gradings have shown and exported.
+ *     notes, routine: Lines and sentences for staff that only the grading command knows.
  */
 export interface GradeBook {
   edition: "2014" | "2014-first" | "2015" | "2015-accuracy" | "2023";
@@ -3951,6 +3980,10 @@ export interface GradeBook {
   has_staff_mp1: boolean;
   maxima: Readonly<Record<string, number>>;
   settings: AssignmentSettings | null;
+  digests: Readonly<Record<string, string>>;
+  memory: GradingMemory;
+  notes: readonly string[];
+  routine: readonly string[];
 }
 
 /**
@@ -4273,12 +4306,17 @@ export interface FileUse {
   is_own_work?: boolean;
 }
 
-/** An existing grade on the learning platform that importing the table would replace. */
+/**
+ * An existing grade on the learning platform that differs from ours.
+ *
+ * `is_ours` is true if `before` comes from one of our earlier tables.
+ */
 export interface GradeChange {
   student: string;
   column: string;
   before: string;
   after: string;
+  is_ours: boolean;
 }
 
 /**
@@ -4354,6 +4392,20 @@ export interface Inventory {
   missing: readonly string[];
   unknown: readonly string[];
   left: readonly string[];
+}
+
+/**
+ * The facts of earlier gradings that decide about corrections and exports.
+ *
+ * Attributes:
+ *     seen: By the result of `name_work`, the work under each of a student's names and ids.
+ *     sent: By a key for the platform's column, the grade under each student's id.
+ *     columns: The heading of the Canvas column that each assignment went into.
+ */
+export interface GradingMemory {
+  seen?: Readonly<Record<string, Readonly<Record<string, SeenWork>>>>;
+  sent?: Readonly<Record<string, Readonly<Record<string, SentGrade>>>>;
+  columns?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -4764,6 +4816,7 @@ export interface QuestionSource {
  *     unused: The person's own sources or logs that were not used for the grade.
  *     is_last: Whether it counts because it has replaced all other submissions.
  *     other: An attempt that staff should know about, or None.
+ *     digests: The content of each submission that may count. Releases up to 0.13 stored none.
  */
 export interface CountedWork {
   path: string;
@@ -4773,6 +4826,7 @@ export interface CountedWork {
   unused: readonly string[];
   is_last: boolean;
   other: OtherAttempt | null;
+  digests: readonly string[];
 }
 
 /**
@@ -4809,6 +4863,36 @@ export interface MoodleWords {
   grade: string;
   modified: string;
   participant: string;
+}
+
+/**
+ * One student's work for one assignment, as staff have seen it.
+ *
+ * Attributes:
+ *     digest: The work of the last grading. It is "" if an older release did not record it.
+ *     corrected: For the points of each correction, the digests of the work that they are for.
+ */
+export interface SeenWork {
+  digest?: string;
+  corrected?: Readonly<Record<string, readonly string[]>>;
+}
+
+/**
+ * What the tables for a platform have said about one student's grade in one column.
+ *
+ * Attributes:
+ *     cell: Our latest grade, on the platform's scale.
+ *     points: Identifies that grade on any scale. It is "" if an older release wrote the table.
+ *     earlier: Our earlier cells, which the platform may still have.
+ *     found: Another value of the platform that `cell` may replace, or None.
+ *     overruled: The `points` that staff have replaced on the platform.
+ */
+export interface SentGrade {
+  cell: string;
+  points?: string;
+  earlier?: readonly string[];
+  found?: string | null;
+  overruled?: readonly string[];
 }
 
 /**

@@ -1,14 +1,17 @@
 <script lang="ts">
   /** Lists the grades that staff have corrected by hand, with a form to add another correction. */
   import { csvFile, download } from "../ui/download";
-  import type { Correction, MarkSheet, StaffChoices } from "../wire";
+  import type { CorrectedWork, Correction, MarkSheet, StaffChoices } from "../wire";
+  import { confirmed, pointsCell, pointsOf } from "./corrections";
 
   interface Props {
     sheet: MarkSheet;
+    /** The work that each of the sheet's corrections is for. */
+    work: readonly CorrectedWork[];
     /** Sends the changed choices to the server, and resolves to whether it accepted them. */
     choose: (choices: Partial<StaffChoices>) => Promise<boolean>;
   }
-  let { sheet, choose }: Props = $props();
+  let { sheet, work, choose }: Props = $props();
 
   const POINTS_PATTERN = String.raw`\s*\d{1,4}([.,]\d{1,2})?(\s+of\s+\d{1,4})?\s*`;
   /** The maximum points that the form shows if the mark sheet has none for the assignment. */
@@ -38,21 +41,18 @@
     const [given, outOf] = points.replace(",", ".").split("of").map(Number);
     const newPoints = decision === "points" ? given! : decision;
     const max = decision === "points" ? (outOf ?? null) : null;
-    const added = { student, assignment: targetAssignment, points: newPoints, reason, max };
+    const added = confirmed({ student, assignment: targetAssignment, points: newPoints, reason, max, work: [] });
     const others = corrections.filter(
       (correction) => correction.student !== student || correction.assignment !== targetAssignment,
     );
     if (await choose({ corrections: [...others, added] })) [student, points, reason] = ["", "", ""];
   }
 
-  const pointsOf = ({ points, max }: Correction) =>
-    typeof points === "number" && max ? `${points} of ${max}` : points;
-
   function save() {
-    const rows = corrections.map((correction) => [
+    const rows = corrections.map((correction, index) => [
       correction.student,
       correction.assignment,
-      pointsOf(correction),
+      pointsCell(correction, work[index]),
       correction.reason,
     ]);
     download("corrections.csv", csvFile([["student", "assignment", "points", "reason"], ...rows]));
@@ -69,6 +69,7 @@
             <span class="wrap">
               {correction.student}{correction.assignment ? `, ${correction.assignment.toUpperCase()}` : ""}:
               <b>{pointsOf(correction)}</b>. {correction.reason}
+              {#if work[index]?.is_unconfirmed}<span class="doubtful">Not applied: other work has arrived.</span>{/if}
             </span>
             <button
               aria-label="Undo the correction for {correction.student}"

@@ -66,7 +66,7 @@
   {#each exports as table (table.form)}
     <PlatformExport {table} {sheet} {choose} save={() => save(`${table.form}.csv`)} />
   {/each}
-  <Corrections {sheet} {choose} />
+  <Corrections {sheet} work={grading.corrected_work ?? []} {choose} />
 {/if}
 {#await job then programGrading}
   {#if programGrading?.book?.similar.length}

@@ -66,6 +66,21 @@
       {/each}
     </div>
   {/if}
+  {#if table.kept?.length}
+    <div class="notice doubtful">
+      <p>
+        These grades were changed in {table.platform}, so the table leaves them out. To replace one, enter a new
+        correction.
+      </p>
+      <ul aria-label="Grades that were changed in {table.platform}">
+        {#each table.kept as { student, column, before, after }, index (index)}
+          <li class="wrap">
+            {student}{exported.length > 1 ? `, ${column}` : ""}: <b>{before || "no grade"}</b>, not {after}
+          </li>
+        {/each}
+      </ul>
+    </div>
+  {/if}
   {#if table.remarks.length}<p class="quiet wrap">{table.remarks.join(" ")}</p>{/if}
   {#if table.changes.length}
     <details open={table.changes.length <= MAX_EXPANDED_CHANGES}>

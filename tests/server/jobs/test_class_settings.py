@@ -124,7 +124,8 @@ def test_class_of_logs_keeps_its_settings_and_files(client):
         {"mp2": 90},
         "best",
     )
-    assert grading["sheet"]["choices"]["corrections"] == [LATE | {"assignment": "mp2", "max": 90}]
+    [stored] = grading["sheet"]["choices"]["corrections"]
+    assert stored == LATE | {"assignment": "mp2", "max": 90, "work": []}
     for report in "report.html", "junit.xml":
         assert "MP2 (90 points)" in client.get(f"/api/grade-log/{grading['id']}/{report}").text
     used = {file["path"].split("/")[-1]: file["is_used"] for file in grading["sets"][0]["files"]}
@@ -181,33 +182,25 @@ def test_old_table_does_not_undo_a_newer_correction(client, decision, points):
 def test_upload_warns_if_the_settings_of_its_assignment_have_changed(client):
     assert post(client, "grade-log?attempt=best", log=canvas(LOGS, LOGS)).json["warnings"] == []
     assert upload(client, {"singlefailure.log": MP1})["warnings"] == []
-    again = upload(client)
-    assert (again["assignment"]["changed"], len(again["warnings"])) == (["attempt"], 1)
+    for _ in range(2):
+        again = upload(client)
+        assert (again["assignment"]["changed"], len(again["warnings"])) == (["attempt"], 1)
 
 
-def test_upload_reports_the_points_that_have_changed(client):
+def test_forgotten_roster_is_reported_until_it_is_back(client):
+    upload(client, roster=ROSTER)
+    for work in LOGS, LOGS | {"delete.log": DELETE}:
+        assert upload(client, work)["assignment"]["changed"] == ["roster"]
+    assert upload(client, work, roster=ROSTER)["warnings"] == []
+
+
+def test_upload_reports_the_points_that_have_changed_even_if_it_is_repeated(client):
     upload(client, LOGS | {"delete.log": DELETE})
-    again = post(client, "grade-log", log=canvas(LOGS, LOGS | {"delete.log": DELETE})).json
-    assert again["changed_grades"] == [
-        {"student": "ashann (101)", "assignment": "mp2", "before": 50, "after": 43}
-    ]
-    assert len(again["warnings"]) == 1
-
-
-def test_a_correction_does_not_hide_a_better_resubmission(client):
-    def upload_with_correction(logs):
-        table = b"student,assignment,points,reason\n101,mp2,45,Office hour\n"
-        return post(
-            client,
-            "grade-log",
-            log=canvas(logs, LOGS),
-            corrections=table,
-        ).json
-
-    upload_with_correction(LOGS)
-    assert upload_with_correction(LOGS | {"delete.log": DELETE})["changed_grades"] == [
-        {"student": "ashann (101)", "assignment": "mp2", "before": 43, "after": 50}
-    ]
+    for _ in range(2):
+        again = post(client, "grade-log", log=canvas(LOGS, LOGS | {"delete.log": DELETE})).json
+        [changed] = again["changed_grades"]
+        assert (changed["student"], changed["before"], changed["after"]) == ("ashann (101)", 50, 43)
+        assert len(again["warnings"]) == 1
 
 
 def test_correction_of_an_earlier_upload_is_offered_to_the_later_ones(client):

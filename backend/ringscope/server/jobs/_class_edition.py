@@ -8,8 +8,13 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EDITIONS, NEWEST_EDITION, EditionName
-from ringscope.grader import AssignmentSettings, EarlierGrading, FoundClass, MarkSheet
-from ringscope.grader.reports.nearby_books import preview_class
+from ringscope.grader import (
+    AssignmentSettings,
+    EarlierGrading,
+    FoundClass,
+    MarkSheet,
+    preview_class,
+)
 
 
 class _StoredGrading(msgspec.Struct, frozen=True):

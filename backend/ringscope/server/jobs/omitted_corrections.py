@@ -3,6 +3,9 @@
 Each upload is stored as a new class. If it lacks corrections of an earlier upload of the same class
 and assignment, they are stored as `LogGrading.omitted`. They are not applied automatically, because
 a student may have submitted better work since. No report is written until staff have decided.
+
+An upload also takes over the memory of the earlier ones: the work that each correction is for, and
+the grades that were exported.
 """
 
 import gzip
@@ -13,8 +16,8 @@ from typing import Literal
 import msgspec
 from msgspec.structs import replace
 
-from ringscope.grader import Correction, EarlierGrading, MarkSheet
-from ringscope.server.jobs.staff_choices import describe_omitted, load_class, with_choices
+from ringscope.grader import ChangedGrade, Correction, EarlierGrading, GradingMemory, MarkSheet
+from ringscope.server.jobs.staff_choices import describe_omitted, load_class, recall, with_choices
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import conflict
 from ringscope.server.storage.log_storage import GradedUpload
@@ -30,6 +33,7 @@ class StaffDecisions(msgspec.Struct, frozen=True):
     omitted: Sequence[Correction] = ()
     declined: Sequence[Correction] = ()
     warnings: Sequence[str] = ()
+    changed_grades: Sequence[ChangedGrade] = ()
 
     @classmethod
     def read(cls, content: bytes) -> "StaffDecisions":
@@ -64,37 +68,84 @@ def mark_omitted(
         stored = StaffDecisions.read(content)
         if stored.sheet and (known := EarlierGrading.of(stored.sheet)).is_same_class(sheet):
             history.append((stored, known))
+    if not (history or has_hidden):
+        yield graded
+        return
     recorded = [row for _, known in history for row in known.corrections]
-    rows = [*_recall_origins(graded.entered, recorded, sheet)]
-    choices = replace(sheet.choices, corrections=rows)
+    choices = replace(
+        sheet.choices, corrections=[*_recall_origins(graded.entered, recorded, sheet)]
+    )
     omitted = _list_omitted(replace(sheet, choices=choices), history)
-    changed = _list_changed_settings(sheet, [stored for stored, _ in history])
-    last = next((known for _, known in history if known.maxima.keys() & sheet.assignments), None)
-    grades = last.list_changed_grades(sheet) if last else []
-    if omitted or changed or grades or has_hidden or rows != [*graded.entered]:
-        grading, book = load_class(graded.content, graded.book)
-        settings = sheet.settings and replace(sheet.settings, changed=changed)
-        grading = replace(grading, sheet=replace(sheet, settings=settings))
-        book = book and replace(book, settings=settings)
-        grading = replace(
-            grading, omitted=omitted, has_hidden_corrections=has_hidden, changed_grades=grades
-        )
-        graded = with_choices(grading, book, choices)
-    yield graded
+    uploads = [stored for stored, known in history if known.maxima.keys() & sheet.assignments]
+    memory = _recall_uploads(uploads) if uploads else sheet.memory
+    settings = sheet.settings
+    if settings:
+        settings = replace(settings, changed=_list_changed_settings(sheet, uploads))
+    grading, book = load_class(graded.content, graded.book)
+    grading = replace(
+        grading,
+        sheet=replace(sheet, settings=settings, memory=memory),
+        omitted=omitted,
+        has_hidden_corrections=has_hidden,
+        changed_grades=_list_changed_grades(sheet, uploads),
+    )
+    yield with_choices(grading, book and replace(book, settings=settings), choices)
 
 
-def _list_changed_settings(sheet: MarkSheet, history: Sequence[StaffDecisions]) -> list[str]:
-    for stored in history:
-        earlier = stored.sheet.assignment if stored.sheet else None
-        if earlier and sheet.assignment and {*earlier.kinds} & {*sheet.assignments}:
-            return sheet.assignment.list_changes(earlier)
-    return []
+def _recall_uploads(uploads: Sequence[StaffDecisions]) -> GradingMemory:
+    memory = GradingMemory()
+    for stored in reversed(uploads):
+        if stored.sheet:
+            memory = memory.merge(recall(stored.sheet))
+    return memory
+
+
+def _is_repetition(sheet: MarkSheet, earlier: MarkSheet) -> bool:
+    return EarlierGrading.of(sheet).has_same_results(EarlierGrading.of(earlier))
+
+
+def _list_changed_grades(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) -> list[ChangedGrade]:
+    """Compare `sheet` with the last upload. A repeated upload keeps that upload's changes."""
+    if not (uploads and (last := uploads[0].sheet)):
+        return []
+    if _is_repetition(sheet, last):
+        return [*uploads[0].changed_grades]
+    return EarlierGrading.of(last).list_changed_grades(sheet)
+
+
+def _list_changed_settings(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) -> list[str]:
+    """Return the settings that differ from the last upload, and the files that `sheet` lacks.
+
+    The server does not keep the staff's files, so a forgotten file is reported until it is back.
+    """
+    assert sheet.assignment is not None
+    changed = [*sheet.assignment.changed]
+    earlier = [stored.sheet for stored in uploads if stored.sheet]
+    if earlier and (last := earlier[0].assignment):
+        differences = sheet.assignment.list_changes(last)
+        if not differences and _is_repetition(sheet, earlier[0]):
+            differences = [*last.changed]
+        changed += differences
+    present = _list_staff_files(sheet)
+    for other in earlier:
+        if other.work_form in ("", sheet.work_form):
+            changed += (name for name in _list_staff_files(other) if name not in present)
+    return [*dict.fromkeys(changed)]
+
+
+def _list_staff_files(sheet: MarkSheet) -> list[str]:
+    files = {"roster": sheet.roster is not None}
+    if settings := sheet.settings:
+        files["skeleton"] = bool(settings.skeleton)
+        files["tests"] = bool(settings.tests)
+        files["staff MP1"] = bool(settings.has_staff_mp1)
+    return [name for name, is_present in files.items() if is_present]
 
 
 def _recall_origins(
     entered: Sequence[Correction], recorded: Sequence[Correction], sheet: MarkSheet
 ) -> Iterator[Correction]:
-    """Return the `entered` rows, with the assignment and maximum that they had when last uploaded.
+    """Yield the `entered` rows, with the assignment and maximum that they had when last uploaded.
 
     Otherwise a table that leaves them out would apply MP1's late penalty to MP2.
     """
@@ -102,7 +153,8 @@ def _recall_origins(
     for row in sorted(recorded, key=lambda row: row.assignment not in sheet.assignments):
         for kind, full_marks in product((None, row.assignment), (None, row.max)):
             origins.setdefault(replace(row, assignment=kind, max=full_marks), row)
-    return (origins.get(row, row) for row in entered)
+    for row in entered:
+        yield replace(origins.get(replace(row, work=()), row), work=row.work)
 
 
 def _list_applied(stored: StaffDecisions) -> list[Correction]:
@@ -155,7 +207,9 @@ def offer_corrections(
     omitted += (row for row, _ in added.list_changed(stored.sheet))
     if omitted != [*stored.omitted]:
         grading, book = load_class(content, stored_book)
-        yield with_choices(replace(grading, omitted=omitted), book, stored.sheet.choices)
+        # The earlier upload knows which work its new corrections are for.
+        sheet = replace(stored.sheet, memory=recall(edited.sheet).merge(recall(stored.sheet)))
+        yield with_choices(replace(grading, sheet=sheet, omitted=omitted), book, sheet.choices)
 
 
 @task("logs")

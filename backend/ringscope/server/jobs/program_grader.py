@@ -29,12 +29,12 @@ from ringscope.grader import (
     StaffChoices,
     class_in,
     counting_logs,
+    find_script_edition,
     log_path,
     name_with_staff_mp1,
     read_own_tests,
     read_skeleton,
 )
-from ringscope.grader.programs._script_edition import find_script_edition
 from ringscope.intake import (
     DiskFile,
     FileTree,

@@ -2,6 +2,7 @@
 
 import gzip
 import hashlib
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
@@ -14,13 +15,16 @@ from ringscope.grader import (
     EarlierGrading,
     GradeBook,
     GradedLogSet,
+    GradingMemory,
     IntakeError,
     MarkSheet,
     StaffChoices,
     check_columns,
     describe_changed_grades,
+    describe_improved_grades,
     platform_tables,
     read_corrections,
+    remember,
 )
 from ringscope.intake import Roster, read_roster
 from ringscope.phrasing import blank_unprintable
@@ -28,15 +32,16 @@ from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.problems import invalid
 from ringscope.server.storage.class_summary import summarize_class
 from ringscope.server.storage.log_storage import GradedUpload
-from ringscope.server.wire.submissions import LogGrading, LogSetGrade
+from ringscope.server.wire.submissions import CorrectedWork, LogGrading, LogSetGrade
 
 _GRADES_DIFFER_MESSAGE = (
     "the members of this group have different grades; ask the course staff for the link to your "
     "own grade"
 )
 _HIDDEN_CORRECTIONS_WARNING = (
-    "Warning: an upload from another browser or script has corrections for this assignment. This "
-    "server has no token, so it cannot show them to you. If they are for your class, enter them "
+    "Warning: an earlier upload may have corrections for this assignment that cannot be shown. "
+    "Either its stored grades are damaged, or it came from another browser or script and this "
+    "server has no token. If it is of your class, check the settings and enter the corrections "
     "again, or upload the class from that browser."
 )
 
@@ -104,8 +109,9 @@ def with_choices(
         zip(grading.sheet.choices.corrections, grading.sheet.bound_corrections, strict=True)
     )
     choices = replace(choices, corrections=[bound.get(row, row) for row in choices.corrections])
-    book = book and replace(book, choices=choices)
-    sheet = book.sheet if book else replace(_with_paths(grading), choices=choices)
+    memory = recall(grading.sheet)
+    book = book and replace(book, choices=choices, memory=memory)
+    sheet = book.sheet if book else replace(_with_paths(grading), choices=choices, memory=memory)
     # A new correction settles an omitted one for the same grade, but a change of exports does not.
     earlier = {(row.student, row.points) for row in bound}
     new = [row for row in sheet.bound_corrections if (row.student, row.points) not in earlier]
@@ -117,6 +123,13 @@ def with_choices(
     known = dict.fromkeys((*grading.declined, *grading.omitted, *bound.values()))
     declined = [row for row in known if row not in kept]
     return to_store(replace(grading, sheet=sheet, omitted=omitted, declined=declined), book)
+
+
+def recall(sheet: MarkSheet) -> GradingMemory:
+    """Return the memory of a stored class. It is computed for classes of releases up to 0.13."""
+    if sheet.memory.seen:
+        return sheet.memory
+    return EarlierGrading.of(sheet).recall_submitters().merge(remember(sheet))
 
 
 def describe_omitted(omitted: Sequence[Correction]) -> str:
@@ -155,13 +168,16 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
     entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
         choices = replace(sheet.choices, corrections=sheet.bound_corrections)
-        sheet, book = replace(sheet, choices=choices), book and replace(book, choices=choices)
+        memory = remember(sheet)
+        sheet = replace(sheet, choices=choices, memory=memory)
+        book = book and replace(book, choices=choices, memory=memory)
         grading, exports = replace(grading, sheet=sheet), platform_tables(sheet)
         problems = sheet.problems + [line for table in exports for line in table.problems]
         grading = replace(
             grading,
             sets=[*_list_final(grading, book)],
-            remarks=book.remarks if book else [*sheet.inventory.remarks, *sheet.remarks],
+            remarks=_list_remarks(sheet, book, describe_improved_grades(grading.changed_grades)),
+            corrected_work=_list_corrected_work(sheet),
             problems=[*problems, describe_omitted(grading.omitted)]
             if grading.omitted
             else problems,
@@ -193,8 +209,29 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
 def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:
     if grading.has_hidden_corrections:
         yield _HIDDEN_CORRECTIONS_WARNING
-    if grading.changed_grades:
-        yield describe_changed_grades(grading.changed_grades, "the last upload of this class")
+    if changes := [change for change in grading.changed_grades if not change.is_routine]:
+        yield describe_changed_grades(changes, "an earlier upload of this class")
+
+
+def _list_remarks(sheet: MarkSheet, book: GradeBook | None, routine: Sequence[str]) -> list[str]:
+    if book:
+        return replace(book, routine=routine).remarks
+    if not sheet.inventory.is_notable:
+        routine = [*sheet.inventory.remarks, *routine]
+    return sheet.list_notes((), routine)
+
+
+def _list_corrected_work(sheet: MarkSheet) -> list[CorrectedWork]:
+    digests: dict[Correction, set[str]] = defaultdict(set)
+    for mark in sheet.everybody:
+        for kind, correction in sheet.decisions.of.get(mark.who, {}).items():
+            if kind in sheet.maxima:
+                digests[correction].update(sheet.list_corrected_work(mark, kind))
+    unconfirmed = {*sheet.unconfirmed.values()}
+    return [
+        CorrectedWork(sorted(digests[row] - {""}), row in unconfirmed)
+        for row in sheet.choices.corrections
+    ]
 
 
 def graded_set(grade: LogSetGrade) -> GradedLogSet:

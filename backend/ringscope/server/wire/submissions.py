@@ -73,6 +73,19 @@ class LogSetGrade(msgspec.Struct, frozen=True):
     files: Sequence[FileUse] = ()
 
 
+class CorrectedWork(msgspec.Struct, frozen=True):
+    """The work that a correction is for.
+
+    Attributes:
+        digests: Identify that work. "none" means no submission. It is empty if nothing is known.
+        is_unconfirmed: Whether other work has arrived, so that the grade is in doubt. To confirm
+            the correction, send it again with `work` set to `["current"]`.
+    """
+
+    digests: Sequence[str]
+    is_unconfirmed: bool
+
+
 class LogGrading(msgspec.Struct, frozen=True):
     """The grades of an upload. Unless they are of a class, newer uploads may replace them.
 
@@ -90,8 +103,9 @@ class LogGrading(msgspec.Struct, frozen=True):
         omitted: Corrections from earlier uploads of this class, which staff must apply or decline.
         declined: Corrections that staff have declined or undone. Later uploads do not need them.
         has_hidden_corrections: Whether the assignment had corrections that the uploader may not
-            see. They are not in `omitted`, and may be for other students.
+            see, or has a damaged class. They are not in `omitted`, and may be for other students.
         changed_grades: The points that differ from the last upload of this class and assignment.
+        corrected_work: An entry for each of the corrections in `sheet`, in the same order.
     """
 
     id: str
@@ -110,6 +124,7 @@ class LogGrading(msgspec.Struct, frozen=True):
     declined: Sequence[Correction] = ()
     has_hidden_corrections: bool = False
     changed_grades: Sequence[ChangedGrade] = ()
+    corrected_work: Sequence[CorrectedWork] = ()
 
 
 class StoredClass(msgspec.Struct, frozen=True):
