@@ -120,14 +120,15 @@ def test_a_file_that_lacks_a_table_is_refused(tmp_path: Path) -> None:
 
 @pytest.mark.posix("reading the files of a running server")
 class TestAfterAKill:
-    def test_an_interrupted_write_is_not_damage(self, killed: Path) -> None:
+    @pytest.mark.parametrize("old_page", [b"", b"x" * PAGE_BYTES], ids=["new log", "reused log"])
+    def test_an_interrupted_write_is_not_damage(self, killed: Path, old_page: bytes) -> None:
         content = (killed / WAL).read_bytes()
-        (killed / WAL).write_bytes(content[:-100])
+        (killed / WAL).write_bytes(content[:-PAGE_BYTES] + old_page)
         with closing(Storage(killed)) as storage:
             assert (storage.scenario_names(), storage.damage) == (["a", "b"], None)
         assert [*read_files(killed)] == [FILE]
 
-    @pytest.mark.parametrize("offset", [0, 16, 5000, -PAGE_BYTES])
+    @pytest.mark.parametrize("offset", [0, 16, 5000, -2 * PAGE_BYTES])
     def test_a_damaged_write_ahead_log_is_refused(self, killed: Path, offset: int) -> None:
         content = bytearray((killed / WAL).read_bytes())
         content[offset] ^= 1

@@ -7,6 +7,7 @@ https://www.sqlite.org/fileformat2.html#the_write_ahead_log.
 
 import struct
 from collections.abc import Iterator
+from itertools import islice
 from pathlib import Path
 from typing import BinaryIO
 
@@ -20,7 +21,8 @@ def is_wal_damaged(path: Path) -> bool:
     """Return whether SQLite would ignore a committed transaction in the log at `path`.
 
     Bad frames after the last commit are normal: they remain from a transaction that was
-    interrupted, or from before the log was reused.
+    interrupted, or from before the log was reused. The frame of the last commit may be bad too,
+    because SQLite writes a frame's header before its page, and a kill can come between the two.
     """
     if path.stat().st_size <= _HEADER_BYTES:
         return False
@@ -31,14 +33,13 @@ def is_wal_damaged(path: Path) -> bool:
             return True
         page_bytes = int.from_bytes(header[8:12])
         salt = header[16:24]
-        committed_frames = 0
-        for number, frame in enumerate(_read_frames(stream, page_bytes), start=1):
-            if frame[8:16] == salt and any(frame[4:8]):
-                committed_frames = number
+        last_commit = 0
+        for index, frame in enumerate(_read_frames(stream, page_bytes)):
+            is_commit = any(frame[4:8])
+            if is_commit and frame[8:16] == salt:
+                last_commit = index
         checksum = header[24:]
-        for _, frame in zip(
-            range(committed_frames), _read_frames(stream, page_bytes), strict=False
-        ):
+        for frame in islice(_read_frames(stream, page_bytes), last_commit):
             checksum = _checksum(frame[:8] + frame[_FRAME_HEADER_BYTES:], checksum, order)
             if frame[8:_FRAME_HEADER_BYTES] != salt + checksum:
                 return True
