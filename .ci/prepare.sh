@@ -27,4 +27,4 @@ install_packages() {
     fi
 }
 
-install_packages bubblewrap curl g++ gdb git make valgrind
+install_packages bubblewrap curl g++ gdb git make sqlite3 valgrind
