@@ -90,7 +90,7 @@ def test_logs_of_guests_never_displace_those_of_staff(client: FlaskClient) -> No
     owners = {"class": "", "first": "guest", "second": "guest"}
     for name, owner in owners.items():
         logs.save(GradedUpload(name, b"x"), [], 1, 1000, owner)
-    assert [name for name in owners if logs.grading(name)] == ["class", "second"]
+    assert [name for name in owners if logs.owner(name) is not None] == ["class", "second"]
 
 
 @pytest.mark.slow

@@ -204,6 +204,94 @@ def test_a_damaged_value_is_reported(tmp_path: Path, damage: str) -> None:
         assert storage.damage
 
 
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("damage", "path"),
+    [
+        ("log_gradings SET grading = substr(grading, 1, 50)", "grade-log/{upload}"),
+        ("log_gradings SET grading = substr(grading, 1, 50)", "grade-log/{upload}/grades.csv"),
+        ("log_gradings SET book = x'00'", "grade-program/{programs}"),
+        ("student_pages SET page = x''", "grade-log/{page}"),
+        ("logs SET shown = x'00'", "runs/{log}/history"),
+        ("log_pieces SET data = x'00'", "runs/{log}/dbg.log"),
+        ("lectures SET lecture = '{'", "lectures/{lecture}"),
+    ],
+)
+def test_a_request_for_a_damaged_value_gets_a_clear_error(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, damage: str, path: str
+) -> None:
+    change(copy_release("0.13", tmp_path), f"UPDATE {damage}")
+    queries = {
+        "upload": "SELECT id FROM log_gradings",
+        "programs": "SELECT id FROM classes",
+        "page": "SELECT id FROM student_pages",
+        "log": "SELECT log FROM log_pieces",
+        "lecture": "SELECT code FROM lectures",
+    }
+    ids = {name: query(tmp_path, statement)[0][0] for name, statement in queries.items()}
+    with application(Config(tmp_path)) as client:
+        answer = client.get(f"/api/{path.format_map(ids)}", headers={"Accept-Encoding": "gzip"})
+    assert (answer.status_code, answer.json["title"]) == (500, "Damaged database")
+    assert "Traceback" not in caplog.text
+
+
+@pytest.mark.slow
+def test_a_log_with_a_damaged_end_is_not_sent_in_part(tmp_path: Path) -> None:
+    [(log,), *_] = query(copy_release("0.13", tmp_path), "SELECT log FROM log_pieces")
+    change(tmp_path, "INSERT INTO log_pieces VALUES (?, 1000000, 1, x'00')", log)
+    with application(Config(tmp_path)) as client:
+        assert client.get(f"/api/runs/{log}/dbg.log").status_code == 500
+
+
+@pytest.mark.slow
+class TestADamagedClass:
+    @pytest.fixture
+    def folder(self, tmp_path: Path, course: tuple[Path, dict]) -> Path:
+        return shutil.copytree(course[0], tmp_path / "data")
+
+    def test_is_listed_whole_if_only_its_summary_is_damaged(self, folder: Path) -> None:
+        with application(Config(folder)) as client:
+            classes = client.get("/api/classes").json
+        change(folder, "UPDATE classes SET summary = '{'")
+        with application(Config(folder)) as client:
+            assert client.get("/api/classes").json == classes
+            assert len(upload(client)["omitted"]) == 1
+
+    @pytest.mark.parametrize("is_summary_damaged", [False, True])
+    def test_causes_a_warning_in_new_uploads_until_it_is_deleted(
+        self, folder: Path, *, is_summary_damaged: bool
+    ) -> None:
+        change(folder, "UPDATE log_gradings SET grading = substr(grading, 1, 50)")
+        if is_summary_damaged:
+            change(folder, "UPDATE classes SET summary = '{'")
+        with application(Config(folder)) as client:
+            [damaged] = listed(client)
+            for _ in range(2):
+                graded = upload(client)
+                assert (graded["has_hidden_corrections"], len(graded["warnings"])) == (True, 1)
+                assert exists(client, graded["id"])
+            assert client.delete(f"/api/grade-log/{damaged}").status_code == 204
+            assert upload(client)["warnings"] == []
+
+    def test_gets_a_new_summary_and_new_pages_when_it_is_saved(self, folder: Path) -> None:
+        change(folder, "UPDATE classes SET summary = '{'")
+        change(folder, "UPDATE student_pages SET page = x'00'")
+        with application(Config(folder)) as client:
+            [damaged] = listed(client)
+            client.post(f"/api/grade-log/{damaged}/choices", json=CORRECTION)
+        with closing(Storage(folder)) as storage:
+            assert storage.damage is None
+
+    def test_does_not_prevent_corrections_of_an_earlier_upload(self, folder: Path) -> None:
+        with application(Config(folder)) as client:
+            upload(client)
+            later, earlier = listed(client)
+        change(folder, "UPDATE log_gradings SET grading = x'00' WHERE id = ?", later)
+        with application(Config(folder)) as client:
+            answer = client.post(f"/api/grade-log/{earlier}/choices", json={"corrections": []})
+            assert answer.status_code == 200
+
+
 def test_a_link_that_an_index_has_lost_is_reported(tmp_path: Path) -> None:
     file = copy_release("0.13", tmp_path) / FILE
     [(link,), *_] = query(tmp_path, "SELECT id FROM student_pages")

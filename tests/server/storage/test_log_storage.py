@@ -21,6 +21,6 @@ def test_a_replaced_grading_counts_with_its_new_book_and_pages(tmp_path, size):
         capacity = 3 * size + 5 + 2
 
         logs.save(GradedUpload("empty", b""), [], max_gradings=9, room=capacity)
-        assert logs.grading("class")
+        assert logs.has("log")
         logs.save(GradedUpload("one byte", b"1"), [], max_gradings=9, room=capacity)
-        assert not logs.grading("class")
+        assert not logs.has("log")

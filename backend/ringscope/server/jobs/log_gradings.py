@@ -2,7 +2,7 @@
 
 import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from ringscope.course.editions import EDITION_OF_LOGS, EditionName
@@ -27,6 +27,7 @@ from ringscope.server.jobs.worker_process import Worker, WorkerDiedError
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, invalid, not_found
 from ringscope.server.storage.class_storage import ClassOrigin
+from ringscope.server.storage.database import DamagedDataError
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.log_storage import (
     ArchivedLog,
@@ -34,7 +35,7 @@ from ringscope.server.storage.log_storage import (
     GzippedGrading,
     LogStorage,
 )
-from ringscope.server.wire.submissions import LogLines
+from ringscope.server.wire.submissions import LogLines, StoredClass
 
 #: An upload's settings are compared with this many classes, even if they have no corrections.
 _RECENT_CLASSES = 20
@@ -152,20 +153,37 @@ class LogGradings:
     def _mark_omitted(self, graded: GradedUpload, caller: Caller) -> GradedUpload:
         if graded.summary is None:
             return graded
-        # Corrections are secret, so only the classes that the caller may list are compared.
-        classes = self._storage.classes.list_for(caller)
-        while len(classes) > _RECENT_CLASSES and not classes[-1].corrections:
-            classes.pop()
-        has_hidden = self._storage.classes.has_hidden_corrections(
-            caller, graded.summary.assignments
-        )
-        if not (classes or has_hidden) or StaffDecisions.read(graded.content).sheet is None:
+        assignments = graded.summary.assignments
+        earlier, damaged = self.read_classes(caller)
+        has_hidden = self._storage.classes.has_hidden_corrections(caller, assignments)
+        # A damaged class hides its corrections too. Even its assignments may be unknown.
+        for stored in damaged:
+            if not stored.assignments or set(stored.assignments) & set(assignments):
+                has_hidden = True
+        if not (earlier or has_hidden) or StaffDecisions.read(graded.content).sheet is None:
             return graded
-        earlier = [self.find(stored.id).content for stored in classes]
         work = mark_omitted(graded, earlier, has_hidden)
         # This runs in time slices. If it needed a free worker, a finished grading could be lost.
         [marked] = self._workers.results(work, small=True)
         return marked
+
+    def read_classes(self, caller: Caller) -> tuple[list[bytes], list[StoredClass]]:
+        """Read the classes with which a new upload of `caller` is compared, newest first.
+
+        Returns the stored content of each sound class, and the classes that are damaged.
+        """
+        # Corrections are secret, so only the classes that the caller may list are compared.
+        classes = self._storage.classes.list_for(caller)
+        while len(classes) > _RECENT_CLASSES and not classes[-1].corrections:
+            classes.pop()
+        contents = []
+        damaged = []
+        for stored in classes:
+            try:
+                contents.append(self.find(stored.id).content)
+            except DamagedDataError:
+                damaged.append(stored)
+        return contents, damaged
 
     def find(self, grading: str) -> GzippedGrading:
         """Return a stored grading by its id. Raises `ProblemError` if it does not exist."""
@@ -187,7 +205,8 @@ class LogGradings:
         updated = self._update(apply_choices(content, book, choices), content)
         classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
         for later in classes[: classes.index(grading)] if grading in classes else ():
-            self._offer_corrections(content, updated.content, later)
+            with suppress(DamagedDataError):  # A damaged class cannot be opened or exported.
+                self._offer_corrections(content, updated.content, later)
         return updated
 
     def _offer_corrections(self, before: bytes, after: bytes, grading: str) -> None:
@@ -238,6 +257,9 @@ class LogGradings:
         """Return a whole log in chunks. Raises `ProblemError` if its lines are not stored."""
         if not self._storage.line_count(log):
             raise not_found(f"the lines of log {log[:64]!r} are not stored", "unknown-log")
+        # Damage must be found before the response begins, or the download would just end early.
+        for _ in self._storage.chunks(log):
+            pass
         return (data for _, data in self._storage.chunks(log))
 
 

@@ -5,17 +5,19 @@ automatically. So if the space is used up, new classes are refused.
 """
 
 from collections.abc import Iterable
+from contextlib import suppress
 from typing import NamedTuple
 
 import msgspec
+from msgspec.structs import asdict
 
 from ringscope.course.official import Assignment
 from ringscope.phrasing import blank_unprintable
 from ringscope.server.access import Caller
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict
-from ringscope.server.storage.class_summary import ClassSummary
-from ringscope.server.storage.database import Database
+from ringscope.server.storage.class_summary import ClassSummary, summarize_class
+from ringscope.server.storage.database import DamagedDataError, Database
 from ringscope.server.wire.submissions import StoredClass
 
 #: Without this index, SQLite would read through the grades to reach the columns after them.
@@ -84,10 +86,23 @@ class ClassStorage:
     def _list(self, condition: str, *values: object) -> list[StoredClass]:
         query = f"SELECT id, name, size, summary FROM {_CLASSES} WHERE {condition}"
         rows = self._database.rows(f"{query} ORDER BY number DESC", *values)
-        return [
-            StoredClass(id=grading, name=name, bytes=size, **msgspec.json.decode(summary))
-            for grading, name, size, summary in rows
-        ]
+        classes = []
+        for grading, name, size, summary in rows:
+            fields = asdict(self._read_summary(grading, summary))
+            classes.append(StoredClass(id=grading, name=name, bytes=size, **fields))
+        return classes
+
+    def _read_summary(self, grading: str, stored: bytes) -> ClassSummary:
+        """Decode a summary, or compute it again if it is damaged.
+
+        If the grades are damaged too, the summary is empty. Staff can then still delete the class.
+        """
+        with suppress(DamagedDataError), self._database.decoding("the summary of a class"):
+            return msgspec.json.decode(stored, type=ClassSummary)
+        with suppress(DamagedDataError), self._database.decoding("a grading"):
+            content = self._database.value("SELECT grading FROM log_gradings WHERE id = ?", grading)
+            return summarize_class(content) or ClassSummary()
+        return ClassSummary()
 
     def has_capacity(self, owner: str, limits: ServerLimits) -> bool:
         """Return whether `owner` may add a class. Guests share a space of their own.

@@ -60,7 +60,10 @@ class LectureStorage:
     def find(self, code: str) -> StoredLecture | None:
         """Return the lecture with this code, ignoring case, or None if there is none."""
         found = self._database.value("SELECT lecture FROM lectures WHERE code = ?", code.lower())
-        return msgspec.json.decode(found, type=StoredLecture) if found else None
+        if found is None:
+            return None
+        with self._database.decoding(f"the lecture {code.lower()}"):
+            return msgspec.json.decode(found, type=StoredLecture)
 
     def save_vote(self, code: str, phone: str, poll: int, choice: int) -> None:
         """Store a vote, replacing the phone's earlier vote on the same question.

@@ -2,6 +2,7 @@
 
 All data is stored compressed, as the worker process delivered it, and is unpacked on demand.
 Classes stay until they are deleted. Other uploads are deleted when newer ones need the space.
+Reading a damaged value raises `DamagedDataError`.
 """
 
 import zlib
@@ -12,6 +13,7 @@ import msgspec
 
 from ringscope.grader import Correction, LoggedRun
 from ringscope.runs.engine import RunGrade
+from ringscope.server.storage._damage_check import check_gzipped_json
 from ringscope.server.storage.class_storage import ClassOrigin, ClassStorage, no_class_capacity
 from ringscope.server.storage.class_summary import ClassSummary
 from ringscope.server.storage.database import Database
@@ -196,11 +198,22 @@ class LogStorage:
             "UNION ALL SELECT page FROM student_pages WHERE id = ?"
         )
         content: bytes | None = self._database.value(query, grading, grading)
-        return None if content is None else GzippedGrading(grading, content)
+        if content is None:
+            return None
+        # Browsers and workers unpack the content, and they could not explain an error.
+        with self._database.decoding("a grading"):
+            check_gzipped_json(content)
+        return GzippedGrading(grading, content)
 
     def book(self, grading: str) -> bytes:
         """Return a grading's `GradeBook` as gzipped JSON, or empty bytes if it has none."""
-        return self._database.value("SELECT book FROM log_gradings WHERE id = ?", grading) or b""
+        query = "SELECT book FROM log_gradings WHERE id = ?"
+        book: bytes | None = self._database.value(query, grading)
+        if not book:
+            return b""
+        with self._database.decoding("a grade book"):
+            check_gzipped_json(book)
+        return book
 
     def owner(self, grading: str) -> str | None:
         """Return the hashed key of the guest who owns a grading.
@@ -220,7 +233,8 @@ class LogStorage:
         content = self._database.value("SELECT shown FROM logs WHERE id = ?", log)
         if content is None:
             return None
-        return msgspec.msgpack.decode(zlib.decompress(content), type=StoredReplay)
+        with self._database.decoding("a replay"):
+            return msgspec.msgpack.decode(zlib.decompress(content), type=StoredReplay)
 
     def line_count(self, log: str) -> int:
         """Return the number of stored lines of a log.
@@ -247,4 +261,6 @@ class LogStorage:
         query = "SELECT data FROM log_pieces WHERE log = ? AND first = ?"
         for (number,) in numbers:
             if data := self._database.value(query, log, number):
-                yield number, zlib.decompress(data)
+                with self._database.decoding("the text of a log"):
+                    text = zlib.decompress(data)
+                yield number, text
