@@ -318,6 +318,13 @@ def test_script_counts_for_a_class_whose_skeleton_was_forgotten(grade_class):
     assert (grading["assignment"]["changed"], points) == (["skeleton", "edition"], [50, 50])
 
 
+@NEEDS_MAKE
+def test_next_upload_of_programs_keeps_the_edition_that_staff_chose(grade_class):
+    grade_class("edition=2023")
+    grading, points = grade_class()
+    assert (grading["assignment"]["edition"], points, grading["warnings"]) == ("2023", [0, 0], [])
+
+
 def test_upload_of_logs_warns_if_the_edition_has_changed(client):
     first = post(client, "grade-log?edition=2023", log=canvas(LOGS, LOGS)).json
     assert first["assignment"]["edition"] == "2023"

@@ -98,9 +98,12 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
             }
             max_programs = limits.guest_programs if owner else limits.programs
             can_add_class = self._storage.classes.has_capacity(owner, limits)
+            # `LogGradings.store` adds the warning about damaged classes.
+            classes, _ = self._logs.read_classes(caller or Caller())
             upload = ProgramUpload(
-                job, now(), str(folder), saved, rules, max_programs, self._secrets, can_add_class
-            )
+                job, now(), str(folder), saved, rules, max_programs, self._secrets, can_add_class,
+                classes,
+            )  # fmt: skip
             results = self._workers.results_in_turn(worker, grade_programs(upload, limits))
             grading = ProgramGrading(job, "running", 0, 0)
             # The first result shows that the upload is valid. During the compilation it would come
