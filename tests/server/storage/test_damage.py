@@ -372,11 +372,11 @@ def test_a_first_start_without_space_does_not_block_the_next(tmp_path: Path) -> 
 # --- the manual's remedy -------------------------------------------------------------------------
 
 
-def run_manual(folder: Path, start: str, file: str = FILE) -> None:
-    """Run the manual's block of commands that begins with `start`."""
+def run_manual(folder: Path, start: str, file: str = FILE) -> str:
+    """Run the manual's block of commands that begins with `start`, and return its output."""
     [commands] = re.findall(f"```sh\n({start}.*?)```", MANUAL.read_text("utf-8"), re.DOTALL)
     commands = commands.replace(f"file=data/{FILE}", f"file=data/{file}")
-    subprocess.run(["sh", "-ec", commands], cwd=folder, check=True)
+    return subprocess.check_output(["sh", "-ec", commands], cwd=folder, text=True)
 
 
 def store_corrected_class(folder: Path) -> dict[str, object]:
@@ -429,6 +429,13 @@ class TestTheManual:
         run_manual(tmp_path, "file=")
         with closing(Storage(tmp_path / "repaired")) as storage:
             assert (storage.scenario("loose"), storage.runs()) == (text, [run])
+
+    def test_names_a_lost_class(self, tmp_path: Path, course: tuple[Path, dict]) -> None:
+        folder = shutil.copytree(course[0], tmp_path / "data")
+        [(lost,)] = query(folder, "SELECT id FROM classes")
+        zero_root_page(folder, "log_gradings")
+        run_manual(tmp_path, "file=")
+        assert run_manual(tmp_path, "sqlite3 -readonly").split() == [lost]
 
     def test_deletes_a_damaged_row(self, tmp_path: Path, course: tuple[Path, dict]) -> None:
         folder = shutil.copytree(course[0], tmp_path / "repaired")
