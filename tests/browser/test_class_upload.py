@@ -7,6 +7,7 @@ from tests.browser.diagnostics import serving
 from tests.grader.programs.conftest import NEEDS_MAKE
 from tests.grader.programs.test_script_edition import IGNORES_CRASH
 from tests.server.jobs.test_class_settings import (
+    DELETE,
     LOGS,
     PROJECT,
     ROSTER,
@@ -96,6 +97,34 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
     expect(settings).to_contain_text("Edition: 2023, although the skeleton's script is like 2015.")
     options = "--skeleton=starter", "--logs", "--edition=2023"
     assert_same_as_shell(page, ["50", "10", "40"], "class", *options)
+
+
+def test_staff_confirm_a_correction_for_new_work_and_keep_a_change_in_canvas(open_page):
+    def upload(first_work, second_grade):
+        rows = f"Points Possible,,,90\nEve,201,A,20\nFay,202,A,{second_grade}\n"
+        works = {"eve_201_1_work.zip": zipped(first_work), "fay_202_2_work.zip": zipped(LOGS)}
+        page = open_page("/grade")
+        drop(page, {
+            "submissions.zip": zipped(works),
+            "grades.csv": f"Student,ID,Section,MP2 (5)\n{rows}".encode(),
+            "corrections.csv": b"student,assignment,points,reason\n201,,20,Late\n",
+        })  # fmt: skip
+        confirm(page)
+        expect(page.get_by_role("region", name="Table for Canvas")).to_be_visible()
+        return page
+
+    upload(LOGS, 43)
+    page = upload(LOGS | {"delete.log": DELETE}, 70)
+    kept = page.get_by_role("list", name="Grades that were changed in Canvas")
+    expect(kept).to_have_text("Fay (202): 70, not 43")
+    doubt = page.get_by_role("group", name="Correction for 201")
+    expect(doubt).to_contain_text("20 of 90")
+    assert serious_in_both_themes(page) == []
+    doubt.get_by_role("button", name="Confirm for the new work").press("Enter")
+    expect(doubt).to_be_hidden()
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="For Canvas").click()
+    assert points_in(saved.value.path().read_text()) == ["20"]
 
 
 def test_own_project_is_graded_without_a_question(open_page):

@@ -347,7 +347,8 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 33.75"])
     with page.expect_download() as saved:
         page.get_by_role("button", name="Download corrections.csv").click()
-    assert "mp2,67.5 of 90,on appeal" in saved.value.path().read_text().replace('"', "")
+    table = saved.value.path().read_text().replace('"', "")
+    assert re.search("mp2,67.5 of 90 for [0-9a-f]{8},on appeal", table)
 
     visit(page, "/grade")
     drop(page, files | {"corrections.csv": saved.value.path().read_bytes()})
