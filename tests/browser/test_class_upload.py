@@ -102,7 +102,7 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
 def test_staff_confirm_a_correction_for_new_work_and_keep_a_change_in_canvas(open_page):
     def upload(first_work, second_grade):
         rows = f"Points Possible,,,90\nEve,201,A,20\nFay,202,A,{second_grade}\n"
-        works = {"eve_201_1_work.zip": zipped(first_work), "fay_202_2_work.zip": zipped(LOGS)}
+        works = {"eve_201_501_a.zip": zipped(first_work), "fay_202_502_a.zip": zipped(LOGS)}
         page = open_page("/grade")
         drop(page, {
             "submissions.zip": zipped(works),

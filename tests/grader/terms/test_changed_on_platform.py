@@ -76,6 +76,12 @@ def test_column_that_was_cleared_for_everybody_is_filled_again():
     assert [export(), export(has="10"), export(ann="")] == ["10"] * 3
 
 
+@pytest.mark.parametrize(("ann", "cell"), [("90", None), ("55", "10")])
+def test_table_for_an_unknown_column_counts_only_where_it_was_imported(ann, cell):
+    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2", roster=())
+    assert export(has="70", ann=ann) == cell
+
+
 def test_new_book_of_the_class_knows_what_the_first_book_has_exported():
     export()
     assert export("--book=second", has="70") is None

@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 from tests.grader.programs.conftest import NEEDS_MAKE
+from tests.grader.programs.test_script_edition import IGNORES_CRASH
 from tests.grader.terms.course import (
     BROKEN_MP1,
+    DRIVER,
     correct,
     download,
     export_roster,
@@ -169,3 +171,25 @@ def test_older_book_keeps_its_edition_and_its_counted_run(release):
     assert (result.cells, result.warnings) == (first.cells, [])
     options = (BOOK / "assignment.toml").read_text("utf-8").splitlines()
     assert {'edition = "2014"', 'count = "worst"'} <= {*options}
+
+
+def test_new_book_takes_the_edition_from_the_script_and_an_existing_book_keeps_its_own():
+    name = download(ann=PERFECT, bob=WEAK)
+    written(Path("mp2"), {"driver.sh": DRIVER + "kill -SEGV $$\n"})
+    crashed = {"ann": "0", "bob": "0"}
+    assert grade(name, "--skeleton=mp2").cells == crashed
+    written(Path("mp2"), {"KVStoreGrader.sh": IGNORES_CRASH})
+    assert grade(name, "--skeleton=mp2").cells == crashed
+    assert grade(name, "--skeleton=mp2", "--book=new").cells == {"ann": "90", "bob": "10"}
+
+
+def test_notes_do_not_grow_with_the_number_of_corrections_and_resubmissions():
+    def count_lines(result):
+        return len(result.stderr.splitlines())
+
+    first = grade(download(ann=WEAK, bob=WEAK, cyd=WEAK), "--skeleton=mp2")
+    correct("cyd,,70,Appeal", "dan,,0,No submission")
+    export_roster(ann="10", bob="10", cyd="10")
+    later = grade(download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=PERFECT, cyd=WEAK))
+    assert later.cells == {"ann": "90", "bob": "90", "cyd": "70", "dan": "0"}
+    assert count_lines(later) == count_lines(first)

@@ -358,9 +358,17 @@ class _Export:
 
     def _recall_column(self, title: str) -> Mapping[str, SentGrade]:
         sent, kinds = self._sheet.memory.sent, self._kinds(title)
-        # Without a roster, or for a new column, we did not know where our grades went.
+        if (key := name_column(self._form, kinds, title)) in sent:
+            return sent[key]
+        # Without a roster, or for a new column, we did not know where our grades went. If this
+        # column has at least half of them, they went here.
         unplaced = sent.get(name_column(self._form, kinds, ""), {})
-        return sent.get(name_column(self._form, kinds, title), unplaced)
+        imported = sum(
+            unplaced[student.id].is_ours(student.grades.get(title, ""))
+            for student in self._roster.students
+            if student.id in unplaced
+        )
+        return unplaced if 2 * imported >= len(unplaced) else {}
 
     def remember(self) -> GradingMemory:
         """Return what this table says, as the memory for the next grading."""
