@@ -4817,6 +4817,7 @@ export interface QuestionSource {
  *     is_last: Whether it counts because it has replaced all other submissions.
  *     other: An attempt that staff should know about, or None.
  *     digests: The content of each submission that may count. Releases up to 0.13 stored none.
+ *     is_late: Whether the platform marks this submission as late.
  */
 export interface CountedWork {
   path: string;
@@ -4827,6 +4828,7 @@ export interface CountedWork {
   is_last: boolean;
   other: OtherAttempt | null;
   digests: readonly string[];
+  is_late: boolean;
 }
 
 /**

@@ -226,6 +226,8 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
 
     Path("class/=Bob_12_assignsubmission_file_/Makefile").write_text(MAKEFILE)
     Path("class/Cid_13_assignsubmission_file_essay.txt").unlink()
+    [kept] = Path("class-grades/.ringscope-book/work").glob("Cid*")
+    kept.unlink()
     assert "2 unchanged" in invoke("class", "--runs", "1", "--count", "best").output
     assert rows("total", "counted") == [("90", "best of 1"), ("180", "best of 1")]
     assert len([*Path("class-grades/students").iterdir()]) == 2

@@ -332,7 +332,7 @@ def test_moodle_export_omits_locked_rows_and_refuses_scales(invoke, headings, ro
     Path("roster.csv").write_text(worksheet)
     result = invoke("grade-log", "class", "--roster", "roster.csv", "--format", "moodle")
     assert (result.exit_code, "201" in result.stdout) == (code, False)
-    assert (said in result.stderr, "This replaces" in result.stderr) == (True, False)
+    assert (said in result.stderr, "this replaces" in result.stderr) == (True, False)
 
 
 @pytest.mark.slow

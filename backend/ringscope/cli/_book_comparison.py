@@ -3,6 +3,8 @@
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from ringscope.grader import (
     OPTION_NAMES,
     ChangedGrade,
@@ -33,9 +35,12 @@ class BookComparison:
         self._changes: list[tuple[StoredBook, list[ChangedGrade]]] = []
         if book and self._baseline.students:
             self._changes.append((book, self._baseline.list_changed_grades(sheet)))
-        else:  # A new book is compared with the other books of its assignment.
-            for other in self._others:
-                self._changes.append((other, other.grading.list_changed_grades(sheet)))
+            return
+        # A new book is compared with the other books of its assignment. No change is routine then,
+        # because the download may be that of the next assignment.
+        for other in self._others:
+            changes = other.grading.list_changed_grades(sheet)
+            self._changes.append((other, [replace(c, is_resubmitted=False) for c in changes]))
 
     def describe_changes(self) -> Iterator[str]:
         """Yield warnings about points that have changed, unless new work has earned more."""

@@ -365,7 +365,7 @@ def _grade(
         print_notes_and_errors(book.remarks, [])
     if folder:
         folder.write(book)
-        plan.save(book)
+        plan.save(book.sheet, book.grades)
         kept = (
             f"; reused the runs of {pluralize(len(batch.unchanged), 'unchanged submission')}"
             if batch.unchanged

@@ -22,6 +22,7 @@ from ringscope.grader import (
     NearbyBooks,
     NewestWork,
     OwnTests,
+    ProgramGrade,
     StaffChoices,
     StoredBook,
     check_columns,
@@ -246,28 +247,38 @@ class GradingPlan:
     def complete(self, book: GradeBook) -> GradeBook:
         """Return the graded `book` with the memory of earlier gradings, and with notes on them.
 
-        This can still raise `IntakeError`, because only a run shows the assignment of a node.
+        Like `check_result`, this can raise `IntakeError`.
         """
+        routine = []
         if self.is_class:
             book = replace(book, memory=self._nearby.recall(self.book, book.sheet))
-        sheet = book.sheet
-        notes = [*filter(None, [self._check_books(sheet)]), *self._describe_kept_work()]
-        routine = [*self._describe_stored_books()]
-        if self.is_class:
-            notes += self._nearby.list_warnings(self.book, sheet)
+            routine = self._compare(book.sheet).describe_improvements()
+        routine += self.list_notes()
+        return replace(book, notes=self.check_result(book.sheet), routine=routine)
+
+    def _compare(self, sheet: MarkSheet) -> BookComparison:
         others = self._nearby.list_others(self.book, sheet) if self.is_class else []
-        comparison = BookComparison(self.book, others, sheet)
+        return BookComparison(self.book, others, sheet)
+
+    def check_result(self, sheet: MarkSheet) -> list[str]:
+        """Return warnings about what the books have, but the graded class `sheet` has not.
+
+        This can still raise `IntakeError`, because only a run shows the assignment of a node.
+        """
+        notes = [*filter(None, [self._check_books(sheet)]), *self._describe_kept_work()]
+        notes += self._describe_old_roster()
+        comparison = self._compare(sheet)
         notes += comparison.list_warnings(self.rules, self._given)
         if self.is_class:
+            notes += self._nearby.list_warnings(self.book, sheet)
             notes += comparison.describe_changes()
-            routine[:0] = comparison.describe_improvements()
         if self.book and (copied := self._nearby.list_copied(self.book, sheet)):
             notes.append(
                 f"Warning: the corrections for {join_words(row.student for row in copied)} in "
                 f"{self.book.corrections} are the same as for the other assignment. If you copied "
                 "them by mistake, delete them. If not, write mp1 or mp2 in the column `assignment`."
             )
-        return replace(book, notes=notes, routine=routine)
+        return notes
 
     def _describe_kept_work(self) -> Iterator[str]:
         if self.book and (kept := self._work.kept):
@@ -278,11 +289,19 @@ class GradingPlan:
                 f"{KeptWork(self.book.results).folder}."
             )
 
-    def _describe_stored_books(self) -> Iterator[str]:
+    def _describe_old_roster(self) -> Iterator[str]:
+        roster = self.found.roster
+        if self.book and roster and roster.maxima and self.book.has_roster(self.rules["roster"]):
+            yield (
+                "The roster is the same as in the last grading. If somebody has changed grades in "
+                f"{roster.platform} since it was exported, an import undoes that. In that case, "
+                "export the roster again, and pass it with --roster."
+            )
+
+    def list_notes(self) -> Iterator[str]:
+        """Yield sentences about what the command takes from stored books, or does not take."""
         if self.book and self._reused:
             yield f"Using {join_options(self._reused)} from {self.book.assignment}."
-        if "roster" in self._reused and self.found.roster and self.found.roster.platform:
-            yield f"If you have changed grades in {self.found.roster.platform}, pass a new roster."
         for other in self._nearby.named:
             if self.book and not self.rules["book"] and other.kinds and other is not self.book:
                 yield (
@@ -290,21 +309,21 @@ class GradingPlan:
                     "unchanged."
                 )
 
-    def save(self, graded: GradeBook) -> None:
-        """Store the assignment, the `graded` class and its work in the book."""
+    def save(self, sheet: MarkSheet, grades: Sequence[ProgramGrade] = ()) -> None:
+        """Store the assignment, the graded class `sheet` and its work in the book.
+
+        `grades` show which files the book must keep, in addition to the sources.
+        """
         assert self.book is not None
-        sheet = graded.sheet
         if self.is_class:
-            KeptWork(self.book.results).save(
-                self._work.attempts, graded.grades, self._work.obsolete
-            )
+            KeptWork(self.book.results).save(self._work.attempts, grades, self._work.obsolete)
         options = {**self.rules, "columns": list_columns_to_store(self.book, sheet)}
         self.book.save_assignment(sheet, options, self._given)
         self.book.save_record(sheet, self._preview.assignments, self._submitted)
         if self.is_class:
             self._nearby.save_location(self.book)
 
-    def save_receipt(self, sheet: MarkSheet, *, is_export: bool) -> None:
+    def save_receipt(self, sheet: MarkSheet, *, is_export: bool = False) -> None:
         """Remember the corrections and the exported grades of a command that writes no book."""
         if not self.is_class:
             return

@@ -504,7 +504,10 @@ ALIASES = {
         "write_lesson": "server.runs.explanations:write_lesson",
         "write_log": "server.runs.exports:write_log",
     },
-    "ringscope.server.storage.database": {"NO_ROOM": "DISK_FULL_ERRNOS"},
+    "ringscope.server.storage.database": {
+        "Database.copy_to": "compat.wrappers._database:copy_to",
+        "NO_ROOM": "DISK_FULL_ERRNOS",
+    },
     "ringscope.server.web.auth": {"key_of": "guest_key_digest"},
     "ringscope.server.web.proxies": {"trusting": "trust_proxies"},
     "ringscope.server.web.swagger": {"DocumentedApp.spec_json": "api_doc"},

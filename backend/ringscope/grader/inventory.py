@@ -84,10 +84,7 @@ class Inventory(msgspec.Struct, frozen=True):
                 f"The submissions were read as a download from {join_words(self.platforms)}."
             ]
         if self.missing:
-            remarks.append(
-                "These students are on the roster, but have no submission: "
-                f"{'; '.join(self.missing)}."
-            )
+            remarks.append(describe_missing(self.missing))
         if self.left:
             remarks.append(
                 "These students have a submission, but are no longer on the roster: "
@@ -126,3 +123,8 @@ def _unassigned_paths(tree: FileTree, rows: set[str]) -> Iterator[str]:
             found.add([above for above in upwards(path) if above not in above_rows][-1])
     for path in sorted(found):
         yield f"{path}/" if path in tree.folders and path not in tree.problems else path
+
+
+def describe_missing(labels: Sequence[str]) -> str:
+    """Return a sentence that names the enrolled students who have submitted nothing."""
+    return f"These students are on the roster, but have no submission: {'; '.join(labels)}."

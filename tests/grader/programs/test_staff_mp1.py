@@ -110,9 +110,8 @@ def test_grade_book_marks_use_of_the_staff_mp1_and_regrades_when_the_mp1_changes
     assert results["extra_data"]["staff_mp1"]
     write("staff", MP1Node_cpp=HALF)
     assert book("--staff-mp1", "staff") == [("50", "yes"), ("90", "")]
-    assert book() == [("0", None), ("90", None)]
+    assert book() == [("50", "yes"), ("90", "")]
     assert "2 unchanged" in said[-1]
-    assert "leaves out --staff-mp1" in said[-1]
 
 
 def test_staff_mp1_consists_of_the_mp1_node_files_and_their_custom_headers():

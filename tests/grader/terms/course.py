@@ -142,6 +142,9 @@ def make_book_old(release, book=Path("submissions-grades")):
     state = book / ".ringscope-book"
     shutil.rmtree(state / "work")
     (state / "roster").unlink()
+    index = (book / "index.html").read_text("utf-8")
+    index = re.sub(r"Warning: this (replaces .*? Canvas) that .*?:", r"This \1:", index)
+    (book / "index.html").write_text(index, "utf-8")
     if release == "0.12":
         for path in book / "assignment.toml", book / "files.csv", state / "grading.json":
             path.unlink()

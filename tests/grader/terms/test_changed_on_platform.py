@@ -82,6 +82,29 @@ def test_table_for_an_unknown_column_counts_only_where_it_was_imported(ann, cell
     assert export(has="70", ann=ann) == cell
 
 
+def test_grades_that_another_book_sent_by_mistake_are_replaced():
+    export()
+    export("--book=mistake", bob=solution("mp2", 3), has="10")
+    assert export(has="50") == "10"
+
+
+def test_grades_of_the_other_assignment_in_our_column_are_replaced():
+    export()
+    mp1 = download("mp1.zip", ann=solution("mp1"), bob=solution("mp1", 1))
+    assert grade(mp1, "--skeleton=mp1", "--column=501").cells["bob"] == "30"
+    assert export(has="30") == "10"
+
+
+def test_staff_are_told_if_the_roster_is_that_of_the_last_grading():
+    def is_told(**roster):
+        return "roster is the same" in grade("submissions.zip", **roster).stderr
+
+    export()
+    assert (is_told(), is_told(roster=())) == (True, True)
+    export_roster(ann="90", bob="10")
+    assert not is_told()
+
+
 def test_new_book_of_the_class_knows_what_the_first_book_has_exported():
     export()
     assert export("--book=second", has="70") is None

@@ -192,4 +192,31 @@ def test_notes_do_not_grow_with_the_number_of_corrections_and_resubmissions():
     export_roster(ann="10", bob="10", cyd="10")
     later = grade(download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=PERFECT, cyd=WEAK))
     assert later.cells == {"ann": "90", "bob": "90", "cyd": "70", "dan": "0"}
-    assert count_lines(later) == count_lines(first)
+    assert count_lines(later) <= count_lines(first)
+
+
+def test_warning_stays_while_staff_settle_the_doubt_of_another_student():
+    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
+    correct("bob,,70,Appeal")
+    name = download(uploads={"ann": 1, "bob": 1}, ann=WEAK, bob=PERFECT)
+    [_, fallen] = grade(name).warnings
+    correct()
+    assert grade(name).warnings == [fallen]
+
+
+def test_better_points_in_a_new_book_are_a_warning_because_the_download_may_be_wrong():
+    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
+    other = download("submissions (1).zip", {"bob": 1}, ann=PERFECT, bob=PERFECT)
+    assert len(grade(other, "--skeleton=mp2").warnings) == 1
+    assert grade(other, f"--book={BOOK}").warnings == []
+
+
+def test_late_and_missing_work_is_named_until_it_has_a_correction():
+    def list_named(result):
+        return re.findall(r"(\w+) \(10\d\)", result.stderr)
+
+    files = {"ann_101_501_work.zip": zipped(PERFECT), "bob_LATE_102_502_work.zip": zipped(WEAK)}
+    Path("submissions.zip").write_bytes(zipped(files))
+    assert list_named(grade("submissions.zip", "--skeleton=mp2")) == ["cyd", "dan", "bob"]
+    correct("bob,,5,Late", "cyd,,0,No submission")
+    assert list_named(grade("submissions.zip")) == ["dan"]

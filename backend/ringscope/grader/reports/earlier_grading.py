@@ -6,6 +6,7 @@ So two gradings are compared by their assignments and their students.
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from typing import TypeVar
 
 import msgspec
 from msgspec.structs import replace
@@ -17,6 +18,8 @@ from ringscope.grader.reports.corrections import Correction
 from ringscope.grader.reports.mark_sheet import MarkSheet
 from ringscope.intake import label_of
 from ringscope.phrasing import blank_unprintable, join_words, pluralize, verb
+
+_Value = TypeVar("_Value")
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
@@ -94,12 +97,21 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         return cls(maxima, _list_students(sheet), sheet.bound_corrections, absent, earned, digests)
 
     def has_same_results(self, other: "EarlierGrading") -> bool:
-        """Return whether `other` has the same submitters, work and points before corrections."""
-        return self.maxima == other.maxima and self._index_results() == other._index_results()
+        """Return whether `other` has the same submitters, work and points before corrections.
 
-    def _index_results(self) -> dict[tuple[str, ...], object]:
-        results = zip(self.earned, self.digests, strict=False)
-        return dict(zip(map(tuple, self._submitters), results, strict=False))
+        Points that are in doubt in either grading are ignored, because a correction can cause that.
+        """
+        if self.maxima != other.maxima or self._index(self.digests) != other._index(other.digests):
+            return False
+        other_earned = other._index(other.earned)
+        return all(
+            other_earned.get(names, {}).get(kind, points) == points
+            for names, earned in self._index(self.earned).items()
+            for kind, points in earned.items()
+        )
+
+    def _index(self, values: Sequence[_Value]) -> dict[tuple[str, ...], _Value]:
+        return dict(zip(map(tuple, self._submitters), values, strict=False))
 
     @property
     def _submitters(self) -> Sequence[Sequence[str]]:

@@ -353,6 +353,7 @@ def _student_of(grade: ProgramGrade) -> Student:
         grade.student,
         grade.student_id,
         grade.platform,
+        is_late=grade.is_late,
         members=members,
         attempt=grade.attempt,
         task=grade.task,

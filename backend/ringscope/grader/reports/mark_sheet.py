@@ -27,7 +27,11 @@ from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.formats import round_points
 from ringscope.grader.reports.person_mark import CountedWork as CountedWork
 from ringscope.grader.reports.person_mark import PersonMark as PersonMark
-from ringscope.grader.reports.remarks import describe_routine, list_remarks
+from ringscope.grader.reports.remarks import (
+    describe_missed_deadline,
+    describe_routine,
+    list_remarks,
+)
 from ringscope.grader.reports.shared_logs import find_shared_logs
 from ringscope.intake import Enrolled, Member, Roster, RosterIndex, Student, label_of
 from ringscope.intake.tables import plain_key
@@ -494,6 +498,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         """
         remarks = list_remarks(self.marks, self.final_grades, self.assignments, self.shared_logs)
         lines = [*notes, *remarks, *self._describe_overridden()]
+        lines += describe_missed_deadline(self.inventory, self.marks, self.final_grades)
         lines.sort(key=lambda line: not line.startswith("Warning:"))
         if sentences := [*describe_routine(self.inventory, self.final_grades), *routine]:
             lines.append(" ".join(sentences))

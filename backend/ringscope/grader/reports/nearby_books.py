@@ -178,12 +178,20 @@ class NearbyBooks:
         return rows
 
     def recall(self, book: StoredBook | None, sheet: MarkSheet) -> GradingMemory:
-        """Return the memory of all gradings of the class of `sheet`. That of `book` prevails."""
+        """Return the memory of all gradings of the class of `sheet`.
+
+        For corrections and columns, `book` prevails. For the exports, the newest grading does,
+        because the platform has only one gradebook, whichever book wrote the table.
+        """
+        books = [*self.list_others(book, sheet), *self._list_receipts(sheet), *filter(None, [book])]
         memory = GradingMemory()
-        others = [*self.list_others(book, sheet), *self._list_receipts(sheet)]
-        for other in *sorted(others, key=_find_time_of_record), *filter(None, [book]):
-            if not other.kinds.isdisjoint(sheet.assignments):
-                memory = memory.merge(other.memory)
+        for stored in sorted(books, key=_find_time_of_record):
+            if stored.kinds.isdisjoint(sheet.assignments):
+                memory = memory.merge(GradingMemory(sent=stored.memory.sent))
+            else:
+                memory = memory.merge(stored.memory)
+        if book:
+            memory = memory.merge(replace(book.memory, sent={}))
         return memory
 
     def _list_receipts(self, sheet: MarkSheet) -> list[StoredBook]:

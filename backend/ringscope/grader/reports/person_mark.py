@@ -29,6 +29,7 @@ class CountedWork(msgspec.Struct, frozen=True):
         is_last: Whether it counts because it has replaced all other submissions.
         other: An attempt that staff should know about, or None.
         digests: The content of each submission that may count. Releases up to 0.13 stored none.
+        is_late: Whether the platform marks this submission as late.
     """
 
     path: str = ""
@@ -39,6 +40,7 @@ class CountedWork(msgspec.Struct, frozen=True):
     is_last: bool = False
     other: OtherAttempt | None = None
     digests: Sequence[str] = ()
+    is_late: bool = False
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -95,8 +97,9 @@ class PersonMark(msgspec.Struct, frozen=True):
                 )
             count, is_last = len(of_kind) + len(earlier), bool(earlier) and len(of_kind) == 1
             digests = [grade.work for grade in of_kind]
+            is_late = any(student.is_late for student, grade in graded if grade.path == best.path)
             counted[kind or ""] = CountedWork(
-                best.path, best.maximum, doubt, count, unused, is_last, other, digests
+                best.path, best.maximum, doubt, count, unused, is_last, other, digests, is_late
             )
             if kind and best.sections:  # The oldest scripts can give more than full marks.
                 points[kind] = min(best.section.total, best.section.max)

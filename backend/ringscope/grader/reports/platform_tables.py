@@ -125,7 +125,10 @@ class PlatformTable(msgspec.Struct, frozen=True):
                 for change in changes
             )
             grades = pluralize(len(changes), "grade")
-            notes.append(f"This replaces {grades} in {self.platform}: {descriptions}.")
+            notes.append(
+                f"Warning: this replaces {grades} in {self.platform} that Ringscope does not know "
+                f"from its own tables: {descriptions}. To keep one, enter it as a correction."
+            )
         return notes
 
     @property
@@ -462,6 +465,8 @@ class _Export:
         if is_corrected and not last.points:
             # An older release recorded only its last table. The one before had no correction.
             last = replace(last, earlier=[self._scale_earned(title, grades)])
+        if existing and self._is_misplaced(who, title, existing):
+            last = replace(last, earlier=[*last.earlier, existing])
         # A column without any grade comes from an old export, or was cleared for a new import.
         if title not in self._filled_titles:
             last = replace(last, found="")
@@ -471,6 +476,16 @@ class _Export:
         if existing is None or not is_same_grade(existing, cell):
             self._kept.append(GradeChange(label_of(who), title, existing or "", cell))
         return ""
+
+    def _is_misplaced(self, who: Member, title: str, grade: str) -> bool:
+        """Return whether we sent `grade` to this column as the points of the other assignment."""
+        if not _ID.search(title):
+            return False
+        for kind in _NAMES.keys() - self._kinds(title):
+            sent = self._sheet.memory.sent.get(name_column(self._form, [kind], title), {})
+            if who.id in sent and sent[who.id].is_ours(grade):
+                return True
+        return False
 
     def _scale_earned(self, title: str, grades: _Grades) -> str:
         kinds = self._kinds(title)

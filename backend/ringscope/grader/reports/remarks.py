@@ -9,7 +9,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from msgspec.structs import replace
 
 from ringscope.course.official import Assignment
-from ringscope.grader.inventory import Inventory
+from ringscope.grader.inventory import Inventory, describe_missing
 from ringscope.grader.reports.final_grade import FinalGrade
 from ringscope.grader.reports.person_mark import CountedWork, PersonMark
 from ringscope.grader.reports.shared_logs import describe_shared_logs
@@ -36,22 +36,45 @@ def list_remarks(
     ]
 
 
+def describe_missed_deadline(
+    inventory: Inventory, marks: Sequence[PersonMark], final_grades: _FinalGrades
+) -> Iterator[str]:
+    """Yield one line about the students without a correction whose work is missing or late."""
+    sentences = []
+    if missing := _without_corrected(inventory.missing, final_grades):
+        sentences.append(describe_missing(missing))
+    late = [label for label, _, _, work in _list_uncorrected(marks, final_grades) if work.is_late]
+    if late:
+        sentences.append(
+            f"These students submitted late: {'; '.join(dict.fromkeys(late))}. Their points have "
+            "no penalty, unless you enter a correction or your platform deducts one."
+        )
+    if sentences:
+        yield " ".join(sentences)
+
+
 def describe_routine(inventory: Inventory, final_grades: _FinalGrades) -> list[str]:
     """Return the sentences on a class that need no decision."""
-    corrected = [
+    sentences = []
+    if inventory.is_notable:
+        left = _without_corrected(inventory.left, final_grades)
+        sentences = replace(inventory, missing=[], left=left).remarks
+    if corrected := _list_corrected(final_grades):
+        sentences.append(f"Corrections are applied for {pluralize(len(corrected), 'student')}.")
+    return sentences
+
+
+def _list_corrected(final_grades: _FinalGrades) -> list[str]:
+    return [
         label_of(who)
         for who, grades in final_grades.items()
         if any(final.correction for final in grades.values())
     ]
-    settled = {*map(blank_unprintable, corrected)}
-    missing = [name for name in inventory.missing if name not in settled]
-    left = [name for name in inventory.left if name not in settled]
-    sentences = replace(inventory, missing=missing, left=left).remarks
-    if not inventory.is_notable:
-        sentences = []
-    if corrected:
-        sentences.append(f"Corrections are applied for {pluralize(len(corrected), 'student')}.")
-    return sentences
+
+
+def _without_corrected(labels: Sequence[str], final_grades: _FinalGrades) -> list[str]:
+    corrected = {*map(blank_unprintable, _list_corrected(final_grades))}
+    return [label for label in labels if label not in corrected]
 
 
 def _describe_identical_logs(marks: Sequence[PersonMark]) -> Iterator[str]:

@@ -199,6 +199,13 @@ class StoredBook:
                 )
         return missing
 
+    def has_roster(self, path: Path) -> bool:
+        """Return whether the last grading had the same roster as the file at `path`."""
+        try:
+            return path.is_file() and path.read_bytes() == (self.results / ROSTER_COPY).read_bytes()
+        except OSError:
+            return False
+
     def find_recorded(self, row: Correction) -> Correction | None:
         """Return `row` with its recorded assignment and maximum, or None if it is new here.
 

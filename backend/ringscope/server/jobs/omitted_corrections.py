@@ -119,7 +119,7 @@ def _list_changed_settings(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) 
     The server does not keep the staff's files, so a forgotten file is reported until it is back.
     """
     assert sheet.assignment is not None
-    changed = [*sheet.assignment.changed]
+    changed = []
     earlier = [stored.sheet for stored in uploads if stored.sheet]
     if earlier and (last := earlier[0].assignment):
         differences = sheet.assignment.list_changes(last)
@@ -130,7 +130,7 @@ def _list_changed_settings(sheet: MarkSheet, uploads: Sequence[StaffDecisions]) 
     for other in earlier:
         if other.work_form in ("", sheet.work_form):
             changed += (name for name in _list_staff_files(other) if name not in present)
-    return [*dict.fromkeys(changed)]
+    return [*dict.fromkeys((*changed, *sheet.assignment.changed))]
 
 
 def _list_staff_files(sheet: MarkSheet) -> list[str]:
