@@ -6,6 +6,7 @@ student's source file names, so the right points follow from the course's table 
 
 import base64
 import csv
+import hashlib
 import json
 import re
 import shutil
@@ -144,7 +145,9 @@ def make_book_old(release, book=Path("submissions-grades")):
     (state / "roster").unlink()
     index = (book / "index.html").read_text("utf-8")
     index = re.sub(r"Warning: this (replaces .*? Canvas) that .*?:", r"This \1:", index)
-    (book / "index.html").write_text(index, "utf-8")
+    (book / "index.html").write_bytes(index.encode())
+    with open(state / "written", "a", encoding="utf-8") as journal:
+        journal.write(f"{hashlib.sha256(index.encode()).hexdigest()} index.html\n")
     if release == "0.12":
         for path in book / "assignment.toml", book / "files.csv", state / "grading.json":
             path.unlink()

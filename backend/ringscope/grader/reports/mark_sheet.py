@@ -90,7 +90,7 @@ def _describe_old_scale(correction: Correction, full_marks: int) -> str:
 
 
 def _describe_other_work(correction: Correction, digest: str, earned: float | None) -> str:
-    worth = "" if earned is None else f", which earns {earned:g} points"
+    worth = "" if earned is None else f". The work earns {earned:g} points"
     return (
         f"the correction `{correction.points}` was entered before this work arrived{worth}. "
         f"Confirm the correction (in a table, write `{correction.points} for {digest}` as its "
