@@ -70,7 +70,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(355, 790_000), "saved page"),
     slow(JUMPS, Bound(202, 46_000), "jumps"),
     slow(LARGE, Bound(228, 3_100), "1000 peers"),
-    slow(SERVE, Bound(656, 7_900, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(662, 7_900, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

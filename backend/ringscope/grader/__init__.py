@@ -255,8 +255,8 @@ _MODULES = (
     "programs.own_tests", "programs.program_grade", "programs.sandbox", "programs.submissions",
     "programs.staff_mp1", "programs.visible", "reports.book_folder", "reports.corrections",
     "reports.formats", "reports.grade_book", "reports.logs_in_book", "reports.mark_sheet",
-    "reports.platform_tables", "reports.platforms", "reports.earlier_grading", "autograder",
-    "reports.nearby_books", "reports.stored_book", "programs._script_edition",
+    "reports.platform_tables", "reports.platforms", "reports.earlier_grading",
+    "reports.nearby_books", "reports.stored_book", "programs._script_edition", "autograder",
     "reports._newest_work", "reports._stored_columns",
 )  # fmt: skip
 
