@@ -319,7 +319,7 @@ def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
         drop(page, {"submissions.zip": content.getvalue(), "grades.csv": roster})
         confirm(page)
         account = page.get_by_role("region", name="Files and students")
-        expect(account).to_contain_text(re.compile(r"no student: a.txt.*Canvas.*Cy \(103\)", re.S))
+        expect(account).to_contain_text(re.compile(r"no student: a.txt.*Cy \(103\).*Canvas", re.S))
         with page.expect_download() as saved:
             page.get_by_role("button", name="For Canvas").click()
         assert saved.value.path().read_text().splitlines()[1:] == ["Ann,101,A,0"]

@@ -50,7 +50,8 @@ class BookComparison:
 
     def describe_improvements(self) -> list[str]:
         """Return a sentence that counts the students whose new work has earned more, if any."""
-        return describe_improved_grades([one for _, changes in self._changes for one in changes])
+        changes = [change for _, of_book in self._changes for change in of_book]
+        return describe_improved_grades(changes)
 
     def list_warnings(self, rules: Mapping[str, Any], given: Collection[str]) -> Iterator[str]:
         """Yield the other warnings. `given` are the names of the `rules` that staff have passed."""

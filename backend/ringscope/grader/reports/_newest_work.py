@@ -208,9 +208,10 @@ class _Merge:
 
 
 def _is_ordered(first: Attempt, second: Attempt) -> bool:
-    one, other = first.student, second.student
-    has_numbers = bool(one.attempt and other.attempt)
-    return has_numbers and one.platform == other.platform and one.attempt != other.attempt
+    if first.student.platform != second.student.platform:
+        return False
+    numbers = {first.student.attempt, second.student.attempt}
+    return len(numbers) == 2 and all(numbers)
 
 
 def _is_same_attempt(first: Attempt, second: Attempt) -> bool:
