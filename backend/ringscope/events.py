@@ -668,7 +668,8 @@ def to_json_value(value: object) -> object:
     return tolist()
 
 
-AnyEvent = (
+#: The events that clients can receive, which are all except those in `FOR_OBSERVERS`.
+_ClientEvent = (
     RunStarted
     | ActionApplied
     | ActionRejected
@@ -702,6 +703,9 @@ AnyEvent = (
     | NodeFailed
     | InvariantViolated
     | EventuallyChanged
+)
+AnyEvent = (
+    _ClientEvent
     | InvariantsUnchanged
     | OperationAnsweredLate
     | OperationForwarded

@@ -799,7 +799,7 @@ export interface EventsPage {
   from: number;
   to: number;
   next: number | null;
-  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | FaultStruck | MessagesSent | BytesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged | InvariantsUnchanged | OperationAnsweredLate | OperationForwarded | _OperationMessagesSent | _RepliesChanged)[];
+  events: readonly (RunStarted | ActionApplied | ActionRejected | PeerStarted | PeerFailed | PeerLeaving | PeerLeft | MembersJoined | MembersSuspected | MembersTrusted | MembersRemoved | FaultBegan | FaultEnded | FaultStruck | MessagesSent | BytesSent | MessagesHeld | MessagesReleased | MessagesCounted | TickEnded | OperationStarted | ReplicaAnswered | OperationEnded | CopyStored | CopyDropped | WaitChanged | NodeChanged | NodeSaid | NodePrinted | PeerLogged | NodeFailed | InvariantViolated | EventuallyChanged)[];
 }
 
 /**
@@ -1436,68 +1436,6 @@ export interface EventuallyChanged {
   number: number;
   is_true: boolean;
   error: string;
-}
-
-/**
- * Lists the invariants that prove nothing so far, because the state they read never changed.
- *
- * `numbers` are the indexes of these invariants, from 0. Recordings omit this event.
- */
-export interface InvariantsUnchanged {
-  event: "InvariantsUnchanged";
-  tick: number;
-  numbers: readonly number[];
-}
-
-/**
- * A node answered an operation after its client had timed out, so the answer was not delivered.
- *
- * This is reported for blocking operations, which may wait, such as acquiring a lock. Recordings
- * omit this event.
- */
-export interface OperationAnsweredLate {
-  event: "OperationAnsweredLate";
-  tick: number;
-  transaction: number;
-  outcome: Outcome;
-  value: string;
-}
-
-/**
- * Peer `source` sent a message to `target` while working on a pending client operation.
- *
- * Only users' nodes with a `RingLayout` report this. Recordings omit this event.
- */
-export interface OperationForwarded {
-  event: "OperationForwarded";
-  tick: number;
-  transaction: number;
-  source: number;
-  target: number;
-}
-
-/**
- * Peers other than the coordinator answered clients, which needs no message in the network.
- *
- * Each of the `messages` is (transaction, kind, source, target). The target 0 is the client. The
- * event is emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
- */
-export interface _OperationMessagesSent {
-  event: "_OperationMessagesSent";
-  tick: number;
-  messages: readonly (readonly [number, string, number, number])[];
-}
-
-/**
- * Replies to client operations were sent, arrived or got lost, or new rounds began.
- *
- * Each of the `operations` is (transaction, replies, tallies), as in `OperationView`. The event is
- * emitted only if the flag `reports_replies` of the cluster's `hosting` is set.
- */
-export interface _RepliesChanged {
-  event: "_RepliesChanged";
-  tick: number;
-  operations: readonly (readonly [number, readonly Hop[], readonly ReplyTally[]])[];
 }
 
 /**
@@ -4015,32 +3953,6 @@ export interface Caller {
   function: string;
 }
 
-/** A message that belongs to a client operation, sent in `tick` from `source` to `target`. */
-export interface Hop {
-  tick: number;
-  source: number;
-  target: number;
-}
-
-/**
- * The replies to the current round of an operation, at the end of `tick`.
- *
- * Attributes:
- *     states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
- *         (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
- *         crashed peer) or `late` (it arrived after the operation's end).
- *     is_write: Whether this is a write round of the built-in store.
- *     replicas: The replicas of this round, if they differ from those at the operation's start.
- *     quorum: The number of replies needed, if the coordinator has raised it since the start.
- */
-export interface ReplyTally {
-  tick: number;
-  states: readonly ("arrived" | "ignored" | "late" | "lost" | "underway" | "unsent")[];
-  is_write?: boolean;
-  replicas?: readonly number[] | null;
-  quorum?: number | null;
-}
-
 /**
  * The operations that clients send to a user's node, in place of the store's operations.
  *
@@ -4483,6 +4395,32 @@ export interface ReplicaAnswer {
   tick: number;
   peer: number;
   ok: boolean;
+}
+
+/** A message that belongs to a client operation, sent in `tick` from `source` to `target`. */
+export interface Hop {
+  tick: number;
+  source: number;
+  target: number;
+}
+
+/**
+ * The replies to the current round of an operation, at the end of `tick`.
+ *
+ * Attributes:
+ *     states: For each replica, its reply is `unsent`, `underway`, `arrived` (in time), `ignored`
+ *         (it arrived, but the built-in store does not count it), `lost` (in the network, or at a
+ *         crashed peer) or `late` (it arrived after the operation's end).
+ *     is_write: Whether this is a write round of the built-in store.
+ *     replicas: The replicas of this round, if they differ from those at the operation's start.
+ *     quorum: The number of replies needed, if the coordinator has raised it since the start.
+ */
+export interface ReplyTally {
+  tick: number;
+  states: readonly ("arrived" | "ignored" | "late" | "lost" | "underway" | "unsent")[];
+  is_write?: boolean;
+  replicas?: readonly number[] | null;
+  quorum?: number | null;
 }
 
 /**
@@ -5190,7 +5128,7 @@ export interface CheckExerciseBody {
   step: number;
 }
 
-/** All events of a run. */
+/** The events of a run that a client can receive. */
 export type AnyEvent =
   | RunStarted
   | ActionApplied
@@ -5224,12 +5162,7 @@ export type AnyEvent =
   | PeerLogged
   | NodeFailed
   | InvariantViolated
-  | EventuallyChanged
-  | InvariantsUnchanged
-  | OperationAnsweredLate
-  | OperationForwarded
-  | _OperationMessagesSent
-  | _RepliesChanged;
+  | EventuallyChanged;
 
 /** The events that the page may send over Socket.IO, with their acknowledgements. */
 export interface ClientEvents {

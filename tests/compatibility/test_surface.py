@@ -14,6 +14,14 @@ from ringscope.simulation.cluster import Cluster
 DOCS = Path(__file__).parents[2] / "docs"
 #: OpenAPI forbids that two routes share an id; `read_health` remains that of `/api/health`.
 CORRECTED = {"rest GET /healthz is read_health of scenarios"}
+#: The OpenAPI documents of some releases described these events, which no client ever received.
+NEVER_SENT = (
+    "schema InvariantsUnchanged.",
+    "schema OperationAnsweredLate.",
+    "schema OperationForwarded.",
+    "schema _OperationMessagesSent.",
+    "schema _RepliesChanged.",
+)
 
 each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 surface_today = cache(surface)
@@ -29,6 +37,7 @@ def read_surface(release: Release) -> set[str]:
 @each_release
 def test_no_released_public_name_is_removed(release: Release) -> None:
     missing = read_surface(release) - {*surface_today()} - CORRECTED
+    missing = {line for line in missing if not line.startswith(NEVER_SENT)}
     # A parameter that needed a value may have a default now.
     assert (
         sorted(line for line in missing if line.removesuffix(" needed") not in surface_today())

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from typing import get_args
 
 import pytest
 import requests
@@ -18,6 +19,7 @@ from schemathesis.openapi import from_wsgi
 from tests.server.conftest import PATIENCE, SMALL, Server, application
 from tests.server.web.test_every_route import ROUTES
 
+from ringscope.events import FOR_OBSERVERS, AnyEvent
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 from ringscope.server.web.openapi import openapi
@@ -152,3 +154,9 @@ def test_openapi_operation_ids_are_unique() -> None:
         for operation in path.values()
     ]
     assert sorted(ids) == sorted({*ids})
+
+
+def test_document_has_only_the_events_that_a_client_can_receive() -> None:
+    schemas = openapi()["components"]["schemas"]
+    described = {event for event in get_args(AnyEvent) if event.__name__ in schemas}
+    assert described == set(get_args(AnyEvent)) - set(FOR_OBSERVERS)

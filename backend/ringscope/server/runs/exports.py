@@ -7,11 +7,11 @@ import msgspec
 
 from ringscope.events import (
     FOR_OBSERVERS,
-    AnyEvent,
     MembersJoined,
     MembersRemoved,
     MembersSuspected,
     MembersTrusted,
+    _ClientEvent,
     to_json_value,
 )
 from ringscope.exports.debug_log import DebugLog
@@ -79,7 +79,7 @@ class EventsPage(msgspec.Struct, frozen=True):
     first: int = msgspec.field(name="from")
     to: int
     next: int | None
-    events: list[AnyEvent]
+    events: list[_ClientEvent]
 
 
 @task("texts")
@@ -96,7 +96,7 @@ def list_events(
     The page ends early, at the end of a tick, if it would exceed `limits`. If `trace` is true, the
     events about individual messages are included.
     """
-    collected: list[AnyEvent] = []
+    collected: list[_ClientEvent] = []
     changes = 0  # Changes of member lists. A single event can contain many.
     page = None
     rerun = inputs.rerun(until, context.yield_now, checkpoints=False)

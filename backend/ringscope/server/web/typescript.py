@@ -15,7 +15,7 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import OPERATIONS
 from ringscope.actions.param_types import FieldKind
 from ringscope.emulnet.effect import FaultImpact
-from ringscope.events import AnyEvent, OperationKind, Outcome
+from ringscope.events import OperationKind, Outcome, _ClientEvent
 from ringscope.history.attributes import MAX_ATTRIBUTES, ROLE_ATTRIBUTES, TERM_ATTRIBUTES
 from ringscope.history.mark_words import Lane, MarkKind
 from ringscope.history.operations import MAX_PATH
@@ -71,7 +71,7 @@ def typescript() -> str:
     answers = [schema.type_info(command.return_type) for command in commands]
     roots: list[type[msgspec.Struct]] = [*requests, *SERVER_EVENTS.values(), Problem]
     roots += [struct for answer in answers for struct in _structs_in(answer)]
-    events = get_args(AnyEvent)
+    events = get_args(_ClientEvent)
     structs = list(_reachable([*roots, *events]))
     parts = [
         "// Made from the types of the server by `make types`. Do not edit.",
@@ -103,7 +103,7 @@ def typescript() -> str:
         *(_alias(name, get_args(alias)) for name, alias in _ALIASES.items()),
         *map(_interface, structs),
         *map(_body, [route for route in ROUTES if _takes_json(route)]),
-        "/** All events of a run. */\nexport type AnyEvent =\n"
+        "/** The events of a run that a client can receive. */\nexport type AnyEvent =\n"
         + "\n".join(f"  | {event.__name__}" for event in events)
         + ";",
         _socket_events(),
