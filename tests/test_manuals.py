@@ -119,7 +119,7 @@ def test_every_shipped_scenario_is_mentioned_in_the_manual() -> None:
 
 def test_the_architecture_names_packages_in_order_and_modules_that_exist() -> None:
     text = (DOCS / "architecture.md").read_text("utf-8")
-    rows = re.findall(r"^\| `(\w+)` \|.*\| `(.+)` \|$", text, re.M)
+    rows = re.findall(r"^\| \**`(\w+)`\** \|.*\| `(.+)` \|$", text, re.M)
     packages = [package for package, _ in rows]
     assert packages == [layer for layer in LAYERS if layer in packages]
     modules = [f"{package}/{module}" for package, cell in rows for module in cell.split("`, `")]

@@ -50,6 +50,19 @@ def test_released_names_keep_their_signatures(release, tmp_path):
     )
 
 
+@pytest.mark.slow
+def test_new_modules_are_internal(tmp_path):
+    def list_public_modules(root):
+        paths = (path.relative_to(root).as_posix() for path in root.glob("backend/**/*.py"))
+        return {path for path in paths if "/_" not in path.replace("/__init__", "")}
+
+    released = list_public_modules(extract_release(RELEASES[-1], tmp_path, ["backend/"]))
+    assert list_public_modules(ROOT) - released == set(), (
+        "The next release would have to keep every name in these modules. "
+        "Begin the name of a new module with an underscore."
+    )
+
+
 def test_upgrade_page_lists_every_removed_name():
     page = (ROOT / "docs/how-to/upgrade.md").read_text("utf-8")
     names = (name.removeprefix("ringscope.") for names in REMOVED.values() for name in names)
