@@ -65,7 +65,9 @@ class Evidence(NamedTuple):
         """Whether the scenario has one log, no log, an unreadable log, or several logs."""
         if any(isinstance(log.file, UnreadableLog) for log in self.logs):
             return "unreadable"
-        return "duplicate" if len(self.logs) > 1 else "present" if self.logs else "missing"
+        if len(self.logs) > 1:
+            return "duplicate"
+        return "present" if self.logs else "missing"
 
 
 class LogSet(OldLogSetFields, frozen=True):
@@ -95,12 +97,16 @@ class LogSet(OldLogSetFields, frozen=True):
     owner: str = ""
 
     def __post_init__(self) -> None:
-        logs, wanted = self._pop_old_field("logs"), self._pop_old_field("wanted")
-        if logs is not None or wanted is not None:
-            found = replace(self, evidence={}).with_logs(logs) if logs is not None else self
-            tests = (self.evidence or logs) if wanted is None else wanted
-            evidence = {test: found.evidence.get(test, Evidence()) for test in tests}
-            force_setattr(self, "evidence", evidence)
+        logs = self._pop_old_field("logs")
+        tests = self._pop_old_field("wanted")
+        if logs is None and tests is None:
+            return
+        found = self.evidence
+        if logs is not None:
+            found = replace(self, evidence={}).with_logs(logs).evidence
+        if tests is None:
+            tests = self.evidence or logs
+        force_setattr(self, "evidence", {test: found.get(test, Evidence()) for test in tests})
 
     @property
     def logs(self) -> dict[str, UserFile]:
@@ -157,102 +163,177 @@ def collect_evidence(
         source_folders: The folders with source files, if leftover logs must not count.
         wanted: The assignments that staff have asked for, if they are known.
     """
-    logs, notes, doubts = _with_short_paths(found), list[str](), [*unread]
-    # Start with the innermost folders, because each may contain a complete series of runs.
-    for folder in sorted({up for log in logs for up in upwards(log.folder)}, reverse=True):
-        inside = [log for log in logs if folder in upwards(log.folder)]
-        others = [log for log in logs if folder not in upwards(log.folder)]
-        ordered = in_course_order(inside := _drop_copies(inside, notes))
-        if len({log.origin for log in inside}) > 1 and {*ordered} != {*inside}:
-            doubts.append(
+    logs = _StudentLogs(path, found, unread)
+    logs.identify_by_order()
+    logs.set_aside_leftovers(source_folders)
+    if logs.leftovers and not any(log.test for log in logs.kept):
+        return [LogSet(path, None, problem=describe_leftover(logs.leftovers[0]))]
+
+    if scenario is not None:
+        requested = logs.find_unnamed_log(scenario)
+        is_course_test = scenario.name in ASSIGNMENT_OF
+        if requested and is_whole and is_course_test:
+            # A grade for the course covers all scenarios, so the name only identifies a log.
+            logs.assign(requested, scenario.name)
+        elif requested:
+            return logs.account_for([set_of_scenario(path, requested, scenario)], [requested])
+        elif is_whole and not is_course_test:
+            problem = (
+                f"you asked to grade the scenario {scenario.name}, but these logs belong to the "
+                "course's standard scenarios; rename the log, or leave out --conf"
+            )
+            return [LogSet(path, None, problem=problem)]
+
+    by_kind = logs.group_by_assignment()
+    if not by_kind:
+        return [_set_of_unidentified_log(path, logs.kept[0])]
+    sets = []
+    used = []
+    for kind, candidates in by_kind.items():
+        log_set = _build_set(path, kind, candidates, logs.doubts, scenario, is_whole)
+        sets.append(_doubt_leftovers(log_set, logs.leftovers))
+        used += candidates
+    sets += logs.list_sets_with_only_leftovers([kind for kind in wanted if kind not in by_kind])
+    return logs.account_for(sets, used)
+
+
+class _StudentLogs:
+    """One student's logs, from which copies and leftovers are removed step by step.
+
+    Attributes:
+        kept: The logs that may still be graded.
+        leftovers: The logs that an earlier run has probably left among the source files.
+        doubts: The reasons why a scenario that seems to have no log may have one after all.
+    """
+
+    def __init__(self, path: str, found: Sequence[FoundLog], unread: Sequence[str]) -> None:
+        self._path = path
+        self._found = found
+        self._unread = unread
+        self._notes: list[str] = []
+        self.kept = _with_short_paths(found)
+        self.leftovers: list[FoundLog] = []
+        self.doubts = list(unread)
+
+    def identify_by_order(self) -> None:
+        """Drop copies, and identify the logs of a complete series by the course's order."""
+        folders = {folder for log in self.kept for folder in upwards(log.folder)}
+        # Start with the innermost folders, because each may contain a complete series of runs.
+        for folder in sorted(folders, reverse=True):
+            inside = [log for log in self.kept if folder in upwards(log.folder)]
+            outside = [log for log in self.kept if folder not in upwards(log.folder)]
+            self.kept = outside + self._identify_series(_drop_copies(inside, self._notes))
+        for log in self.kept:
+            if _is_unidentified(log):
+                self.doubts.append(f"{log.name}: {log.guess.why}")
+
+    def _identify_series(self, logs: list[FoundLog]) -> list[FoundLog]:
+        identified = in_course_order(logs)
+        has_several_origins = len({log.origin for log in logs}) > 1
+        if has_several_origins and set(identified) != set(logs):
+            self.doubts.append(
                 "the order of the logs does not identify their scenarios, because they may come "
                 "from different gradings; name each log after its scenario"
             )
-            ordered = inside
-        logs = others + ordered
-    doubts += (f"{log.name}: {log.guess.why}" for log in logs if _is_unidentified(log))
-    leftovers = list_leftovers(logs, source_folders)
-    if not any(log.test for log in logs if log not in leftovers) and leftovers:
-        return [LogSet(path, None, problem=describe_leftover(leftovers[0]))]
-    logs = [log for log in logs if log not in leftovers]
-    notes += (f"{log.name} is not graded: {_LEFTOVER}" for log in leftovers)
-    matching = []
-    if scenario is not None and not any(log.rank for log in logs):
-        matching = [log for log in logs if fits_scenario(log, scenario)]
-    if scenario and matching and is_whole and scenario.name in ASSIGNMENT_OF:
-        # A grade for the course covers all scenarios, so the name only identifies a log.
-        logs = [log._replace(test=scenario.name) if log is matching[-1] else log for log in logs]
-        matching = []
-    elif scenario and not matching and is_whole and scenario.name not in ASSIGNMENT_OF:
-        problem = (
-            f"you asked to grade the scenario {scenario.name}, but these logs belong to the "
-            "course's standard scenarios"
-        )
-        return [LogSet(path, None, problem=f"{problem}; rename the log, or leave out --conf")]
-    # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left over
-    # from an earlier run. It must not add another assignment.
-    named = {log.folder for log in logs if log.rank}
-    deciding = [log for log in logs if log.rank or named.isdisjoint(upwards(log.folder))]
-    kinds = sorted({ASSIGNMENT_OF[log.test] for log in deciding if log.test})
-    if scenario is not None and matching:
-        sets, used = [set_of_scenario(path, matching[-1], scenario)], matching[-1:]
-    elif kinds:
-        of_kind = {kind: [log for log in logs if log.test in TESTS[kind]] for kind in kinds}
-        sets = [_build_set(path, kind, of_kind[kind], doubts, scenario, is_whole) for kind in kinds]
-        sets = [_doubt_leftovers(log_set, leftovers) for log_set in sets]
-        only_left = {ASSIGNMENT_OF[log.test]: log for log in leftovers if log.test}
-        sets += (
-            LogSet(path, kind, problem=describe_leftover(log))
-            for kind, log in only_left.items()
-            if kind in wanted and kind not in kinds
-        )
-        used = [log for kind in kinds for log in of_kind[kind]]
-    elif isinstance(logs[0].file, UnreadableLog):
-        return [LogSet(path, None, problem=logs[0].file.problem)]
-    else:
-        advice = "the log's scenario is not known; specify it, for example with --conf read"
-        return [LogSet(path, None, problem=f"{advice} ({logs[0].guess.why})", needs_scenario=True)]
-    notes += (f"{log.name} is not graded: {log.guess.why}" for log in logs if log not in used)
-    sets[0] = replace(sets[0], notes=(*sets[0].notes, *notes, *unread))
-    return _account_for_logs(sets, found, logs, leftovers)
+            return logs
+        return identified
+
+    def set_aside_leftovers(self, source_folders: Collection[str]) -> None:
+        self.leftovers = list_leftovers(self.kept, source_folders)
+        self.kept = [log for log in self.kept if log not in self.leftovers]
+        for log in self.leftovers:
+            self._notes.append(f"{log.name} is not graded: {_LEFTOVER}")
+
+    def find_unnamed_log(self, scenario: Scenario) -> FoundLog | None:
+        """Return the last log that fits `scenario`, unless any log's name gives a scenario."""
+        if any(log.rank for log in self.kept):
+            return None
+        fitting = [log for log in self.kept if fits_scenario(log, scenario)]
+        return fitting[-1] if fitting else None
+
+    def assign(self, chosen: FoundLog, test: str) -> None:
+        """Treat the log `chosen` as a run of the scenario `test`."""
+        self.kept = [log._replace(test=test) if log is chosen else log for log in self.kept]
+
+    def group_by_assignment(self) -> dict[Assignment, list[FoundLog]]:
+        """Return the logs of each assignment that the student has submitted."""
+        # If a folder has logs named after their scenarios, a plain dbg.log in it is probably left
+        # over from an earlier run. It must not add another assignment.
+        named_folders = {log.folder for log in self.kept if log.rank}
+        kinds = set()
+        for log in self.kept:
+            if log.test and (log.rank or named_folders.isdisjoint(upwards(log.folder))):
+                kinds.add(ASSIGNMENT_OF[log.test])
+        by_kind = {}
+        for kind in sorted(kinds):
+            by_kind[kind] = [log for log in self.kept if log.test in TESTS[kind]]
+        return by_kind
+
+    def list_sets_with_only_leftovers(self, absent: Collection[Assignment]) -> list[LogSet]:
+        """Return a set with a problem for each `absent` assignment that has a leftover log."""
+        leftovers = {ASSIGNMENT_OF[log.test]: log for log in self.leftovers if log.test}
+        return [
+            LogSet(self._path, kind, problem=describe_leftover(log))
+            for kind, log in leftovers.items()
+            if kind in absent
+        ]
+
+    def account_for(self, sets: Sequence[LogSet], used: Sequence[FoundLog]) -> list[LogSet]:
+        """Return `sets` with notes on the logs that are not `used`, and with their `files`."""
+        first, *others = sets
+        notes = [*first.notes, *self._notes]
+        for log in self.kept:
+            if log not in used:
+                notes.append(f"{log.name} is not graded: {log.guess.why}")
+        notes += self._unread
+        return self._with_files([replace(first, notes=tuple(notes)), *others])
+
+    def _with_files(self, sets: Sequence[LogSet]) -> list[LogSet]:
+        """List each log in the `files` of its assignment's set, or else of the first set."""
+        uses = self._describe_uses({test for log_set in sets for test in log_set.evidence})
+        indexes = {log_set.kind: index for index, log_set in enumerate(sets)}
+        files: list[dict[str, FileUse]] = [{} for _ in sets]
+        for log in self._found:
+            index = indexes.get(ASSIGNMENT_OF.get(log.test or ""), 0)
+            files[index][log.submitted_as] = uses[log.submitted_as]
+        return [
+            replace(log_set, files=tuple(files[index].values()))
+            for index, log_set in enumerate(sets)
+        ]
+
+    def _describe_uses(self, graded_tests: Collection[str]) -> dict[str, FileUse]:
+        """Return for each submitted file why it is unused, in case that it does not get graded."""
+        uses = {}
+        for log in self._found:
+            uses[log.submitted_as] = FileUse(log.submitted_as, False, "a copy of another log")
+        for log in self.leftovers:
+            uses[log.submitted_as] = FileUse(log.submitted_as, False, _LEFTOVER)
+        for log in self.kept:
+            if log.test in graded_tests:
+                reason = f"another log counts for {log.test}"
+            else:
+                reason = "it fits no graded scenario"
+            has_records = log.file.size > len(f"{MAGIC}\r\n")
+            uses[log.submitted_as] = FileUse(log.submitted_as, False, reason, has_records)
+        return uses
+
+
+def _set_of_unidentified_log(path: str, log: FoundLog) -> LogSet:
+    if isinstance(log.file, UnreadableLog):
+        return LogSet(path, None, problem=log.file.problem)
+    advice = "the log's scenario is not known; specify it, for example with --conf read"
+    return LogSet(path, None, problem=f"{advice} ({log.guess.why})", needs_scenario=True)
 
 
 def _doubt_leftovers(log_set: LogSet, leftovers: Sequence[FoundLog]) -> LogSet:
     """Give the set a problem if a leftover log may be the only log of one of its scenarios."""
+    if not log_set.kind:
+        return log_set
+    tests_without_log = set(TESTS[log_set.kind]) - set(log_set.logs)
     for log in leftovers:
-        if log_set.kind and {log.test, *log.guess.tests} & (
-            {*TESTS[log_set.kind]} - {*log_set.logs}
-        ):
+        if {log.test, *log.guess.tests} & tests_without_log:
             return replace(log_set, problem=describe_leftover(log))
     return log_set
-
-
-def _account_for_logs(
-    sets: Sequence[LogSet],
-    found: Sequence[FoundLog],
-    kept: Sequence[FoundLog],
-    leftovers: Sequence[FoundLog],
-) -> list[LogSet]:
-    """List each of the `found` logs in the `files` of its assignment's set, or else of the first.
-
-    `kept` are the logs that are neither copies nor `leftovers`.
-    """
-    reasons = {log.submitted_as: ("a copy of another log", False) for log in found}
-    reasons |= {log.submitted_as: (_LEFTOVER, False) for log in leftovers}
-    graded = {test for log_set in sets for test in log_set.evidence}
-    for log in kept:
-        why = (
-            f"another log counts for {log.test}"
-            if log.test in graded
-            else "it fits no graded scenario"
-        )
-        reasons[log.submitted_as] = why, log.file.size > len(f"{MAGIC}\r\n")
-    indexes = {log_set.kind: index for index, log_set in enumerate(sets)}
-    files: list[dict[str, FileUse]] = [{} for _ in sets]
-    for log in found:
-        index, name = indexes.get(ASSIGNMENT_OF.get(log.test or ""), 0), log.submitted_as
-        files[index][name] = FileUse(name, False, *reasons[name])
-    return [replace(log_set, files=(*files[n].values(),)) for n, log_set in enumerate(sets)]
 
 
 def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
@@ -264,12 +345,10 @@ def set_of_scenario(path: str, log: FoundLog, scenario: Scenario) -> LogSet:
     guess = log.guess if log.guess.why else guess_scenario(log.file)
     notes = []
     if not fits_scenario(log._replace(guess=guess), scenario):
-        notes = [
-            (
-                f"graded as {name}, as you asked, but the log looks like {guess.tests[0]}, because "
-                f"{guess.why}"
-            )
-        ]
+        notes.append(
+            f"graded as {name}, as you asked, but the log looks like {guess.tests[0]}, because "
+            f"{guess.why}"
+        )
     return LogSet(path, kind, {name: Evidence((log,))}, tuple(notes), scenario)
 
 
@@ -311,7 +390,8 @@ def _drop_copies(logs: Sequence[FoundLog], notes: list[str]) -> list[FoundLog]:
     kept = [*logs]
     for group in _group_identical(logs):
         # These may not be copies: a program that stops early writes the same log in every scenario.
-        if len((guess := guess_scenario(group[0].file)).tests) not in (1, 2):
+        guess = guess_scenario(group[0].file)
+        if len(guess.tests) not in (1, 2):
             continue
         original = min(
             group, key=lambda log: (not guess.allows(log.test), -log.rank, len(log.path))
@@ -353,7 +433,8 @@ def _build_set(
     counted = [log for found in evidence.values() for log in found.logs]
     if is_whole is None:
         is_whole = any(log.rank for log in logs) or len({log.path for log in counted}) > 1
-    for test in [test for test, found in evidence.items() if found.state == "missing"]:
+    missing = [test for test, found in evidence.items() if found.state == "missing"]
+    for test in missing:
         if not is_whole:
             del evidence[test]
         elif doubts:
@@ -369,15 +450,14 @@ def _select(test: str, logs: Sequence[FoundLog]) -> Evidence:
     rivals = [log for log in logs if log.test == test]
     # Runs within one file are in chronological order, so only the last one counts. Different files
     # have no such order, so each remains a candidate.
-    last_runs = {
-        log.path: log
-        for log in rivals
-        if not any(
-            rival.rank > log.rank and rival.folder in upwards(log.folder) for rival in rivals
-        )
-    }
+    last_runs = {log.path: log for log in rivals if not _is_outranked(log, rivals)}
     outranked = {log.path: log for log in rivals if log.is_named and log.path not in last_runs}
     return Evidence(tuple(reversed(last_runs.values())), tuple(outranked.values()))
+
+
+def _is_outranked(log: FoundLog, rivals: Sequence[FoundLog]) -> bool:
+    """Return whether a log with a more exact name is in the folder of `log`, or above it."""
+    return any(rival.rank > log.rank and rival.folder in upwards(log.folder) for rival in rivals)
 
 
 def _describe_choice(
@@ -385,16 +465,16 @@ def _describe_choice(
 ) -> Iterator[str]:
     for log in counted:
         if not log.rank:
-            other = (
-                f" and not as {requested.name}"
-                if requested and not fits_scenario(log, requested)
-                else ""
-            )
+            subject = "the log" if len(logs) == 1 else log.name
+            other = ""
+            if requested and not fits_scenario(log, requested):
+                other = f" and not as {requested.name}"
             yield (
-                f"{'the log' if len(logs) == 1 else log.name} is not named after a scenario; it "
-                f"was graded as {log.test}{other}, because {log.guess.why}"
+                f"{subject} is not named after a scenario; it was graded as {log.test}{other}, "
+                f"because {log.guess.why}"
             )
         elif log.rank == HINTED and not has_log_name(log.path):
             yield f"{log.name} is graded as {log.test}"
-        rivals = (rival for rival in logs if rival.test == log.test and rival not in counted)
-        yield from (f"{log.name} is graded instead of {rival.name}" for rival in rivals)
+        for rival in logs:
+            if rival.test == log.test and rival not in counted:
+                yield f"{log.name} is graded instead of {rival.name}"

@@ -147,7 +147,7 @@ def grade_log_set(
         if log_set.problem is not None:
             raise IntakeError(log_set.problem)
         with time_limit(seconds):
-            return _grade(log_set, rubric, edition)
+            return _SetGrader(log_set, rubric, edition).grade()
     except IntakeError as error:
         problem = str(error)
     except TimeLimitError:
@@ -204,95 +204,139 @@ def without_points(
     )
 
 
-def _grade(log_set: LogSet, rubric: Rubric, edition: EditionName) -> GradedLogSet:
-    checks: dict[Rubric, list[Check]] = {"official": [], "strict": []}
-    notes = [*log_set.notes]
-    missing = [test for test, found in log_set.evidence.items() if found.state == "missing"]
-    counted, used, digests = {}, {}, []
-    earned: dict[str, float] = {}
-    misnamed: list[tuple[FoundLog, str]] = []
-    needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
-    for test, found in log_set.evidence.items():
-        if found.logs:
-            used[test] = best = _choose_log(log_set, test, rubric, edition)
-        if len(found.logs) > 1:
-            counted[test] = best.file
-            notes.append(
-                f"{test}: there are {len(found.logs)} logs, and the best one counts ({best.name})"
+class _SetGrader:
+    """Grades the scenarios of one log set in turn, and collects their checks and notes."""
+
+    def __init__(self, log_set: LogSet, rubric: Rubric, edition: EditionName) -> None:
+        self._log_set = log_set
+        self._rubric = rubric
+        self._edition = edition
+        self._is_in_class = bool(log_set.owner)
+        # Some editions give no points for a missing log, although an empty one would earn some.
+        self._needs_log = log_set.kind == "mp2" and EDITIONS[edition].punishes_crash
+        self._missing = [test for test, logs in log_set.evidence.items() if logs.state == "missing"]
+        self._checks: dict[Rubric, list[Check]] = {"official": [], "strict": []}
+        self._notes = list(log_set.notes)
+        self._digests: list[str] = []
+        # By scenario: the graded log, its file if there was a choice, and the points.
+        self._used: dict[str, FoundLog] = {}
+        self._counted: dict[str, UserFile] = {}
+        self._earned: dict[str, float] = {}
+        # The logs that have lost points, each with another scenario that its content suggests.
+        self._suspects: list[tuple[FoundLog, str]] = []
+
+    def grade(self) -> GradedLogSet:
+        """Return the grade, or raise `IntakeError` if it is in doubt."""
+        log_set = self._log_set
+        for test in log_set.evidence:
+            self._grade_scenario(test)
+        self._refuse_misnamed_logs()
+        if not self._needs_log:
+            for test in self._missing:
+                self._notes.append(f"{test}: there is no log, so it is graded like an empty log")
+        graded = GradedLogSet(
+            escape_undecoded(log_set.path),
+            log_set.kind,
+            official=None if self._rubric == "strict" else Section.of(self._checks["official"]),
+            strict=None if self._rubric == "official" else Section.of(self._checks["strict"]),
+            missing=tuple(self._missing),
+            notes=tuple(map(escape_undecoded, self._notes)),
+            counted=self._counted,
+            files=_list_files(log_set, self._used),
+            owner=log_set.owner,
+            digests=tuple(self._digests),
+            work=_identify_work(log_set, self._digests),
+        )
+        return replace(graded, maximum=self._compute_maximum(graded))
+
+    def _grade_scenario(self, test: str) -> None:
+        if self._log_set.evidence[test].logs:
+            self._use_best_log(test)
+        chosen = self._log_set.with_logs(self._counted)
+        log = self._read_log(chosen, test)
+
+        sections: dict[Rubric, Section] = {}
+        if self._rubric != "strict":
+            official = grade_official(log, self._log_set.scenario, self._edition)
+            self._notes += _notes_on_unrestored_file(chosen, test, official, self._edition)
+            sections["official"] = official
+        if self._rubric != "official":
+            sections["strict"] = grade_strict(log)
+
+        deciding = sections["strict" if self._rubric == "strict" else "official"]
+        self._earned[test] = deciding.total
+        if self._is_in_class and test in self._used and deciding.total < deciding.max:
+            self._note_other_scenarios(test, log)
+        for rubric, section in sections.items():
+            if self._needs_log and test in self._missing:
+                section = without_points(section.checks, defects.A_LOG, "there is no log")
+            self._checks[rubric] += with_causes(section, log).checks
+
+    def _use_best_log(self, test: str) -> None:
+        best = self._choose_log(test)
+        self._used[test] = best
+        count = len(self._log_set.evidence[test].logs)
+        if count > 1:
+            self._counted[test] = best.file
+            self._notes.append(
+                f"{test}: there are {count} logs, and the best one counts ({best.name})"
             )
-        chosen = log_set.with_logs(counted)
+
+    def _choose_log(self, test: str) -> FoundLog:
+        """Return the best log of a scenario. In a class, raise `IntakeError` if points differ."""
+        candidates, outranked = self._log_set.evidence[test]
+        logs = list(candidates)
+        if self._is_in_class:
+            logs += outranked
+        if len(logs) == 1:
+            return logs[0]
+        points = [self._count_points(test, log) for log in logs]
+        if self._is_in_class and min(points[: len(candidates)]) < max(points):
+            rivals = sorted(f"{log.name} earns {n:g}" for log, n in zip(logs, points, strict=True))
+            raise IntakeError(
+                f"{test}: there are logs with different points ({join_words(rivals, 5)}); remove "
+                "the logs that should not count"
+            )
+        return logs[points.index(max(points))]
+
+    def _read_log(self, chosen: LogSet, test: str) -> CourseLog:
+        """Return the log of `test`, and record its digest and any notes on its file."""
         log, excerpt = open_log(chosen, test)
-        if log_set.owner and len(log.lines) > 1:
+        if self._is_in_class and len(log.lines) > 1:
             text = "\n".join([str(excerpt.total), *(line.text for line in log.lines)])
-            digests.append(sha256(text.encode(errors="replace")).hexdigest())
-        notes += (f"{test}: the log {note}" for note in excerpt.notes)
+            self._digests.append(sha256(text.encode(errors="replace")).hexdigest())
+        for note in excerpt.notes:
+            self._notes.append(f"{test}: the log {note}")
         if len(log.lines) > MAX_EXPLAINED:
-            notes.append(
+            self._notes.append(
                 f"{test}: the log has {len(log.lines):,} lines about members and operations, so "
                 "it is too long for Ringscope to explain; a normal run has about 1,000 such lines"
             )
-        sections: dict[Rubric, Section] = {}
-        if rubric != "strict":
-            sections["official"] = grade_official(log, log_set.scenario, edition)
-            notes += _notes_on_unrestored_file(chosen, test, sections["official"], edition)
-        if rubric != "official":
-            sections["strict"] = grade_strict(log)
-        deciding = next(iter(sections.values()))
-        earned[test] = deciding.total
-        if log_set.owner and found.logs and deciding.total < deciding.max:
-            likely = guess_from_records(log.records).tests
-            misnamed += ((best, other) for other in likely if test not in likely)
-        for name, section in sections.items():
-            if test in missing and needs_log:
-                section = without_points(section.checks, defects.A_LOG, "there is no log")
-            checks[name] += with_causes(section, log).checks
-    for suspect, test in misnamed:
-        if (
-            test in earned
-            and _count_points(log_set, test, rubric, edition, suspect.file) > earned[test]
-        ):
-            raise IntakeError(
-                f"{suspect.name} looks like a log of {test}, and would earn more there; name each "
-                "log after its scenario"
-            )
-    notes += (
-        f"{test}: there is no log, so it is graded like an empty log"
-        for test in missing
-        if not needs_log
-    )
-    graded = GradedLogSet(
-        escape_undecoded(log_set.path),
-        log_set.kind,
-        None if rubric == "strict" else Section.of(checks["official"]),
-        None if rubric == "official" else Section.of(checks["strict"]),
-        tuple(missing),
-        tuple(map(escape_undecoded, notes)),
-        counted=counted,
-        files=_list_files(log_set, used),
-        owner=log_set.owner,
-        digests=tuple(digests),
-        work=_identify_work(log_set, digests),
-    )
-    if log_set.kind is None or (log_set.scenario and log_set.scenario.name not in ASSIGNMENT_OF):
-        return replace(graded, maximum=graded.section.max)  # The user's scenario is the only test.
-    maxima = compute_maxima(edition, is_strict=rubric == "strict")
-    return replace(graded, maximum=maxima[log_set.kind])
+        return log
 
+    def _note_other_scenarios(self, test: str, log: CourseLog) -> None:
+        likely_tests = guess_from_records(log.records).tests
+        if test not in likely_tests:
+            for other in likely_tests:
+                self._suspects.append((self._used[test], other))
 
-def _choose_log(log_set: LogSet, test: str, rubric: Rubric, edition: EditionName) -> FoundLog:
-    """Return the best log of a scenario. In a class, raise `IntakeError` if the points differ."""
-    candidates, outranked = log_set.evidence[test]
-    logs = [*candidates, *(outranked if log_set.owner else ())]
-    if len(logs) == 1:
-        return logs[0]
-    points = [_count_points(log_set, test, rubric, edition, log.file) for log in logs]
-    if log_set.owner and min(points[: len(candidates)]) < max(points):
-        rivals = sorted(f"{log.name} earns {n:g}" for log, n in zip(logs, points, strict=True))
-        raise IntakeError(
-            f"{test}: there are logs with different points ({join_words(rivals, 5)}); remove the "
-            "logs that should not count"
-        )
-    return logs[points.index(max(points))]
+    def _refuse_misnamed_logs(self) -> None:
+        """Raise `IntakeError` if a log would earn more in another scenario than that one's log."""
+        for suspect, test in self._suspects:
+            if test in self._earned and self._count_points(test, suspect) > self._earned[test]:
+                raise IntakeError(
+                    f"{suspect.name} looks like a log of {test}, and would earn more there; name "
+                    "each log after its scenario"
+                )
+
+    def _count_points(self, test: str, log: FoundLog) -> float:
+        return _count_points(self._log_set, test, self._rubric, self._edition, log.file)
+
+    def _compute_maximum(self, graded: GradedLogSet) -> int:
+        scenario = self._log_set.scenario
+        if graded.kind is None or (scenario and scenario.name not in ASSIGNMENT_OF):
+            return graded.section.max  # The user's scenario is the only test.
+        return compute_maxima(self._edition, is_strict=self._rubric == "strict")[graded.kind]
 
 
 def _list_files(log_set: LogSet, used: Mapping[str, FoundLog]) -> tuple[FileUse, ...]:
@@ -315,10 +359,9 @@ def _count_points(
     log_set: LogSet, test: str, rubric: Rubric, edition: EditionName, file: UserFile
 ) -> float:
     log, _ = open_log(log_set.with_logs({test: file}), test)
-    is_strict = rubric == "strict"
-    return (
-        grade_strict(log) if is_strict else grade_official(log, log_set.scenario, edition)
-    ).total
+    if rubric == "strict":
+        return grade_strict(log).total
+    return grade_official(log, log_set.scenario, edition).total
 
 
 def _notes_on_unrestored_file(

@@ -23,15 +23,13 @@ def find_source_folders(paths: Iterable[str]) -> set[str]:
 
 def list_leftovers(logs: Sequence[FoundLog], source_folders: Collection[str]) -> list[FoundLog]:
     """Return the logs among sources that are not named after a scenario, nor in a full series."""
-    unnamed = [log for log in logs if not log.is_named] if source_folders else []
-    # A program also writes its log where it is started, for example in `build`.
-    suspects = [
-        log
-        for log in unnamed
-        if parent_of(log.submitted_as) in source_folders
-        or basename(log.path).lower().startswith("dbg.log")
-        or len(logs) == 1
-    ]
+    if not source_folders:
+        return []
+    unnamed = [log for log in logs if not log.is_named]
+    if len(logs) == 1:
+        suspects = unnamed
+    else:
+        suspects = [log for log in unnamed if _lies_where_program_ran(log, source_folders)]
     # A series that is complete without the more doubtful logs does not need them.
     candidates = (
         [log for log in logs if log not in suspects],
@@ -40,11 +38,24 @@ def list_leftovers(logs: Sequence[FoundLog], source_folders: Collection[str]) ->
         unnamed,
     )
     for tests in TESTS.values():
-        series = next(
-            (found for found in candidates if {log.test for log in found} >= {*tests}), []
-        )
-        suspects = [log for log in suspects if not (log.test in tests and log in series)]
+        series = _find_series(tests, candidates)
+        suspects = [log for log in suspects if log not in series]
     return suspects
+
+
+def _lies_where_program_ran(log: FoundLog, source_folders: Collection[str]) -> bool:
+    if parent_of(log.submitted_as) in source_folders:
+        return True
+    # A program also writes its log where it is started, for example in `build`.
+    return basename(log.path).lower().startswith("dbg.log")
+
+
+def _find_series(tests: Collection[str], candidates: Iterable[list[FoundLog]]) -> list[FoundLog]:
+    """Return the logs of `tests` from the first of `candidates` that covers all these tests."""
+    for logs in candidates:
+        if {log.test for log in logs} >= set(tests):
+            return [log for log in logs if log.test in tests]
+    return []
 
 
 def describe_leftover(log: FoundLog) -> str:

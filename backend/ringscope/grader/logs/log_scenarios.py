@@ -144,13 +144,13 @@ def scenarios_in_names(paths: Iterable[str]) -> set[str]:
 
     The label is "read" for read.log. For a numbered log such as dbg.2.log, it is the file name.
     """
-    tests = (
-        _base(path)
-        if _NUMBERED.fullmatch(_base(path))
-        else _scenario_and_rank(path, by_folder=True)[0]
-        for path in paths
-    )
-    return set(filter(None, tests))
+    labels = set()
+    for path in paths:
+        if _NUMBERED.fullmatch(_base(path)):
+            labels.add(_base(path))
+        elif test := _scenario_and_rank(path, by_folder=True)[0]:
+            labels.add(test)
+    return labels
 
 
 def owner_of(path: str) -> str:

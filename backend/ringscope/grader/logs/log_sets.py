@@ -4,14 +4,13 @@ A log set contains the logs of one submission for one assignment, such as create
 read.log and update.log. A folder or archive may contain the sets of a whole class. The command line
 and the server both use these steps:
 
-1. Search each input for logs. `Owners` determines which student each log belongs to.
+1. Search each input for logs. `LogTree` determines which student each log belongs to.
 2. Group each student's folders and files into attempts. Logs of two attempts are never merged.
 3. Let `collect_evidence` decide which logs are graded.
 """
 
-import re
-from collections import Counter, defaultdict
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial, reduce
 from operator import attrgetter
 from pathlib import Path
@@ -24,6 +23,7 @@ from ringscope.course.official import Assignment, course_test
 from ringscope.grader.assignment import AssignmentSettings
 from ringscope.grader.attempts import drop_repeated, identify_attempts
 from ringscope.grader.inventory import Inventory
+from ringscope.grader.logs._log_tree import LogTree, describe_unreadable_files, find_logs
 from ringscope.grader.logs.course_log import CourseLog, RunConditions
 from ringscope.grader.logs.evidence import LogSet as LogSet
 from ringscope.grader.logs.evidence import collect_evidence, set_of_scenario
@@ -34,15 +34,9 @@ from ringscope.grader.logs.log_file import LogExcerpt, read_log_file
 from ringscope.grader.logs.log_scenarios import (
     ASSIGNMENT_OF,
     FoundLog,
-    UnreadableLog,
-    has_log_name,
     identify_as,
     identify_folder_logs,
-    in_course_order,
     owner_of,
-    scenario_hinted_by_folder,
-    scenario_of_folder,
-    scenarios_in_names,
 )
 from ringscope.intake import (
     ARCHIVE_ENDING,
@@ -58,18 +52,12 @@ from ringscope.intake import (
     Student,
     UserFile,
     ZipLimits,
-    by_student,
     head_of,
-    is_log,
     kind_of,
-    parent_of,
     read_roster,
     uploaded_tree,
-    upwards,
 )
-from ringscope.intake.files import format_of
-from ringscope.intake.folder_names import personal_part
-from ringscope.intake.owners import Owners, count_names, name_owner
+from ringscope.intake.owners import count_names, name_owner
 from ringscope.intake.students import group_inputs, open_input
 from ringscope.scenario import Scenario
 
@@ -77,10 +65,6 @@ NO_LOGS = (
     "it contains no logs of the course's scenarios, such as create.log; to grade source code, use "
     "`ringscope grade-program`"
 )
-_PROJECT_FILE_ENDINGS = ("Makefile", ".cpp", ".py")
-#: Matches the name of a log that was printed, pasted into a document or photographed, such as
-#: read.log.pdf.
-_DOCUMENT = re.compile(r"(?i)(.*?)(\.log)?(\.txt)?\.(pdf|docx?|rtf|odt|pages|png|jpe?g|heic)")
 #: The excerpt that is used in place of a missing log.
 NO_LOG = LogExcerpt([], 0, 0, 0, ())
 
@@ -137,8 +121,10 @@ def find_log_class(
             its own sets, so pass the settings to `MarkSheet.of_logs` too.
     """
     finder = _Finder(scenario, read_roster(roster) if roster else None, settings)
-    tables = [*filter(None, (roster, corrections))]
-    for path, only in group_inputs([paths] if isinstance(paths, Path) else paths, tables).items():
+    tables = [table for table in (roster, corrections) if table]
+    if isinstance(paths, Path):
+        paths = [paths]
+    for path, only in group_inputs(paths, tables).items():
         name = path.as_posix()  # Reports split this name at forward slashes.
         try:
             if scenario is not None:
@@ -198,15 +184,17 @@ def log_sets_among(
 
     `owner` is the student's name if a class is graded. `kind` is the assignment, if it is known.
     """
-    tree = FileTree({**files})
+    tree = FileTree(dict(files))
     logs = [
         log._replace(submitted_as=log.path)
-        for found in _find_logs(tree, None).values()
+        for found in find_logs(tree, None).values()
         for log in found
     ]
-    logs, unread = identify_as(kind, logs) if kind else logs, _describe_unreadable_files(tree)
+    if kind:
+        logs = identify_as(kind, logs)
+    unread = describe_unreadable_files(tree)
     hand_in = HandIn(Path(), "", Student("", "", ""), logs, unread, files=files)
-    return _build_sets([hand_in], None, is_course=True, owner=owner)
+    return _Attempt([hand_in], owner, is_course=True).build_sets(None, ())
 
 
 def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
@@ -228,20 +216,16 @@ def open_log(log_set: LogSet, test: str) -> tuple[CourseLog, LogExcerpt]:
     if log_set.scenario is None:
         return CourseLog(test, excerpt.lines, printed=excerpt.printed), excerpt
     conditions = RunConditions.of(log_set.scenario)
-    return CourseLog(
-        str(course_test(log_set.scenario)), excerpt.lines, conditions, excerpt.printed
-    ), excerpt
+    course_name = str(course_test(log_set.scenario))
+    return CourseLog(course_name, excerpt.lines, conditions, excerpt.printed), excerpt
 
 
 def _notes_on_restoring(log: UserFile | None) -> tuple[str, ...]:
     if isinstance(log, RestoredLog):
         return log.notes
-    is_large = log is not None and log.size > MAX_RESTORED
-    return (
-        (f"is larger than {MAX_RESTORED >> 20} MiB, so it was read as a single run",)
-        if is_large
-        else ()
-    )
+    if log is not None and log.size > MAX_RESTORED:
+        return (f"is larger than {MAX_RESTORED >> 20} MiB, so it was read as a single run",)
+    return ()
 
 
 def _only_file(tree: FileTree, name: str) -> UserFile | None:
@@ -301,89 +285,45 @@ class _Finder:
 
         `show` converts a path in the tree to the name that is shown in reports.
         """
-        tree = by_student(files, keep_attempts=True)
-        logs = _find_logs(tree, self._scenario)
-        unread = _describe_unreadable_files(tree)
-        # A file such as ann_read.log belongs to the folder `ann`, which does not exist.
-        locations = {path: path for path in tree.files}
-        locations |= {path: _locate_by_name(path, logs) for path in unread}
-        locations |= {path: path for path in tree.problems}
-        locations |= {log.path: folder for folder, found in logs.items() for log in found}
-        owners = Owners(
-            tree, logs, partial(_may_belong_to_one_student, logs), origin, self._index
-        ).find()
-        owned: dict[str | None, list[str]] = defaultdict(list)
-        for path in sorted({*logs, *(locations[path] for path in unread)}):
-            owned[next((up for up in upwards(path) if up in owners), None)].append(path)
-        parts: dict[str, tuple[Student, list[str]]] = {}
-        homes: dict[str, str] = {}
-        for home, student in owners.items():
-            work = [path for path in owned[home] if path in logs]
-            names_student = self._roster or student.platform or personal_part(basename(home))
-            if names_student or _may_belong_to_one_student(logs, work):
-                parts[home] = student, owned[home]
-            else:
-                # Folders such as "old" and "new" contain runs that the user wants to compare, so
-                # each gets its own result.
-                parts |= {path: (Student(show(path), "", ""), [path]) for path in owned[home]}
-                homes[home] = work[0]
-        homes |= {folder: folder for folder in parts}
-        submitted = defaultdict(list)
-        for path, location in sorted(locations.items()):
-            submitted[next((homes[up] for up in upwards(location) if up in homes), None)].append(
-                path
-            )
-        for folder, (owner, paths) in parts.items():
-            inside = {path: path.removeprefix(f"{folder}/") for path in submitted[folder]}
-            found = [
-                log._replace(
-                    path=show(log.path), folder=show(log.folder), submitted_as=inside[log.path]
-                )
-                for log in self._identify([log for path in paths for log in logs.get(path, ())])
-            ]
-            doubts = {name: unread[path] for path, name in inside.items() if path in unread}
-            if folder in tree.problems:
-                doubts = {basename(folder): tree.problems[folder]}
-            notes = [note for path in (folder, *paths) for note in tree.notes_on(path)]
-            details = found, doubts, notes, not tree.problems.keys().isdisjoint(paths)
-            content = {
-                name: tree.files[path] for path, name in inside.items() if path in tree.files
-            }
-            self._hand_ins.append(HandIn(origin, show(folder), owner, *details, files=content))
-        read = (log.path for path in logs if path not in owned[None] for log in logs[path])
-        inventory = Inventory.of(tree, [*owners, *read])
-        # In a project with source files, several folders with logs are the runs of one student.
-        is_project = any(path.endswith(_PROJECT_FILE_ENDINGS) for path in inventory.unassigned)
-        names = {personal_part(student.name) for student in owners.values()} - {""}
-        if self._roster or tree.downloads or (len(names) > 1 and not is_project):
+        tree = LogTree(origin, files, show, self._scenario, self._index)
+        self._hand_ins += tree.list_hand_ins(self._identify, has_roster=self._roster is not None)
+        inventory = tree.take_inventory()
+        if self._roster or tree.looks_like_class(inventory):
             self._inventory = (self._inventory or Inventory()).plus(inventory)
 
     def finish(self) -> LogClass:
         """Return the collected logs, grouped by student and assignment."""
-        students = identify_attempts([
-            (hand_in.origin, hand_in.student, ASSIGNMENT_OF.get(test or ""))
-            for hand_in in self._hand_ins
-            for test in [log.test for log in hand_in.logs] or [None]
-        ])  # fmt: skip
-        inventory, known = (self._inventory or Inventory()).with_roster(
-            self._roster, students.values()
-        )
-        joined, names = defaultdict(list), defaultdict(list)
+        students = self._identify_students()
+        inventory = self._inventory or Inventory()
+        inventory, known = inventory.with_roster(self._roster, students.values())
+
+        hand_ins = defaultdict(list)
+        names = defaultdict(list)
         for hand_in in self._hand_ins:
             student = known[students[hand_in.origin, hand_in.student]]
-            joined[student.key].append(hand_in._replace(student=student))
-            names[student.key].append(
-                basename(student.home) or hand_in.student.name or hand_in.path
-            )
-        sets, is_class, is_course = [], self._is_class(), self._roster is not None
-        for key, parts in joined.items():
+            hand_ins[student.key].append(hand_in._replace(student=student))
+            name = basename(student.home) or hand_in.student.name or hand_in.path
+            names[student.key].append(name)
+
+        sets = []
+        is_class = self._is_class()
+        is_course = self._roster is not None
+        for key, parts in hand_ins.items():
             # The name must stay when `late/ann` or `ann (attempt 1)` appears beside `ann`.
             owner = min(sorted(names[key]), key=len) if is_class else ""
-            for attempt in group_attempts(
-                drop_repeated(parts, attrgetter("student", "files", "unread"))
-            ):
-                sets += _build_sets(attempt, self._scenario, is_course, owner, self._kinds)
+            distinct = drop_repeated(parts, attrgetter("student", "files", "unread"))
+            for attempt in group_attempts(distinct):
+                sets += _Attempt(attempt, owner, is_course).build_sets(self._scenario, self._kinds)
         return LogClass(sets, inventory if self._inventory else None, self._roster)
+
+    def _identify_students(self) -> dict[tuple[Path, Student], Student]:
+        submissions = []
+        for hand_in in self._hand_ins:
+            tests = [log.test for log in hand_in.logs] or [None]
+            for test in tests:
+                kind = ASSIGNMENT_OF.get(test or "")
+                submissions.append((hand_in.origin, hand_in.student, kind))
+        return identify_attempts(submissions)
 
     def _is_class(self) -> bool:
         # There is no inventory for `class/*`, or if staff keep a script beside the projects.
@@ -396,152 +336,90 @@ class _Finder:
         return self._inventory is not None or count_names(names) > 1
 
 
-def _build_sets(
-    parts: Sequence[HandIn],
-    scenario: Scenario | None,
-    is_course: bool,
-    owner: str,
-    kinds: Sequence[Assignment] = (),
-) -> list[LogSet]:
-    """Merge the files and folders of one attempt into one `LogSet` per assignment.
+class _Attempt:
+    """The files and folders that a student has submitted together.
 
-    Each set also lists the scenarios that have no log if there is a roster (`is_course`), or if the
-    files come from a learning platform. `owner` is "" if no class is graded.
+    Args:
+        owner: The student's name, or "" if no class is graded.
+        is_course: Whether there is a roster.
     """
-    parts = [part.with_full_paths() for part in parts] if len(parts) > 1 else parts
-    parts = sorted(parts, key=lambda part: (not part.logs, part.path))
-    first = parts[0]
-    logs = [log._replace(origin=part.path) for part in parts for log in part.logs]
-    unread = [sentence for part in parts for sentence in part.unread.values()]
-    student = first.student._replace(is_late=any(part.student.is_late for part in parts))
-    is_whole = True if is_course or student.platform else False if first.is_file else None
-    is_only_log = first.path == first.origin.as_posix() and not any(log.rank for log in logs)
-    if not logs:
-        sets = [LogSet(first.path, None, problem=[*unread, NO_LOGS][0])]
-    elif scenario and len(logs) == 1 and not is_whole and (first.is_file or is_only_log):
-        sets = [set_of_scenario(first.path, logs[0], scenario)]
-    else:
+
+    def __init__(self, parts: Sequence[HandIn], owner: str, is_course: bool) -> None:
+        if len(parts) > 1:
+            parts = [part.with_full_paths() for part in parts]
+        self._parts = sorted(parts, key=lambda part: (not part.logs, part.path))
+        self._first = self._parts[0]
+        self._owner = owner
+        self._is_course = is_course
+        self._logs = [log._replace(origin=part.path) for part in self._parts for log in part.logs]
+        is_late = any(part.student.is_late for part in parts)
+        self._student = self._first.student._replace(is_late=is_late)
+
+    def build_sets(self, scenario: Scenario | None, kinds: Sequence[Assignment]) -> list[LogSet]:
+        """Return one `LogSet` per assignment. `kinds` are those that staff have asked for."""
+        sets = self._group_logs(scenario, kinds)
+        sets[0] = self._with_other_files(sets)
+        notes = self._list_notes()
+        return [
+            replace(found, notes=(*notes, *found.notes), student=self._student, owner=self._owner)
+            for found in sets
+        ]
+
+    @property
+    def _is_whole(self) -> bool | None:
+        """Whether scenarios without a log are graded too. None leaves that to the logs' names."""
+        if self._is_course or self._student.platform:
+            return True
+        if self._first.is_file:
+            return False
+        return None
+
+    def _is_single_run(self) -> bool:
+        """Return whether the user has given one log, or a folder with one log that has no name."""
+        if len(self._logs) != 1 or self._is_whole:
+            return False
+        is_whole_input = self._first.path == self._first.origin.as_posix()
+        return self._first.is_file or (is_whole_input and not self._logs[0].rank)
+
+    def _group_logs(self, scenario: Scenario | None, kinds: Sequence[Assignment]) -> list[LogSet]:
+        path = self._first.path
+        unread = [sentence for part in self._parts for sentence in part.unread.values()]
+        if not self._logs:
+            return [LogSet(path, None, problem=unread[0] if unread else NO_LOGS)]
+        if scenario and self._is_single_run():
+            return [set_of_scenario(path, self._logs[0], scenario)]
+
         # Staff who specify a scenario want logs without a name to be graded.
-        paths = (path for part in parts for path in part.files)
-        sources = find_source_folders(paths) if owner and not scenario else set()
-        sets = collect_evidence(first.path, logs, unread, scenario, is_whole, sources, kinds)
-        if is_whole and all(found.kind for found in sets):
-            closed = (part for part in parts if part.has_archive)
-            sets += [
-                LogSet(part.path, None, problem=next(iter(part.unread.values()))) for part in closed
-            ]
-    notes = [*dict.fromkeys(note for part in parts for note in part.notes)]
-    if student.platform:
-        late = ", late" if student.is_late else ""
-        notes.insert(0, f"submitted by {student.name} ({student.platform} {student.id}){late}")
-    if len(parts) > 1:
-        notes.append(
-            f"the files in {' and '.join(part.path for part in parts)} are graded together"
-        )
-    listed = {file.path for found in sets for file in found.files}
-    others = {file for part in parts for file in part.list_unused() if file.path not in listed}
-    sets[0] = replace(sets[0], files=sorted([*sets[0].files, *others], key=attrgetter("path")))
-    return [
-        replace(found, notes=(*notes, *found.notes), student=student, owner=owner) for found in sets
-    ]
+        sources: set[str] = set()
+        if self._owner and not scenario:
+            sources = find_source_folders(file for part in self._parts for file in part.files)
+        sets = collect_evidence(path, self._logs, unread, scenario, self._is_whole, sources, kinds)
+        if self._is_whole and all(found.kind for found in sets):
+            sets += self._list_unopened_archives()
+        return sets
 
+    def _list_unopened_archives(self) -> list[LogSet]:
+        return [
+            LogSet(part.path, None, problem=next(iter(part.unread.values())))
+            for part in self._parts
+            if part.has_archive
+        ]
 
-def _locate_by_name(path: str, folders: Collection[str]) -> str:
-    """Return `ann` for the `path` ann_read.pdf if that is in `folders`, and otherwise `path`."""
-    document = _DOCUMENT.fullmatch(path)
-    owner = owner_of(document[1] if document else path)
-    named = f"{parent_of(path)}/{owner}".strip("/")
-    return named if owner and named in folders else path
+    def _with_other_files(self, sets: Sequence[LogSet]) -> LogSet:
+        """Return the first of `sets`, with the submitted files that none of them lists yet."""
+        listed = {file.path for found in sets for file in found.files}
+        unused = {file for part in self._parts for file in part.list_unused()}
+        others = [file for file in unused if file.path not in listed]
+        return replace(sets[0], files=sorted([*sets[0].files, *others], key=attrgetter("path")))
 
-
-def _describe_unreadable_files(tree: FileTree) -> dict[str, str]:
-    """Map the path of each unreadable file that may contain logs to a sentence that says why."""
-    unread = {
-        path: f"{basename(path)} was not opened: {why}" for path, why in tree.problems.items()
-    }
-    for path, file in tree.files.items():
-        found = _DOCUMENT.fullmatch(path)
-        name = f"{found[1]}.log" if found else path
-        is_like_log = name.endswith(".log") and (has_log_name(name) or scenarios_in_names([name]))
-        if is_like_log and (found or (not has_log_name(path) and format_of(head_of(file)))):
-            unread[path] = f"{basename(path)} is not plain text; use the original log file"
-    return unread
-
-
-def _find_logs(tree: FileTree, scenario: Scenario | None) -> dict[str, list[FoundLog]]:
-    """Return the logs in `tree`, grouped by folder.
-
-    If a folder has logs of several students, such as ann_read.log and bob_read.log, each student's
-    name is treated as a subfolder.
-    """
-    by_folder = scenario is None
-    logs: dict[str, list[FoundLog]] = {}
-    for folder, all_files in _log_files(tree, by_folder).items():
-        for path, files in _split_by_names(folder, all_files).items():
-            logs.setdefault(path, []).extend(identify_folder_logs(path, files, by_folder))
-    return logs
-
-
-def _log_files(tree: FileTree, by_folder: bool) -> dict[str, dict[str, UserFile]]:
-    """Return the log files in `tree`, grouped by folder.
-
-    If `by_folder` is true, a file such as read/dbg.log is grouped under the parent of `read`.
-    """
-    folders: dict[str, dict[str, UserFile]] = {}
-    for path, file in tree.files.items():
-        if has_log_name(path) or is_log(head_of(file, KIND_BYTES)):
-            folder = parent_of(path)
-            # For example, read.log.zip is a log that was compressed on its own.
-            is_packed_alone = has_log_name(ARCHIVE_ENDING.sub("", folder))
-            if is_packed_alone or (by_folder and scenario_of_folder(path)):
-                folder = parent_of(folder)
-            folders.setdefault(folder, {})[path] = file
-    for folder, files in [*folders.items()] if by_folder else ():
-        if len(files) == 1 and scenario_hinted_by_folder(*files) and parent_of(*files) == folder:
-            folders.setdefault(parent_of(folder), {}).update(folders.pop(folder))
-    filled = set(map(parent_of, tree.files))
-    for path in sorted(filter(has_log_name, tree.folders - filled - tree.problems.keys())):
-        problem = f"{basename(path)} is not a file"
-        folders.setdefault(parent_of(path), {})[path] = UnreadableLog(problem)
-    return folders
-
-
-def _split_by_names(folder: str, files: dict[str, UserFile]) -> dict[str, dict[str, UserFile]]:
-    """Group the log files of a folder by the student in their names, as in ann_read.log.
-
-    The keys of the result are virtual subfolders such as `folder/ann`. If the files seem to belong
-    to one student, the only key is `folder`.
-    """
-    owners: dict[str, dict[str, UserFile]] = {}
-    for path, file in files.items():
-        owners.setdefault(f"{folder}/{owner_of(path)}".strip("/"), {})[path] = file
-    # If the names have only numbers and each names another scenario, the numbers are probably dates
-    # and not student ids.
-    has_names = any(map(str.isalpha, "".join(map(owner_of, files))))
-    is_one_student = not has_names and len(scenarios_in_names(files)) == len(files)
-    is_one_student |= len(scenarios_in_names(filter(has_log_name, files))) > 1
-    is_one_student |= any(map(scenario_of_folder, files))
-    return {folder: files} if is_one_student or len(owners.keys() - {folder}) < 2 else owners
-
-
-def _may_belong_to_one_student(
-    logs: Mapping[str, Sequence[FoundLog]], folders: Sequence[str]
-) -> bool:
-    """Return whether the logs in `folders` could all belong to one student.
-
-    They cannot if two folders have a log of the same scenario. For folders with different personal
-    names, the same assignment is enough to rule it out. Leftovers like build/dbg.log are ignored.
-    """
-    outer = {*folders}
-    found = [
-        log
-        for folder in folders
-        for log in logs[folder]
-        if log.rank or not folder or outer.isdisjoint(upwards(parent_of(folder)))
-    ]
-    locations = {(log.test, log.folder) for log in in_course_order(found)}
-    # The folders seem to name different students, who may have submitted different scenarios. So
-    # compare whole assignments instead.
-    if count_names(folders) > 1:
-        locations = {(ASSIGNMENT_OF.get(test or ""), folder) for test, folder in locations}
-    return all(count == 1 for count in Counter(test for test, _ in locations).values())
+    def _list_notes(self) -> list[str]:
+        student = self._student
+        notes = []
+        if student.platform:
+            late = ", late" if student.is_late else ""
+            notes.append(f"submitted by {student.name} ({student.platform} {student.id}){late}")
+        notes += dict.fromkeys(note for part in self._parts for note in part.notes)
+        if len(self._parts) > 1:
+            paths = " and ".join(part.path for part in self._parts)
+            notes.append(f"the files in {paths} are graded together")
+        return notes
