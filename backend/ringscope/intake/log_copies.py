@@ -193,15 +193,20 @@ def _without_wraps(log: str) -> str:
     join = max(complete_counts, key=complete_counts.__getitem__)
     # If only the last record seems to be wrapped, the next line may be unrelated, such as a
     # greeting.
-    if complete_counts[join] <= (not wrapped or wrapped[0][0] is lines[record_indexes[-1]]):
+    may_be_chance = not wrapped or wrapped[0][0] is lines[record_indexes[-1]]
+    needed_records = 2 if may_be_chance else 1
+    if complete_counts[join] < needed_records:
         return log
-    return "\n".join(
-        join(group)
-        if len(group) > 1
-        and (_COMPLETE_RECORD.search(join(group)) or not _COMPLETE_RECORD.search(group[0]))
-        else "\n".join(group)
-        for group in groups
-    )
+    return "\n".join(_join_if_wrapped(group, join) for group in groups)
+
+
+def _join_if_wrapped(group: list[str], join: Callable[[list[str]], str]) -> str:
+    """Join the lines of `group`, unless that would spoil a record that is complete already."""
+    if len(group) > 1:
+        joined = join(group)
+        if _COMPLETE_RECORD.search(joined) or not _COMPLETE_RECORD.search(group[0]):
+            return joined
+    return "\n".join(group)
 
 
 _WRAPS = "breaks in long lines"

@@ -37,7 +37,8 @@ def count_names(paths: Sequence[str]) -> int:
 
     For example, `class/ann/a.log` and `class/bob/b.log` give 2. Generic names are not counted.
     """
-    depth = len(commonpath(paths).split("/")) if paths and commonpath(paths) else 0
+    common = commonpath(paths) if paths else ""
+    depth = len(common.split("/")) if common else 0
     names = {name for path in paths for name in path.split("/")[depth : depth + 1]}
     return len({personal_part(name) for name in names if not _PART.match(name)} - {""})
 
@@ -45,6 +46,13 @@ def count_names(paths: Sequence[str]) -> int:
 def is_outside_tools(path: str) -> bool:
     """Return whether no part of a path is a tool's folder, such as `__pycache__`."""
     return _IGNORED.isdisjoint(path.split("/"))
+
+
+def _name_below(top: str, folder: str) -> str:
+    """Return the path from `top` to `folder`, without extensions and parents such as `mp1`."""
+    *parents, last = map(without_extension, folder[len(top) :].lstrip("/").split("/"))
+    named_parents = [parent for parent in parents if not _ASSIGNMENT.fullmatch(parent)]
+    return "/".join([*named_parents, last])
 
 
 class Owners:
@@ -88,11 +96,8 @@ class Owners:
         """
         names = {folder: name for folder, name in self._search("") if self._is_submission(folder)}
         if len(names) == 1:  # If the folder has a generic name such as `src`, try its parents.
-            above = (without_extension(basename(ancestor)) for ancestor in upwards(*names))
-            named = (
-                name for name in above if personal_part(name) or self._roster.find_by_name(name)
-            )
-            names = dict.fromkeys(names, next(named, ""))
+            [folder] = names
+            names[folder] = self._find_name_upwards(folder)
         # A Python node that is given as a single file lacks the other files in its folder, so it
         # does not count as the work of that folder's owner.
         is_node = self._origin.suffix == ".py"
@@ -102,6 +107,14 @@ class Owners:
             for folder, name in names.items()
         }
 
+    def _find_name_upwards(self, folder: str) -> str:
+        """Return the name of the nearest folder that is named after a person, or else ""."""
+        for ancestor in upwards(folder):
+            name = without_extension(basename(ancestor))
+            if personal_part(name) or self._roster.find_by_name(name):
+                return name
+        return ""
+
     def _search(self, top: str) -> Iterator[tuple[str, str]]:
         """Yield (folder, student's name) for each possible submission at or below `top`."""
         children = self._children[top]
@@ -110,34 +123,28 @@ class Owners:
             yield top, without_extension(basename(top))
         elif len(children) == 1 and top not in self._work:
             for folder, name in self._search(children[0]):
-                yield (top, basename(top)) if _ASSIGNMENT.fullmatch(name) else (folder, name)
+                if _ASSIGNMENT.fullmatch(name):
+                    yield top, basename(top)
+                else:
+                    yield folder, name
         elif self._is_student(top, is_top=True) and (
             top in self._work or self._has_single_owner(top)
         ):
             yield top, basename(top)
         else:
-            yield from [(top, basename(top))] if top in self._work else []
-            for folder in (found for child in children for found in self._students_below(child)):
-                *above, last = map(without_extension, folder[len(top) :].lstrip("/").split("/"))
-                yield (
-                    folder,
-                    "/".join(
-                        [
-                            *(
-                                ancestor
-                                for ancestor in above
-                                if not _ASSIGNMENT.fullmatch(ancestor)
-                            ),
-                            last,
-                        ]
-                    ),
-                )
+            if top in self._work:
+                yield top, basename(top)
+            for child in children:
+                for folder in self._students_below(child):
+                    yield folder, _name_below(top, folder)
 
     def _students_below(self, folder: str) -> Iterator[str]:
         is_student = self._is_student(folder)
         if is_student or folder in self._work:
             yield folder
-        for child in [] if is_student else self._children[folder]:
+        if is_student:
+            return
+        for child in self._children[folder]:
             yield from self._students_below(child)
 
     def _is_student(self, folder: str, is_top: bool = False) -> bool:
@@ -234,7 +241,10 @@ def name_owner(origin: Path, name: str, roster: RosterIndex) -> str:
         return name
     if _ASSIGNMENT.fullmatch(name) and origin.is_dir():
         name = origin.resolve().parent.name
-    return next(filter(roster.find_by_name, (folder.name for folder in origin.parents[:2])), name)
+    for folder in origin.parents[:2]:
+        if roster.find_by_name(folder.name):
+            return folder.name
+    return name
 
 
 def reconcile_inputs(

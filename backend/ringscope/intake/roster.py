@@ -36,6 +36,8 @@ _IDS = {
 }
 #: The headings that identify the heading row. "sid" is excluded, because Sid may be a first name.
 _KNOWN_HEADINGS = _IDS.union(*map(str.split, _HEADINGS.values())) - {"sid"}
+#: Each of these sets of headings identifies an export from Canvas.
+_CANVAS_HEADINGS = {"canvasuserid"}, {"id", "sisloginid"}, {"student", "id", "section"}
 _STAFF = lazy_pattern(r"(?i)instructor|teacher|ta|reader|observer|staff")
 #: The names of rows that are not students, normalised by `plain_key`.
 _POINTS_ROW = "pointspossible"
@@ -122,76 +124,151 @@ def read_roster(path: Path) -> Roster:
         raise IntakeError(f"{path.name}: {error}") from None
     if not roster.students:
         raise IntakeError(f"{path.name}: the file lists no students; export the grade book as CSV")
-    # If students share a name and have no id, we use their login or email address as the id.
-    names = Counter(student.name for student in roster.students if not student.id)
-    students = [
-        replace(student, id=min({*student.aliases} - {student.name}))
-        if not student.id and names[student.name] > 1 and {*student.aliases} - {student.name}
-        else student
-        for student in roster.students
-    ]
-    return replace(roster, students=students)
+    return replace(roster, students=_with_ids_for_namesakes(roster.students))
+
+
+def _with_ids_for_namesakes(students: Sequence[Enrolled]) -> list[Enrolled]:
+    """If students share a name and have no id, use their login or email address as the id."""
+    names = Counter(student.name for student in students if not student.id)
+    identified = []
+    for student in students:
+        other_names = set(student.aliases) - {student.name}
+        if not student.id and names[student.name] > 1 and other_names:
+            student = replace(student, id=min(other_names))
+        identified.append(student)
+    return identified
 
 
 def _parse(text: str) -> Roster:
-    titles, *rows = [row.cells for row in rows_of(text, _KNOWN_HEADINGS)] or [[]]
-    titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in titles]
-    headings = [*map(plain_key, titles)]
-    rows = [row + [""] * (len(titles) - len(row)) for row in rows if row != titles]
-    columns = {
-        field: next(
-            (headings.index(heading) for heading in known.split() if heading in headings), None
+    table = _Table([row.cells for row in rows_of(text, _KNOWN_HEADINGS)])
+    if table.has_headings:
+        return table.read_roster()
+    if addressees := list(_addressees(text)):
+        return Roster(addressees)
+    return Roster(_parse_name_list([row.cells for row in rows_of(text, ())]))
+
+
+class _Table:
+    """A table whose first row may have the headings of a roster.
+
+    Attributes:
+        has_headings: Whether a column of names or ids was found.
+    """
+
+    def __init__(self, rows: Sequence[list[str]]) -> None:
+        first_row = rows[0] if rows else []
+        # An assignment's id may be in full-width parentheses.
+        self._titles = [re.sub(r"\uff08(\d+)\uff09$", r"(\1)", title) for title in first_row]
+        self._headings = [plain_key(title) for title in self._titles]
+        width = len(self._titles)
+        self._rows = [row + [""] * (width - len(row)) for row in rows[1:] if row != self._titles]
+        self._columns = self._find_columns()
+        self._platform = self._detect_platform()
+        self._grade_columns = self._find_grade_columns()
+        has_names = "name" in self._columns or "last" in self._columns
+        self.has_headings = has_names or not _IDS.isdisjoint(self._headings)
+
+    def read_roster(self) -> Roster:
+        students = []
+        maxima = {self._titles[column]: "" for column in self._grade_columns}
+        words = MoodleWords()
+        for row in self._rows:
+            student = self._read_row(row)
+            if _POINTS_ROW in (plain_key(row[0]), plain_key(student.name)):
+                maxima = dict(student.grades)
+            elif not self._is_student(student.name, row):
+                continue
+            elif self._platform == "Moodle":
+                if participant := _PARTICIPANT.fullmatch(student.id):
+                    words = self._read_moodle_words(participant[1])
+                else:
+                    words = self._read_moodle_words(words.participant)
+                maxima = {words.grade: self._cell(row, "maximum")}
+                students.append(self._with_moodle_fields(student, row))
+            else:
+                students.append(student)
+        return Roster(students, self._platform, maxima, words)
+
+    def _find_columns(self) -> dict[str, int]:
+        """Return the index of the column for each field of `_HEADINGS` that the table has."""
+        columns = {}
+        for field, known in _HEADINGS.items():
+            present = [heading for heading in known.split() if heading in self._headings]
+            if present:
+                columns[field] = self._headings.index(present[0])
+        if "modified" not in columns:
+            columns |= _find_worksheet_columns(self._titles, self._rows)
+        return columns
+
+    def _detect_platform(self) -> str:
+        if any(headings.issubset(self._headings) for headings in _CANVAS_HEADINGS):
+            return "Canvas"
+        return "Moodle" if "modified" in self._columns else ""
+
+    def _find_grade_columns(self) -> list[int]:
+        if self._platform == "Canvas":
+            return [n for n, title in enumerate(self._titles) if _ASSIGNMENT.search(title)]
+        if self._platform == "Moodle" and "grade" in self._columns:
+            return [self._columns["grade"]]
+        return []
+
+    def _cell(self, row: Sequence[str], field: str) -> str:
+        return row[self._columns[field]] if field in self._columns else ""
+
+    def _read_id(self, row: Sequence[str]) -> str:
+        # Brightspace writes #1234, and a script may write 1234.0.
+        return re.sub(r"^#|(?<=\d)\.0$", "", self._cell(row, "id"))
+
+    def _read_row(self, row: Sequence[str]) -> Enrolled:
+        aliases = []
+        for heading, value in zip(self._headings, row, strict=False):
+            if value and (heading in _IDS or "@" in value):
+                aliases.append(value.removeprefix("#"))
+        student_id = self._read_id(row)
+        joined_name = f"{self._cell(row, 'first')} {self._cell(row, 'last')}".strip()
+        candidates = self._cell(row, "name"), joined_name, student_id, *aliases
+        return Enrolled(
+            next((name for name in candidates if name), ""),
+            student_id,
+            aliases,
+            group=self._cell(row, "group"),
+            section=self._cell(row, "section"),
+            modified=self._cell(row, "modified"),
+            grades={self._titles[column]: row[column] for column in self._grade_columns},
         )
-        for field, known in _HEADINGS.items()
-    }
-    if columns["modified"] is None:
-        columns |= _find_worksheet_columns(titles, rows)
-    if columns["name"] is columns["last"] is None and _IDS.isdisjoint(headings):
-        return Roster(
-            [*_addressees(text)] or _parse_name_list([row.cells for row in rows_of(text, ())])
+
+    def _is_student(self, name: str, row: Sequence[str]) -> bool:
+        if not name or plain_key(name) in _NON_STUDENT_ROWS:
+            return False
+        if _STAFF.fullmatch(self._cell(row, "role")):
+            return False
+        if self._platform == "Moodle":
+            student_id = self._read_id(row)
+            return bool(_PARTICIPANT.fullmatch(student_id)) or student_id.isdigit()
+        return True
+
+    def _with_moodle_fields(self, student: Enrolled, row: Sequence[str]) -> Enrolled:
+        is_locked = False
+        if "maximum" in self._columns:
+            # The column "Grade can be changed" follows the maximum, possibly after a column for
+            # marking state.
+            start = self._columns["maximum"] + 1
+            is_locked = any(_NO.fullmatch(cell) for cell in row[start : start + 2])
+        is_late = any(
+            heading in _STATUS_HEADINGS and _LATE.search(cell)
+            for heading, cell in zip(self._headings, row, strict=False)
         )
-    is_canvas = "canvasuserid" in headings or {"id", "sisloginid"} <= {*headings}
-    is_canvas |= {"student", "id", "section"} <= {*headings}
-    platform = "Canvas" if is_canvas else "Moodle" if columns["modified"] is not None else ""
-    graded = [n for n, title in enumerate(titles) if is_canvas and _ASSIGNMENT.search(title)]
-    if platform == "Moodle" and columns["grade"] is not None:
-        graded = [columns["grade"]]
-    # The column "Grade can be changed" follows the maximum, possibly after a column for marking
-    # state.
-    after = columns["maximum"] if platform == "Moodle" else None
-    locks = slice(0) if after is None else slice(after + 1, after + 3)
-    statuses = [n for n, heading in enumerate(headings) if heading in _STATUS_HEADINGS]
-    students, maxima, words = [], {titles[column]: "" for column in graded}, MoodleWords()
-    for row in rows:
-        cell = {field: "" if column is None else row[column] for field, column in columns.items()}
-        ids = (
-            value for key, value in zip(headings, row, strict=False) if key in _IDS or "@" in value
-        )
-        aliases = [value.removeprefix("#") for value in ids if value]  # Brightspace writes #1234.
-        student_id = re.sub(r"^#|(?<=\d)\.0$", "", cell["id"])  # A script may write 1234.0.
-        grades = {titles[n]: row[n] for n in graded}
-        name = cell["name"] or f"{cell['first']} {cell['last']}".strip()
-        name = name or next(filter(None, [student_id, *aliases]), "")
-        if _POINTS_ROW in (plain_key(row[0]), plain_key(name)):
-            maxima = grades
-        elif (
-            name and plain_key(name) not in _NON_STUDENT_ROWS and not _STAFF.fullmatch(cell["role"])
-        ):
-            if platform == "Moodle":
-                if (
-                    not (participant := _PARTICIPANT.fullmatch(student_id))
-                    and not student_id.isdigit()
-                ):
-                    continue
-                words = _moodle_words(
-                    titles, columns, participant[1] if participant else words.participant
-                )
-                student_id, maxima = re.sub(r"\D", "", student_id), {words.grade: cell["maximum"]}
-            details = cell["group"], cell["section"], cell["modified"], grades
-            is_locked = any(map(_NO.fullmatch, row[locks]))
-            is_late = platform == "Moodle" and any(_LATE.search(row[n]) for n in statuses)
-            students.append(Enrolled(name, student_id, aliases, *details, is_locked, is_late))
-    return Roster(students, platform, maxima, words)
+        number = re.sub(r"\D", "", student.id)
+        return replace(student, id=number, is_locked=is_locked, is_late=is_late)
+
+    def _read_moodle_words(self, participant: str) -> MoodleWords:
+        fields = {"identifier": "id", "name": "name", "grade": "grade", "modified": "modified"}
+        titles = {
+            word: self._titles[self._columns[field]]
+            for word, field in fields.items()
+            if field in self._columns
+        }
+        return MoodleWords(**titles, participant=participant)
 
 
 def _find_worksheet_columns(titles: Sequence[str], rows: Sequence[Sequence[str]]) -> dict[str, int]:
@@ -213,18 +290,6 @@ def _find_worksheet_columns(titles: Sequence[str], rows: Sequence[Sequence[str]]
             found = {"id": 0, "name": 1, "maximum": column, "modified": bracketed[-1]}
             return found | {"grade": column - 1}
     return {}
-
-
-def _moodle_words(
-    titles: Sequence[str], columns_found: Mapping[str, int | None], participant: str
-) -> MoodleWords:
-    columns = {"identifier": "id", "name": "name", "grade": "grade", "modified": "modified"}
-    headings = {
-        word: titles[n]
-        for word, field in columns.items()
-        if (n := columns_found[field]) is not None
-    }
-    return MoodleWords(**headings, participant=participant)
 
 
 def _addressees(text: str) -> Iterator[Enrolled]:
@@ -249,11 +314,11 @@ def _parse_name_list(rows: Sequence[Sequence[str]]) -> list[Enrolled]:
             "its first rows have no column heading such as Student, Name, ID or Email; export it "
             "in English, or add a heading"
         )
-    names = ([cell for cell in cells if "@" not in cell] or cells for cells in people)
-    return [
-        Enrolled(", ".join(parts), aliases=aliases)
-        for parts, aliases in zip(names, people, strict=True)
-    ]
+    students = []
+    for cells in people:
+        names = [cell for cell in cells if "@" not in cell]
+        students.append(Enrolled(", ".join(names or cells), aliases=cells))
+    return students
 
 
 def _without_titles(rows: Sequence[Sequence[str]]) -> Sequence[Sequence[str]]:

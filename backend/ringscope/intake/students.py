@@ -38,7 +38,10 @@ def group_inputs(paths: Sequence[Path], tables: Sequence[Path]) -> dict[Path, li
         listing = FileTree({**files}, {*names} - files.keys())
         is_listed = len(paths) > 1 and len(entries) == len(names)
         is_download = is_listed and find_download(listing, "", sorted(names))
-        inputs |= {parent: names} if is_download else {path: [] for path in entries}
+        if is_download:
+            inputs[parent] = names
+        else:
+            inputs |= {path: [] for path in entries}
     return inputs
 
 
@@ -76,7 +79,10 @@ def by_student(tree: FileTree, keep_attempts: bool = False) -> FileTree:
         above = next((above for above in upwards(path) if above in moves), None)
         if above is None:
             return path
-        return (new_path := moves[above]) and new_path + path.removeprefix(above)
+        new_path = moves[above]
+        if not new_path:
+            return new_path
+        return new_path + path.removeprefix(above)
 
     for path in (*tree.files, *tree.folders, *grouped.students, ""):
         if (new_path := moved(path)) is not None:
@@ -101,32 +107,52 @@ def _find_downloads(
     if folder.count("/") >= _MAX_DEPTH:
         return []
     direct = find_download(tree, folder, children[folder])
-    if direct and not is_whole and direct.platform == "Canvas" and direct.students < 2:
+    if direct and not is_whole and _may_be_one_student(direct):
         return []
     rest = [path for path in children[folder] if not is_document(tree, path)]
-    rest = [path for path in rest if not direct or path not in direct.entries]
-    folders = [path for path in rest if path in tree.folders]
     if direct:
+        rest = [path for path in rest if path not in direct.entries]
+    folders = [path for path in rest if path in tree.folders]
+
+    downloads = []
+    if direct:
+        downloads.append(direct)
         platforms = {direct.platform}
     elif len(rest) == len(folders) == 1:
         return _find_downloads(tree, children, folders[0], is_whole)
     else:
-        per_folder = [
-            found for path in folders if (found := _find_downloads(tree, children, path, False))
-        ]
-        others = len(rest) - len(per_folder)
-        students = sum(download.students for in_folder in per_folder for download in in_folder)
-        if students <= others or (others and not is_whole):
-            return []
-        platforms = {download.platform for in_folder in per_folder for download in in_folder}
+        platforms = _find_platforms(tree, children, rest, is_whole)
+    if not platforms:
+        return []
     # Next to a download, a folder with a single late student also counts as a download.
-    inner = (
-        download for path in folders for download in _find_downloads(tree, children, path, True)
-    )
-    return [
-        *filter(None, [direct]),
-        *(download for download in inner if download.platform in platforms),
-    ]
+    for path in folders:
+        for download in _find_downloads(tree, children, path, is_whole=True):
+            if download.platform in platforms:
+                downloads.append(download)
+    return downloads
+
+
+def _may_be_one_student(download: Download) -> bool:
+    return download.platform == "Canvas" and download.students < 2
+
+
+def _find_platforms(
+    tree: FileTree, children: Mapping[str, Sequence[str]], entries: Sequence[str], is_whole: bool
+) -> set[str]:
+    """Return the platforms of the downloads in `entries`, unless other entries outweigh them."""
+    downloads = []
+    other_entries = 0
+    for path in entries:
+        found = []
+        if path in tree.folders:
+            found = _find_downloads(tree, children, path, is_whole=False)
+        downloads += found
+        if not found:
+            other_entries += 1
+    students = sum(download.students for download in downloads)
+    if students <= other_entries or (other_entries and not is_whole):
+        return set()
+    return {download.platform for download in downloads}
 
 
 def _plan_moves(
@@ -152,9 +178,10 @@ def _plan_moves(
             folder += f"_{first.student.id}"
         attempts: dict[str, dict[str, Entry]] = defaultdict(dict)
         for path, entry in entries.items():
-            attempts[entry.attempt or (entry.unreadable_time if keep_attempts else "")][path] = (
-                entry
-            )
+            time = entry.attempt
+            if keep_attempts and not time:
+                time = entry.unreadable_time
+            attempts[time][path] = entry
         *earlier, last = sorted(attempts)
         homes = {last: folder}
         if keep_attempts:
