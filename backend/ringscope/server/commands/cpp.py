@@ -1,6 +1,5 @@
 """Commands to inspect a student's C++: read its variables, list build problems, and debug it."""
 
-from pathlib import Path
 from typing import Annotated
 
 import msgspec
@@ -70,10 +69,15 @@ def prepare_debugger(server: Services, run: RunId) -> DebugCommand:
     if scenario.code is None or not scenario.capabilities.writes_log:
         return DebugCommand(None)
     files, reference = server.files, scenario.code.reference
-    served = (path for path, loaded in files.scenarios.items() if loaded.node == reference)
-    node = next(filter(Path.is_dir, served), files.folder / f"{reference}.py")
-    (folder := files.folder.with_name("debug")).mkdir(exist_ok=True)
-    for old in sorted(folder.glob("*.conf"), key=lambda file: -file.stat().st_mtime)[_KEPT_CONFS:]:
+    served = [path for path, loaded in files.scenarios.items() if loaded.node == reference]
+    solutions = [path for path in served if path.is_dir()]
+    node = solutions[0] if solutions else files.folder / f"{reference}.py"
+
+    folder = files.folder.with_name("debug")
+    folder.mkdir(exist_ok=True)
+    newest_first = sorted(folder.glob("*.conf"), key=lambda file: -file.stat().st_mtime)
+    for old in newest_first[_KEPT_CONFS:]:
         old.unlink()
-    replace_file(conf := folder / f"{info.run_id}.conf", info.conf.encode())
+    conf = folder / f"{info.run_id}.conf"
+    replace_file(conf, info.conf.encode())
     return DebugCommand(RunName.parse(conf, node.resolve()).command("debug"))

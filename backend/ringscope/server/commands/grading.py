@@ -128,15 +128,9 @@ def grade_scenarios(
     """
     if seed is not None and seeds is not None:
         raise invalid("pass either the parameter `seed` or the parameter `seeds`, not both")
-    seeds = seeds if seed is None else str(seed)
-    given = [*([scenario] if isinstance(scenario, str) else scenario or ()), *(scenarios or ())]
-    if text is not None:
-        given.append(Conf("unnamed" if name is None else name, text))
-    elif name is not None:
-        raise invalid(
-            "the parameter `name` only gives a name to a single text or file; to choose a stored "
-            "scenario, use the parameter `scenario`"
-        )
+    if seed is not None:
+        seeds = str(seed)
+    given = _list_given_scenarios(scenario, scenarios, text, name)
     check_empty_node(server, node, given)
     if not (given or node or membership) and (scenario, scenarios) != (UNSET, UNSET):
         raise invalid(
@@ -149,12 +143,40 @@ def grade_scenarios(
     files = [file for choice in given for file in _to_grade(server, choice, node, membership)]
     if node and not files:
         files = _scenarios_of_node(server, node, membership)
-    stored = (choice for choice in given if isinstance(choice, str))
-    names = (server.library.find(choice.removesuffix(".conf")).name for choice in stored)
-    replaced = list(filter(server.library._is_hidden_by_upload, names))
-    grading = server.gradings.start(files, seeds, replaced)
+    grading = server.gradings.start(files, seeds, _list_replaced_by_uploads(server, given))
     seconds = server.gradings.default_wait(grading) if wait is None else wait
     return server.gradings.wait(grading.job, seconds, server.caller.is_connected)
+
+
+def _list_given_scenarios(
+    scenario: StoredNames, scenarios: Scenarios, text: str | None, name: str | None
+) -> list[Conf | str]:
+    """Join the three ways in which a request can give scenarios."""
+    given: list[Conf | str] = []
+    if isinstance(scenario, str):
+        given.append(scenario)
+    elif scenario:
+        given += scenario
+    if scenarios:
+        given += scenarios
+    if text is not None:
+        given.append(Conf("unnamed" if name is None else name, text))
+    elif name is not None:
+        raise invalid(
+            "the parameter `name` only gives a name to a single text or file; to choose a stored "
+            "scenario, use the parameter `scenario`"
+        )
+    return given
+
+
+def _list_replaced_by_uploads(server: Services, given: Sequence[Conf | str]) -> list[str]:
+    replaced = []
+    for choice in given:
+        if isinstance(choice, str):
+            name = server.library.find(choice.removesuffix(".conf")).name
+            if server.library._is_hidden_by_upload(name):
+                replaced.append(name)
+    return replaced
 
 
 def _to_grade(

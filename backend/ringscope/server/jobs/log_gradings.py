@@ -204,7 +204,9 @@ class LogGradings:
         content, book = self.find(grading).content, self._storage.book(grading)
         updated = self._update(apply_choices(content, book, choices), content)
         classes = [stored.id for stored in self._storage.classes.list_for(caller or Caller())]
-        for later in classes[: classes.index(grading)] if grading in classes else ():
+        if grading not in classes:
+            return updated
+        for later in classes[: classes.index(grading)]:
             with suppress(DamagedDataError):  # A damaged class cannot be opened or exported.
                 self._offer_corrections(content, updated.content, later)
         return updated

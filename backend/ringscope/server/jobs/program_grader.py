@@ -10,7 +10,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.course.editions import EditionName
-from ringscope.course.official import TESTS
+from ringscope.course.official import TESTS, Assignment
 from ringscope.grader import (
     AssignmentSettings,
     Batch,
@@ -161,22 +161,19 @@ def _read(
         files = {name: Path(path) for name, path in upload.files[field].items()}
         return uploaded_tree(files, zip_limits(limits))
 
-    private, rules = Path(tempfile.mkdtemp()), upload.rules
+    private = Path(tempfile.mkdtemp())
     for field in "skeleton", "staff_mp1", "tests":
         tree(field).write(private / field)
     skeleton = private / "skeleton" if upload.files["skeleton"] else None
     name, *more = upload.files["file"]
     origin = Path("upload" if more else clean_name(name.removesuffix(".zip")))
     tests = _tests(private / "tests") if upload.files["tests"] else OwnTests()
+    rules = upload.rules
     language = tests.language if rules.language == "auto" else rules.language
     given = read_skeleton(skeleton)
-    in_skeleton = [kind for kind in given if kind]
-    kinds = [kind for kind in TESTS if rules.kind in (kind, "both")] or in_skeleton
-    if rules.kind == "both" and len(in_skeleton) == 1:
-        raise invalid("to grade both assignments, the skeleton needs a folder for each of them")
     settings = AssignmentSettings(
         "programs",
-        kinds,
+        _choose_assignments(rules, [kind for kind in given if kind]),
         skeleton=join_words([*upload.files["skeleton"]], _MAX_NAMES) if skeleton else "",
         tests=next((path.name for path in (private / "tests").rglob("*.toml")), ""),
         attempt=rules.attempt,
@@ -187,16 +184,11 @@ def _read(
         count=rules.count,
         has_staff_mp1=bool(upload.files["staff_mp1"]),
     )
-    chosen = StaffChoices(kinds, [rules.column] if rules.column else [])
+    chosen = StaffChoices(settings.kinds, [rules.column] if rules.column else [])
     roster, choices = uploaded_tables(upload.files, chosen)
     found = class_in(tree("file"), origin, given, rules.student, language, roster)
-    submissions = found.submissions
-    if len(submissions) > upload.most:
-        raise invalid(
-            f"you can grade at most {upload.most} programs on this server, not "
-            f"{len(submissions)}; use `ringscope grade-program` to grade more",
-            "too-large",
-        )
+    _check_class_size(len(found.submissions), upload.most)
+
     settings = with_edition(settings, found, upload.classes)
     assert settings.edition is not None
     only_kind = None if rules.kind == "both" else rules.kind
@@ -208,6 +200,22 @@ def _read(
         counted=rules.count, edition=settings.edition, tests=tests, all_runs=all_runs
     )
     return found, options, choices, settings
+
+
+def _choose_assignments(rules: ProgramRules, in_skeleton: list[Assignment]) -> list[Assignment]:
+    if rules.kind == "both" and len(in_skeleton) == 1:
+        raise invalid("to grade both assignments, the skeleton needs a folder for each of them")
+    requested = [kind for kind in TESTS if rules.kind in (kind, "both")]
+    return requested or in_skeleton
+
+
+def _check_class_size(programs: int, limit: int) -> None:
+    if programs > limit:
+        raise invalid(
+            f"you can grade at most {limit} programs on this server, not {programs}; use "
+            "`ringscope grade-program` to grade more",
+            "too-large",
+        )
 
 
 def _tests(folder: Path) -> OwnTests:

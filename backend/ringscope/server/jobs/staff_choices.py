@@ -164,46 +164,57 @@ def to_store(grading: LogGrading, book: GradeBook | None) -> GradedUpload:
 
     For a class, the result includes a separate result page for each student or group.
     """
-    pages: dict[str, list[LogSetGrade]] = {}
     entered = grading.sheet.choices.corrections if grading.sheet else ()
     if sheet := grading.sheet:
         choices = replace(sheet.choices, corrections=sheet.bound_corrections)
         memory = remember(sheet)
         sheet = replace(sheet, choices=choices, memory=memory)
-        book = book and replace(book, choices=choices, memory=memory)
-        grading, exports = replace(grading, sheet=sheet), platform_tables(sheet)
-        problems = sheet.problems + [line for table in exports for line in table.problems]
-        grading = replace(
-            grading,
-            sets=[*_list_final(grading, book)],
-            remarks=_list_remarks(sheet, book, describe_improved_grades(grading.changed_grades)),
-            corrected_work=_list_corrected_work(sheet),
-            problems=[*problems, describe_omitted(grading.omitted)]
-            if grading.omitted
-            else problems,
-            tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
-            exports=exports,
-            assignment=sheet.assignment,
-            heading=sheet.assignment.describe() if sheet.assignment else "",
-            warnings=[*sheet.warnings, *_describe_other_uploads(grading)],
-        )
+        if book:
+            book = replace(book, choices=choices, memory=memory)
+        grading = _with_final_grades(replace(grading, sheet=sheet), sheet, book)
+    pages = {
+        page: _compress(LogGrading(page, grading.created, grades, grading.rules))
+        for page, grades in _group_by_page(grading).items()
+    }
+    content = _compress(grading)
+    stored_book = _compress(book) if book else b""
+    return GradedUpload(grading.id, content, pages, stored_book, summarize_class(content), entered)
+
+
+def _with_final_grades(grading: LogGrading, sheet: MarkSheet, book: GradeBook | None) -> LogGrading:
+    """Return `grading` with the grades, notes and exports that follow from its `sheet`."""
+    exports = platform_tables(sheet)
+    problems = sheet.problems + [line for table in exports for line in table.problems]
+    if grading.omitted:
+        problems.append(describe_omitted(grading.omitted))
+    return replace(
+        grading,
+        sets=list(_list_final(grading, book)),
+        remarks=_list_remarks(sheet, book, describe_improved_grades(grading.changed_grades)),
+        corrected_work=_list_corrected_work(sheet),
+        problems=problems,
+        tables=["excel.csv", *(f"{table.form}.csv" for table in exports if not table.problem)],
+        exports=exports,
+        assignment=sheet.assignment,
+        heading=sheet.assignment.describe() if sheet.assignment else "",
+        warnings=[*sheet.warnings, *_describe_other_uploads(grading)],
+    )
+
+
+def _group_by_page(grading: LogGrading) -> dict[str, list[LogSetGrade]]:
+    """Return the grades to show on the result page of each student or group."""
+    pages: dict[str, list[LogSetGrade]] = {}
     for shown in grading.sets:
         if shown.page and shown.page != grading.id:
             pages.setdefault(shown.page, []).append(shown)
     # If a group's members have different grades, its page shows none of them, so that members
     # cannot see each other's corrections.
     for shown in grading.sets:
-        if (group := shown.uncorrected) and group.page and group.page != shown.page:
-            pages.setdefault(
-                group.page,
-                [replace(group, official=None, strict=None, error=_GRADES_DIFFER_MESSAGE)],
-            )
-    stored = {
-        page: _compress(LogGrading(page, grading.created, grades, grading.rules))
-        for page, grades in pages.items()
-    }
-    content, stored_book = _compress(grading), _compress(book) if book else b""
-    return GradedUpload(grading.id, content, stored, stored_book, summarize_class(content), entered)
+        group = shown.uncorrected
+        if group and group.page and group.page != shown.page:
+            hidden = replace(group, official=None, strict=None, error=_GRADES_DIFFER_MESSAGE)
+            pages.setdefault(group.page, [hidden])
+    return pages
 
 
 def _describe_other_uploads(grading: LogGrading) -> Iterator[str]:

@@ -134,21 +134,9 @@ class WorkerPool:
     ) -> Worker:
         deadline = self._runtime.now() + kind.wait
         while True:
-            self._workers = self._open()
-            same_kind = [worker for worker in self._workers if worker.kind is kind]
-            idle = [worker for worker in same_kind if not worker.users]
-            chosen = [worker for worker in same_kind if kind.caches and worker.topic == topic != ""]
-            busy = [worker for worker in same_kind if worker.users]
-            may_exceed = bool(busy) and not for_guest and all(worker.of_guest for worker in busy)
-            if not chosen and (len(busy) < max_busy or may_exceed):
-                for worker in idle[: max(0, len(same_kind) + 1 - kind.max_processes)]:
-                    worker.close()
-                chosen = [self._new_worker(kind, topic)]
-                chosen[0].of_guest = for_guest
-                self._workers += chosen
-            if chosen:
-                chosen[0].users += 1
-                return chosen[0]
+            if worker := self._find_or_start(kind, max_busy, topic, for_guest=for_guest):
+                worker.users += 1
+                return worker
             if self._runtime.now() >= deadline:
                 raise too_many(
                     f"{kind.busy_message.format(kind.max_processes)}, which is this server's "
@@ -157,6 +145,31 @@ class WorkerPool:
             if not wanted():
                 raise ClientDisconnectedError
             self._runtime.sleep(_POLL_SECONDS)
+
+    def _find_or_start(
+        self, kind: TaskKind, max_busy: int, topic: str, *, for_guest: bool
+    ) -> Worker | None:
+        """Return a worker for a task, or None if too many workers are busy."""
+        self._workers = self._open()
+        same_kind = [worker for worker in self._workers if worker.kind is kind]
+        if kind.caches and topic:
+            for worker in same_kind:
+                if worker.topic == topic:
+                    return worker
+
+        busy = [worker for worker in same_kind if worker.users]
+        # Guests must not be able to keep everybody else waiting.
+        may_exceed = bool(busy) and not for_guest and all(worker.of_guest for worker in busy)
+        if len(busy) >= max_busy and not may_exceed:
+            return None
+        idle = [worker for worker in same_kind if not worker.users]
+        surplus = max(0, len(same_kind) + 1 - kind.max_processes)
+        for worker in idle[:surplus]:
+            worker.close()
+        started = self._new_worker(kind, topic)
+        started.of_guest = for_guest
+        self._workers.append(started)
+        return started
 
     def compile(self) -> None:
         """Load the simulation's machine code, or begin to compile it in the background."""

@@ -120,11 +120,11 @@ class Session:
         self._steps_running = 0
         self._progress_at = runtime.now()
         self._closed = False
-        self._engine: Worker | TaskContext = (
-            workers.start("runs")
-            if self.large
-            else TaskContext(runtime.now).with_yield(runtime.time_slice())
-        )
+        self._engine: Worker | TaskContext
+        if self.large:
+            self._engine = workers.start("runs")
+        else:
+            self._engine = TaskContext(runtime.now).with_yield(runtime.time_slice())
         self._engine.run(engine.begin(applied, self.id))
 
     def close(self) -> None:

@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from contextlib import AbstractContextManager, suppress
 from functools import lru_cache
 from itertools import chain, count, product
@@ -168,9 +168,7 @@ class ScenarioLibrary:
         was_renamed = file is not None or (
             replaced != name and not re.fullmatch(r"[A-Za-z0-9][\w-]*", name)
         )
-        is_successor = (
-            was_renamed and replaced in stored and self._storage.find_origin(replaced) is None
-        )
+        is_successor = was_renamed and self._lacks_origin(replaced, stored)
         if name not in stored and not is_successor and len(stored) >= self._limits.stored_scenarios:
             raise too_many(
                 f"{len(stored)} scenarios are already stored, which is this server's limit; "
@@ -178,22 +176,31 @@ class ScenarioLibrary:
             )
         if is_successor:
             note = f"replaces the scenario {replaced!r}, as an earlier release called such a file"
-            # Release 0.12 kept both names apart, so the old text may be another file's.
-            if (old_text := self._storage.scenario(replaced)) and old_text != text:
-                names = (f"{replaced[:50]} (old {number})" for number in count(1))
-                backup = next(free for free in names if free not in stored)
-                self._storage.save_scenario(backup, old_text)
+            if backup := self._back_up(replaced, text, stored):
                 note += f"; its text is kept as {backup!r}"
             notes = (note, *notes)
         elif former != name and former in stored:
-            notes = (
-                f"does not replace the scenario {former!r}, because their names differ",
-                *notes,
-            )
+            note = f"does not replace the scenario {former!r}, because their names differ"
+            notes = (note, *notes)
         self._storage.save_scenario(name, text, file)
         if is_successor and replaced != name:
             self._storage.delete_scenario(former)  # `find` leads from this name to the new one.
         return replace(self._info(name, text, shipped=False), notes=notes)
+
+    def _lacks_origin(self, name: str, stored: Collection[str]) -> bool:
+        """Return whether `name` is stored without the name of the file that it came from."""
+        return name in stored and self._storage.find_origin(name) is None
+
+    def _back_up(self, name: str, new_text: str, stored: Collection[str]) -> str | None:
+        """Copy the scenario `name` unless it equals `new_text`, and return the name of the copy."""
+        # Release 0.12 kept both names apart, so the old text may be another file's.
+        old_text = self._storage.scenario(name)
+        if not old_text or old_text == new_text:
+            return None
+        candidates = (f"{name[:50]} (old {number})" for number in count(1))
+        backup = next(free for free in candidates if free not in stored)
+        self._storage.save_scenario(backup, old_text)
+        return backup
 
     def _describe_replacement(self, name: str, text: str) -> str | None:
         """Return a note on the scenario that an upload of `text` replaces, or None if none."""

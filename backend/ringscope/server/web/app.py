@@ -5,7 +5,7 @@ import gc
 import signal
 import socket
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import closing, redirect_stdout
 from functools import partial
 from ipaddress import ip_network
@@ -13,7 +13,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
 from ringscope.parallel.start import import_and_freeze
-from ringscope.server.web.auth import is_loopback, is_valid_token, parse_site
+from ringscope.server.web.auth import Site, is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
 from ringscope.system import missing_posix
 from ringscope.system.limits import lacks_hard_limits
@@ -26,6 +26,7 @@ if TYPE_CHECKING:
     from ringscope.server.log_format import LogFormat, LogLevel
     from ringscope.server.services import Services
     from ringscope.server.web.eventlet_server import EventletServer
+    from ringscope.server.web.factory import Config
 
 #: The ports to try if none is given. On a Mac, the AirPlay receiver uses port 5000.
 USUAL_PORTS = range(5000, 5020)
@@ -92,42 +93,17 @@ def serve(
         _exit(refusal)
     from ringscope.server.web.eventlet_server import EventletServer
 
-    if not is_loopback(host) and not token:
-        _exit(
-            f"{host} can be reached from other machines, so the server needs a token to protect "
-            "it from changes; set RINGSCOPE_TOKEN, add --token-file FILE, or listen on 127.0.0.1"
-        )
-    if token is not None and not is_valid_token(token):
-        _exit(
-            "the token must be plain ASCII and must not start or end with a space, because "
-            "clients could not send it otherwise"
-        )
-    if (public_url or not is_loopback(host)) and lacks_hard_limits():
-        _exit(
-            "this operating system cannot limit the time and memory of worker processes, so the "
-            "server must not be open to other machines; leave out --host and --public-url, or use "
-            "WSL or a Linux container"
-        )
-    try:
-        public = parse_site(public_url) if public_url else None
-        embedders = tuple(url if url == "*" else parse_site(url).origin for url in embed_from)
-        proxies = tuple(str(ip_network(proxy, strict=False)) for proxy in trusted_proxies)
-    except ValueError as error:
-        _exit(str(error))
+    _check_protection(host, token, public_url)
+    public, embedders, proxies = _parse_addresses(public_url, embed_from, trusted_proxies)
     server = EventletServer()  # This patches Python, so it must come before the imports below.
     is_shared = bool(token or public)
     # Other users and proxies expect a shared server at a fixed port, so we try no other port.
     default_ports = USUAL_PORTS[:1] if is_shared else USUAL_PORTS
     port = _listen(server, host, default_ports if port is None else [port])
     import_and_freeze("ringscope.server.web.factory")
-    from ringscope.kernel import uncompiled_notice
-    from ringscope.scenario import ScenarioError
     from ringscope.server.limits import ServerLimits
     from ringscope.server.log_format import choose_log
-    from ringscope.server.problems import ProblemError
-    from ringscope.server.storage.open_database import CannotOpenError, DamagedFileError
-    from ringscope.server.web.factory import Config, create_app
-    from ringscope.teaching.lessons.exercise import exercises
+    from ringscope.server.web.factory import Config
 
     choose_log(log_format, log_level)
     limits = ServerLimits(
@@ -144,46 +120,17 @@ def serve(
     # reading.
     print_to_stdout = partial(print, file=sys.stdout, flush=True)
     node_output = redirect_stdout(sys.stderr if log_format == "text" else None)
-    try:
-        with node_output:
-            app = create_app(config)
-    except (ScenarioError, DamagedFileError, ProblemError) as error:
-        _exit(str(error))
-    except CannotOpenError as error:
-        _exit(f"{error} or add --instance FOLDER")
+    with node_output:
+        app = _create_app(config)
     if extend:
         extend(app)
     services = app.extensions["ringscope"]
-    if public and not token:
-        print(
-            f"ringscope: anyone who can reach {public.origin} can change everything on this "
-            "server; set RINGSCOPE_TOKEN, unless your proxy authenticates its users",
-            file=sys.stderr,
-        )
-    if not public and (hosted := hosted_address(port)):
-        print(
-            f"ringscope: if your browser is on another machine, add --public-url {hosted}",
-            file=sys.stderr,
-        )
+    _warn_about_access(public, token, port)
     with node_output, closing(services):
-        services.workers.compile()
-        if not services.workers.compilation.progress and (notice := uncompiled_notice()):
-            print(f"ringscope: {notice}", file=sys.stderr)
-        try:
-            path = _start_shipped_scenario(services, play) if play else ""
-        except ProblemError as error:  # The stored data can be served without this run.
-            print(f"ringscope: {play} was not started. {error}", file=sys.stderr)
-            path = ""
-        path = _start_first_file(services, files) if files else path
-        print_to_stdout(f"Ringscope is at {_local_url(host, port)}{path}")
-        if public:
-            print_to_stdout(f"Other people can open it at {public.origin}{public.path}{path}")
-        for exercise in exercises().values():
-            if services.files.find_code(exercise.node):
-                lesson_url = f"{_local_url(host, port)}/learn/{exercise.name}"
-                print_to_stdout(f'The lesson "{exercise.title}" is at {lesson_url}')
-        if services.workers.compilation.progress:
-            print_to_stdout("You can open it now. Small runs work while the simulation compiles.")
+        _compile(services)
+        path = _start_first_run(services, play, files)
+        for line in _list_greeting_lines(services, _local_url(host, port), public, path):
+            print_to_stdout(line)
         if files and log_format == "text" and not exit_with_parent:
             print_to_stderr = partial(print, file=sys.stderr, flush=True)
             services.runtime.spawn(partial(services.tell_standings, print_to_stderr))
@@ -196,6 +143,106 @@ def serve(
             _exit(f"the server no longer accepts connections: {server.failure}")
         server.stop()
         print_to_stdout("Stopped.")
+
+
+def _check_protection(host: str, token: str | None, public_url: str | None) -> None:
+    """Exit if other machines could reach a server that is not protected against them."""
+    if not is_loopback(host) and not token:
+        _exit(
+            f"{host} can be reached from other machines, so the server needs a token to protect "
+            "it from changes; set RINGSCOPE_TOKEN, add --token-file FILE, or listen on 127.0.0.1"
+        )
+    if token is not None and not is_valid_token(token):
+        _exit(
+            "the token must be plain ASCII and must not start or end with a space, because "
+            "clients could not send it otherwise"
+        )
+    if (public_url or not is_loopback(host)) and lacks_hard_limits():
+        _exit(
+            "this operating system cannot limit the time and memory of worker processes, so the "
+            "server must not be open to other machines; leave out --host and --public-url, or use "
+            "WSL or a Linux container"
+        )
+
+
+def _parse_addresses(
+    public_url: str | None, embed_from: Sequence[str], trusted_proxies: Sequence[str]
+) -> tuple[Site | None, tuple[str, ...], tuple[str, ...]]:
+    """Return the three arguments in their normal form, or exit if one is not valid."""
+    try:
+        public = parse_site(public_url) if public_url else None
+        embedders = tuple(url if url == "*" else parse_site(url).origin for url in embed_from)
+        proxies = tuple(str(ip_network(proxy, strict=False)) for proxy in trusted_proxies)
+    except ValueError as error:
+        _exit(str(error))
+    return public, embedders, proxies
+
+
+def _create_app(config: "Config") -> "Flask":
+    from ringscope.scenario import ScenarioError
+    from ringscope.server.problems import ProblemError
+    from ringscope.server.storage.open_database import CannotOpenError, DamagedFileError
+    from ringscope.server.web.factory import create_app
+
+    try:
+        return create_app(config)
+    except (ScenarioError, DamagedFileError, ProblemError) as error:
+        _exit(str(error))
+    except CannotOpenError as error:
+        _exit(f"{error} or add --instance FOLDER")
+
+
+def _warn_about_access(public: Site | None, token: str | None, port: int) -> None:
+    if public and not token:
+        _warn(
+            f"anyone who can reach {public.origin} can change everything on this server; set "
+            "RINGSCOPE_TOKEN, unless your proxy authenticates its users"
+        )
+    if not public and (hosted := hosted_address(port)):
+        _warn(f"if your browser is on another machine, add --public-url {hosted}")
+
+
+def _compile(server: "Services") -> None:
+    """Start compiling the simulation in the background, or say why it stays uncompiled."""
+    from ringscope.kernel import uncompiled_notice
+
+    server.workers.compile()
+    if not server.workers.compilation.progress and (notice := uncompiled_notice()):
+        _warn(notice)
+
+
+def _start_first_run(server: "Services", play: str | None, files: Sequence[Path]) -> str:
+    """Start the runs that the user has asked for, and return the path of the page to open."""
+    from ringscope.server.problems import ProblemError
+
+    path = ""
+    if play:
+        try:
+            path = _start_shipped_scenario(server, play)
+        except ProblemError as error:  # The stored data can be served without this run.
+            _warn(f"{play} was not started. {error}")
+    if files:
+        path = _start_first_file(server, files)
+    return path
+
+
+def _list_greeting_lines(
+    server: "Services", local_url: str, public: Site | None, path: str
+) -> Iterator[str]:
+    from ringscope.teaching.lessons.exercise import exercises
+
+    yield f"Ringscope is at {local_url}{path}"
+    if public:
+        yield f"Other people can open it at {public.origin}{public.path}{path}"
+    for exercise in exercises().values():
+        if server.files.find_code(exercise.node):
+            yield f'The lesson "{exercise.title}" is at {local_url}/learn/{exercise.name}'
+    if server.workers.compilation.progress:
+        yield "You can open it now. Small runs work while the simulation compiles."
+
+
+def _warn(message: str) -> None:
+    print(f"ringscope: {message}", file=sys.stderr)
 
 
 def _exit(reason: str) -> NoReturn:
