@@ -39,9 +39,11 @@ def lazy_names(
     """
 
     def find(name: str) -> object:
-        for module in modules if name in names else ():
-            if name in (found := vars(import_module(f"{package}.{module}"))):
-                return found[name]
+        if name in names:
+            for module in modules:
+                defined = vars(import_module(f"{package}.{module}"))
+                if name in defined:
+                    return defined[name]
         raise AttributeError(f"module {package!r} has no attribute {name!r}")
 
     return find

@@ -186,12 +186,13 @@ class LineParser:
         word = self.take_token(what)
         if word.is_keyword("VIA"):
             raise self.error(f"{what} before VIA", word.text)
-        for character in () if word.text.isprintable() else word.text:
-            if unicodedata.category(character) in ("Cc", "Cs", "Zl", "Zp"):
-                raise ScenarioError(
-                    f"{what} of {self.verb} contains the control character {character!a}; "
-                    "use printable characters only"
-                )
+        if not word.text.isprintable():
+            for character in word.text:
+                if unicodedata.category(character) in ("Cc", "Cs", "Zl", "Zp"):
+                    raise ScenarioError(
+                        f"{what} of {self.verb} contains the control character {character!a}; "
+                        "use printable characters only"
+                    )
         if len(word.text) > MAX_TEXT:
             raise ScenarioError(
                 f"{what} of {self.verb} has {len(word.text)} characters, but at most {MAX_TEXT} "

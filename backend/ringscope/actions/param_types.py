@@ -368,11 +368,13 @@ class LinkSet(NamedTuple):
         `name` formats a list of peers. `all_peers` and `others` are the texts for a side that means
         all peers, or all other peers.
         """
-        here, there = self.sources, self.targets
-        return (
-            name(here) if here else others if self.others == "sources" else all_peers,
-            name(there) if there else others if self.others == "targets" else all_peers,
-        )
+
+        def format_side(peers: Sequence[int] | None, side: str) -> str:
+            if peers:
+                return name(peers)
+            return others if self.others == side else all_peers
+
+        return format_side(self.sources, "sources"), format_side(self.targets, "targets")
 
 
 class LinksType(ParamType):
@@ -402,7 +404,11 @@ class LinksType(ParamType):
         there = self._side(line, between, "UNTIL")
         self._must_have_links(line, here, there)
         sources, targets = (None if isinstance(side, str) else side for side in (here, there))
-        others: Any = "sources" if here == "OTHERS" else "targets" if there == "OTHERS" else None
+        others: Any = None
+        if here == "OTHERS":
+            others = "sources"
+        elif there == "OTHERS":
+            others = "targets"
         return LinkSet(sources, targets, first == "BETWEEN", others)
 
     @staticmethod

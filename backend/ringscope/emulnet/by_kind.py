@@ -70,7 +70,9 @@ class KindEffects:
         The call also counts the messages for faults that target the n-th message, so make it only
         once for the same messages.
         """
-        for envelope in envelopes if self.by_kind else ():
+        if not self.by_kind:
+            return {}
+        for envelope in envelopes:
             if envelope[2].kind in self.by_kind:
                 return self.hits(
                     now, [(source, to, message.kind) for source, to, message in envelopes]

@@ -144,7 +144,10 @@ class SmallNet(EmulNet):
                 self.store.lost += 1
                 return copies
             first += 0 if hit.effect.copies else hit.ticks
-        for index in (number, *range(first_copy, first_copy + copies)) if copies else (number,):
+        indexes = [number]
+        if copies:
+            indexes += range(first_copy, first_copy + copies)
+        for index in indexes:
             due = first
             for key, least, most in delays:
                 due += least + (draw_in_python(key, now, index, _LAYER) * (most - least + 1) >> 32)

@@ -209,8 +209,10 @@ class LastingFault(Fault):
     @property
     def label(self) -> str:
         """A very short text for the strength of the fault, such as `30 %`. It may be empty."""
-        labels = (field.kind.short_label(vars(self)[field.name]) for field in self.parameters())
-        return next(filter(None, labels), "")
+        for field in self.parameters():
+            if label := field.kind.short_label(vars(self)[field.name]):
+                return label
+        return ""
 
     @property
     def random_stream(self) -> str | None:

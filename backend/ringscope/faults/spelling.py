@@ -5,7 +5,7 @@ mistakes are also left as they are, so that the parser can report them.
 """
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
 
 from ringscope.actions.action import Action
@@ -33,6 +33,8 @@ _NOUN = lazy_pattern(
 )
 #: At the end of a key, these characters are normally punctuation and not part of the key.
 _PUNCTUATION = ",;:"
+#: A longer line is not read as a row of a spreadsheet.
+_MAX_ROW_CHARACTERS = 20_000
 #: Separators that people type between a key and its value.
 _KEY_VALUE_SEPARATORS = ("=", ":", "->", "=>", "→")
 #: Fault verbs that a workload may also use as the name of an operation. These faults are newer than
@@ -96,27 +98,14 @@ def respell_action(
     For example, `fail peer 3;` becomes `fail 3`. `verbs` maps each verb to its action class, and
     `style` describes the punctuation of the file that contains the line.
     """
-    found = _VERB.match(line)
-    if found and (normalize(found[1]).upper() not in verbs or line.startswith("_", found.end(1))):
-        found = _WORKLOAD_VERB.match(line)
-    if found is None:
+    parts = _split_verb(line, verbs)
+    if parts is None:
         return line
-    verb, rest = normalize(found[1]), line[found.end() :]
-    if found[2] in (",", ";") and rest[:1].strip() and rest.isprintable() and len(rest) < 20_000:
-        import csv
-
-        # The line looks like a row from a spreadsheet.
-        cells = filter(None, next(csv.reader([rest], delimiter=found[2])))
-        rest = "".join(f" {cell if cell.isalnum() else quote_word(cell)}" for cell in cells)
-    elif rest[:1].strip():
-        if found[2] != ":" and (found[2] or not rest[0].isdecimal()):
-            return line
-        rest = f" {rest}"
-    first_words = [verb, *rest.split(maxsplit=2)[:2]]
-    found_verbs = (verbs.get(" ".join(first_words[:count]).upper()) for count in (3, 2, 1))
-    action = next(filter(None, found_verbs), None)
+    verb, rest = parts
+    style = style or FileStyle()
+    action = _find_action(verb, rest, verbs)
     if action is None or (verb.upper() in SHARED_VERBS and not _ONE_PEER.fullmatch(rest)):
-        return verb + _respell_arguments(rest, style or FileStyle())
+        return verb + _respell_arguments(rest, style)
     first = action.verb().count(" ")
     texts = {
         index: parameter.is_optional
@@ -124,8 +113,47 @@ def respell_action(
         if isinstance(parameter.kind, TextType)
     }
     if texts:
-        return verb + _respell_texts(rest, texts, action, style or FileStyle())
+        return verb + _respell_texts(rest, texts, action, style)
     return verb + _respell_numbers(rest, action)
+
+
+def _split_verb(line: str, verbs: Mapping[str, type[Action]]) -> tuple[str, str] | None:
+    """Return the first word of `line` and the text after it, or None if there is no clear verb."""
+    found = _VERB.match(line)
+    if found and (normalize(found[1]).upper() not in verbs or line.startswith("_", found.end(1))):
+        found = _WORKLOAD_VERB.match(line)
+    if found is None:
+        return None
+    verb = normalize(found[1])
+    punctuation = found[2]
+    rest = line[found.end() :]
+    is_separated = not rest[:1].strip()
+    if is_separated:
+        return verb, rest
+    if punctuation in (",", ";") and rest.isprintable() and len(rest) < _MAX_ROW_CHARACTERS:
+        return verb, _respell_row(rest, punctuation)
+    # These are the forms `FAIL:3` and `FAIL3`.
+    if punctuation == ":" or (not punctuation and rest[0].isdecimal()):
+        return verb, f" {rest}"
+    return None
+
+
+def _respell_row(row: str, delimiter: str) -> str:
+    """Convert the cells of a spreadsheet's row to words, each after a space."""
+    import csv
+
+    cells = next(csv.reader([row], delimiter=delimiter))
+    words = [cell if cell.isalnum() else quote_word(cell) for cell in cells if cell]
+    return "".join(f" {word}" for word in words)
+
+
+def _find_action(verb: str, rest: str, verbs: Mapping[str, type[Action]]) -> type[Action] | None:
+    """Return the action with the longest verb that fits. A verb has up to three words."""
+    words = [verb, *rest.split(maxsplit=2)[:2]]
+    for count in 3, 2, 1:
+        if action := verbs.get(" ".join(words[:count]).upper()):
+            return action
+    return None
 
 
 def _respell_numbers(text: str, action: type[Action]) -> str:
@@ -157,23 +185,37 @@ def _respell_texts(
     optional.
     """
     words = list(in_slices(_WORD.finditer(text)))
-    key, plain, end = min(texts), "", 0
-    following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
-    has_sign = (
-        len(following) == 2 and following[0] in _KEY_VALUE_SEPARATORS and following[1] != "VIA"
-    )
-    sign = words.pop(key + 1) if has_sign else None
+    key = min(texts)
+    separator = words.pop(key + 1) if _has_separator(words, key) else None
+    plain = ""
+    end = 0
     for index, word in enumerate(words[: max(texts) + 1]):
-        is_comment = word[0] == "//" and texts.get(index) and words[index + 1 :]
-        is_via = re.fullmatch(r"(?i)via([:=]\d*)?" if texts.get(index) else "(?i)via", word[0])
-        if word["comment"] or is_via or is_comment:
+        is_last = index == len(words) - 1
+        if _ends_texts(word, is_optional=texts.get(index, False), is_last=is_last):
             break
         if index == key + 1 and word[0].endswith(",") and words[key][0].endswith(","):
             style = style._replace(line_end=",")
         spelled = _respell_word(word, index == key, style) if index in texts else word[0]
         plain += text[end : word.start()] + spelled
-        end = sign.end() if sign and index == key else word.end()
+        end = separator.end() if separator and index == key else word.end()
     return plain + _respell_numbers(text[end:], action)
+
+
+def _has_separator(words: Sequence[re.Match[str]], key: int) -> bool:
+    """Return whether the word at the index `key` is followed by a sign such as `=`, and a value."""
+    following = [word[0].upper() for word in words[key + 1 : key + 3] if not word["comment"]]
+    return len(following) == 2 and following[0] in _KEY_VALUE_SEPARATORS and following[1] != "VIA"
+
+
+def _ends_texts(word: re.Match[str], *, is_optional: bool, is_last: bool) -> bool:
+    """Return whether `word` begins a comment or `VIA`, instead of being a key or a value."""
+    if word["comment"]:
+        return True
+    if not is_optional:
+        return bool(re.fullmatch("(?i)via", word[0]))
+    if word[0] == "//" and not is_last:
+        return True
+    return bool(re.fullmatch(r"(?i)via([:=]\d*)?", word[0]))
 
 
 def _respell_arguments(text: str, style: FileStyle) -> str:
@@ -208,7 +250,10 @@ def _respell_word(word: re.Match[str], is_key: bool, style: FileStyle) -> str:
         )
     if not seen:
         return ""
-    meant = style.key(seen) if is_key else seen.rstrip(style.line_end) or seen
+    if is_key:
+        meant = style.key(seen)
+    else:
+        meant = seen.rstrip(style.line_end) or seen
     # If only other lines show that the punctuation is part of the key, we quote the key, because
     # those lines may be edited later.
     is_plain = meant == word[0] and not (is_key and meant[-1] in _PUNCTUATION)

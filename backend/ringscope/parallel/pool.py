@@ -76,8 +76,9 @@ class ProcessPool(Executor):
                 self._broken = self._broken or "the pool was closed"
             for _ in self._threads:
                 self._tasks.put(None)
-        for thread in self._threads if wait else ():
-            thread.join()
+        if wait:
+            for thread in self._threads:
+                thread.join()
 
     def close(self) -> None:
         """Kill the worker processes immediately. Unfinished tasks fail with `BrokenExecutor`."""

@@ -184,7 +184,8 @@ class Ring:
         """Return the key ranges that `peer` is a replica of, as sorted (start, end, replicas)."""
         if peer not in self._arcs_of:
             positions, sets, indexes = self._positions, self.sets, set[int]()
-            for position in self._of_peer(peer, self._placement.virtual_nodes) if sets else ():
+            own_positions = self._of_peer(peer, self._placement.virtual_nodes) if sets else ()
+            for position in own_positions:
                 index = bisect_left(positions, position) % len(sets)
                 while index not in indexes and peer in sets[index]:
                     indexes.add(index)

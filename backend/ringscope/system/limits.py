@@ -63,13 +63,9 @@ def limit_this_process(seconds: int, memory: int) -> None:
 def limit_exceeded(code: int) -> Literal["time", "memory"] | None:
     """Return which limit ended a process with the return code `code`, or None if none is known."""
     if sys.platform == "win32":
-        return (
-            "time"
-            if code == _EXIT_OUT_OF_TIME
-            else "memory"
-            if code == _EXIT_OUT_OF_MEMORY
-            else None
-        )
+        if code == _EXIT_OUT_OF_TIME:
+            return "time"
+        return "memory" if code == _EXIT_OUT_OF_MEMORY else None
     return "time" if code == -signal.SIGXCPU else None
 
 

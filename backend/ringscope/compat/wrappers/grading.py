@@ -58,8 +58,14 @@ def correction_of(self: MarkSheet, path: str, kind: Assignment | None) -> Correc
     """
     owners = [mark for mark in self.marks if label_of(mark.who) == path]
     owners = owners or [mark for mark in self.marks if path in mark.paths]
-    corrections = self.decisions.of.get(owners[0].who, {}) if len(owners) == 1 else {}
-    return next(filter(None, map(corrections.get, [kind] if kind else self.assignments)), None)
+    if len(owners) != 1:
+        return None
+    corrections = self.decisions.of.get(owners[0].who, {})
+    assignments = [kind] if kind else self.assignments
+    for assignment in assignments:
+        if correction := corrections.get(assignment):
+            return correction
+    return None
 
 
 def capped(grade: GradedLogSet) -> float:

@@ -488,7 +488,8 @@ class HandOver:
         if now >= self._poll_at:
             request = self._request(self.pending, ring, is_poll=self._defers)
             neighbours = ring.shared_ranges(self._peer) or self._received
-            for peer in [ring.first] if self._defers else neighbours:
+            recipients = [ring.first] if self._defers else neighbours
+            for peer in recipients:
                 send(peer, request)
         elif self._poll_at != NEVER:
             return

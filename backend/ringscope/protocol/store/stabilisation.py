@@ -186,7 +186,8 @@ class Stabiliser:
         """
         copies, missing = self._replica.copies, self._missing
         dropped: list[str] = []
-        for key, version in reply.held if reply.round == self.round else ():
+        confirmed = reply.held if reply.round == self.round else ()
+        for key, version in confirmed:
             waiting = missing.get(key, ())
             if source not in waiting or copies[key].version > version:
                 continue
