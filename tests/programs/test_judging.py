@@ -4,8 +4,8 @@ import shutil
 
 import pytest
 from click.testing import CliRunner
+from tests.why.fact_checks import check
 from tests.why.played import Played
-from tests.why.program_checks import check
 
 import ringscope as rs
 from ringscope.cli import main

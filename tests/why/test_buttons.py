@@ -4,8 +4,8 @@ import random
 from pathlib import Path
 
 import pytest
+from tests.why.fact_checks import check
 from tests.why.played import Played
-from tests.why.program_checks import check
 
 from ringscope.simulation.inputs import RunInputs
 from ringscope.why.check import explain_check

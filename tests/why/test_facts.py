@@ -7,8 +7,8 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 from tests.history.runs import STALE_READ
+from tests.why.fact_checks import check
 from tests.why.played import Played
-from tests.why.program_checks import check
 from tests.why.random_questions import NODES, judge_facts, played
 
 from ringscope.scenario import parse_scenario

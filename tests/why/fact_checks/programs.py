@@ -1,11 +1,9 @@
-"""`fact_checks` with the checks of the facts about ordinary programs."""
+"""Checks of the facts about ordinary programs."""
 
-from tests.why.fact_checks import check, of
+from tests.why.fact_checks.common import of
 
 from ringscope import events as e
 from ringscope.why.facts import programs
-
-__all__ = ["check"]
 
 
 @of(programs.PeerPrinted)
