@@ -12,6 +12,7 @@ from typing import NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
+from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.course.live_checks import LiveChecks
 from ringscope.course.official import evaluate_rules, grade_run, sections_after
@@ -153,7 +154,6 @@ def explain_check(
         QueryError: If the run has no check with this id.
     """
     run = _GradedRun(inputs.rerun(until, yield_now or (lambda: None)), is_final)
-    fails_without = cache(lambda actions: not run.checks_without(actions)[check_id].passed)
     check = run.checks.get(check_id)
     if check is None:
         known = f"its checks are {', '.join(run.checks)}" if run.checks else "it has no checks"
@@ -166,74 +166,140 @@ def explain_check(
             # The runs without an action can be compared only when the grader has decided them.
             decided = max(until, check.tick or 0) + 1
             return explain_check(inputs, check_id, decided, is_final, yield_now, advise)
-    tick = max(0, min(until - 1 if check.tick is None else check.tick, until - 1))
-    if check.passed is not False:
-        question = "Why did “{}” pass?" if check.passed else "Why is “{}” not decided?"
-        answer = [CheckJudged(tick, (), check.id, check.reason)]
-        steps = _log_steps(check) if check.passed else []
-        return new_explanation(run.rerun, question.format(check.title), answer, steps, tick=tick)
+    tick = until - 1
+    if check.tick is not None:
+        tick = min(tick, check.tick)
+    tick = max(0, tick)
+    if check.passed is False:
+        return _FailedCheck(inputs, run, check, until).explain(tick, advise)
+    if check.passed:
+        question = f"Why did “{check.title}” pass?"
+        steps = _log_steps(check)
+    else:
+        question = f"Why is “{check.title}” not decided?"
+        steps = []
+    answer = [CheckJudged(tick, (), check.id, check.reason)]
+    return new_explanation(run.rerun, question, answer, steps, tick=tick)
 
-    written = [action for action in inputs.scenario.timeline if action.tick < until]
-    injected = [action for action in inputs.actions if action.tick < until]
-    causes = Actions()
-    # Try faults first. Any extra operation changes the coordinators of the later operations, so it
-    # could be blamed by coincidence.
-    faults = [action for action in injected if not isinstance(action, ClientOperation)]
-    for suspects in (faults, injected, written + injected):
-        if not causes and len(suspects) <= _MAX_ACTIONS:
-            causes = minimal_actions(fails_without, suspects)
-    lines = tuple(str(action) for action in written + injected if action in causes or not causes)
-    chain = _chain(inputs, run, check, bool(causes))
-    outgrown = CheckOutgrown(tick, (), check.id, lines, chain.right)
-    if chain.right:
-        outgrown, more = explain_misfit(
-            outgrown, chain.operation, run.events, run.events_without(causes)
+
+class _FailedCheck:
+    """A check that has failed after `until` ticks, with the actions without which it passes."""
+
+    def __init__(self, inputs: RunInputs, run: _GradedRun, check: Check, until: int) -> None:
+        self._inputs = inputs
+        self._run = run
+        self._check = check
+        self._fails_without = cache(
+            lambda actions: not run.checks_without(actions)[check.id].passed
+        )
+        written = [action for action in inputs.scenario.timeline if action.tick < until]
+        injected = [action for action in inputs.actions if action.tick < until]
+        self._causes = self._find_causes(written, injected)
+        # The explanation names the causes. If there are none, it names all that we tried.
+        named = written + injected
+        if self._causes:
+            named = [action for action in named if action in self._causes]
+        self._lines = tuple(str(action) for action in named)
+
+    def _find_causes(self, written: list[Action], injected: list[Action]) -> Actions:
+        # Try faults first. Any extra operation changes the coordinators of the later operations, so
+        # it could be blamed by coincidence.
+        faults = [action for action in injected if not isinstance(action, ClientOperation)]
+        for suspects in (faults, injected, written + injected):
+            if len(suspects) <= _MAX_ACTIONS:
+                causes = minimal_actions(self._fails_without, suspects)
+                if causes:
+                    return causes
+        return Actions()
+
+    def explain(self, tick: int, advise: Advise | None) -> Explanation:
+        """Explain the failure, which the grader dates to `tick`."""
+        check = self._check
+        chain = _chain(self._inputs, self._run, check, bool(self._causes))
+        operation = chain.operation
+        ended = operation.ended if operation else None
+
+        outgrown = None
+        if chain.right:
+            outgrown, misfit_steps = self._misfit(chain, tick)
+            middle = [*misfit_steps, *chain.steps]
+        elif any(chain):
+            middle = list(chain.steps)
+        else:
+            middle = _log_steps(check)
+        steps = in_order(_root_steps(self._run, self._causes), middle)
+        # The grader names the tick of a log line, but a timeout is certain only at its end.
+        last = max(tick, ended or 0, *(step.tick for step in steps))
+
+        summary: Sequence[AnyFact]
+        if outgrown:
+            summary = [replace(outgrown, tick=last)]
+        else:
+            summary = chain.summary or [CheckJudged(last, (), check.id, check.reason)]
+        answer, notes = self._answer_and_notes(summary, last, advise)
+        return new_explanation(
+            self._run.rerun,
+            f"Why did “{check.title}” fail?",
+            answer,
+            [*steps, new_step(self._verdict(operation, last), "effect")],
+            notes,
+            tick=summary[0].tick if ended is None else ended,
+            key=operation.key if operation else None,
+            transaction=operation.transaction if operation else 0,
+            without=self._lines if self._causes else (),
+            takes_all=takes_all(self._fails_without, self._causes),
+        )
+
+    def _misfit(self, chain: _Chain, tick: int) -> tuple[CheckOutgrown, list[ExplanationStep]]:
+        """Explain why the check no longer fits a run in which the peers behaved correctly."""
+        run = self._run
+        outgrown, steps = explain_misfit(
+            CheckOutgrown(tick, (), self._check.id, self._lines, chain.right),
+            chain.operation,
+            run.events,
+            run.events_without(self._causes),
         )
         if outgrown.how == "quorum" and chain.operation:
-            more += _last_stops(run, chain.operation.started, causes)
-        chain = chain._replace(steps=[*more, *chain.steps])
-    steps = in_order(_root_steps(run, causes), chain.steps if any(chain) else _log_steps(check))
-    operation = chain.operation
-    # The grader names the tick of a log line, but a timeout is certain only at its end.
-    tick = max([tick, *(step.tick for step in steps), operation.ended or 0 if operation else 0])
-    has_to_fail = bool(operation and operation.outcome == "success" and not needs_success(check))
-    is_missed = operation and operation.outcome != "success" and needs_success(check)
-    needed = operation.kind if operation and (is_missed or has_to_fail) else ""
-    lost = check.max - check.points
-    verdict = CheckJudged(tick, (), check.id, check.reason, lost, needed, has_to_fail)
-    summary: list[AnyFact] = [*chain.summary] or [CheckJudged(tick, (), check.id, check.reason)]
-    notes: list[AnyFact] = []
-    why: AnyFact = CheckOtherwise(tick, (), lines, check.id)
-    if chain.right:
-        summary = [replace(outgrown, tick=tick)]
-    elif not causes:
-        is_searched = len(lines) <= _MAX_ACTIONS
-        why = (
-            FailsAnyway(tick, (), lines, check.id)
-            if is_searched
-            else CauseUnknown(tick, (), _MAX_ACTIONS)
-        )
-        if advise and inputs.scenario.capabilities.may_crash:
-            defects = advise(inputs, check.id)[:_MAX_DEFECTS]
-            notes = [
-                DefectFound(tick, (), check.id, defect.title, defect.text) for defect in defects
-            ]
+            steps += _last_stops(run, chain.operation.started, self._causes)
+        return outgrown, steps
+
+    def _verdict(self, operation: OperationView | None, tick: int) -> CheckJudged:
+        """State the lost points, and the needed outcome if `operation` had the opposite one."""
+        check = self._check
+        needed = ""
+        has_to_fail = False
+        if operation and (operation.outcome == "success") != needs_success(check):
+            needed = operation.kind
+            has_to_fail = not needs_success(check)
+        lost = check.max - check.points
+        return CheckJudged(tick, (), check.id, check.reason, lost, needed, has_to_fail)
+
+    def _answer_and_notes(
+        self, summary: Sequence[AnyFact], tick: int, advise: Advise | None
+    ) -> tuple[list[AnyFact], list[AnyFact]]:
+        """Return the answer (what went wrong, and the best reason that we know) and the notes."""
+        check_id = self._check.id
+        if self._causes:
+            return [summary[0], CheckOtherwise(tick, (), self._lines, check_id)], []
+
+        is_searched = len(self._lines) <= _MAX_ACTIONS
+        no_cause: AnyFact
+        if is_searched:
+            no_cause = FailsAnyway(tick, (), self._lines, check_id)
+        else:
+            no_cause = CauseUnknown(tick, (), _MAX_ACTIONS)
+
+        if advise and self._inputs.scenario.capabilities.may_crash:
+            defects = advise(self._inputs, check_id)[:_MAX_DEFECTS]
             if defects:
-                why, notes = DefectFound(tick, (), check.id, defects[0].title), [*notes, why]
-    if len(summary) > 1 and isinstance(why, FailsAnyway):
-        why, notes = summary.pop(), [why]
-    return new_explanation(
-        run.rerun,
-        f"Why did “{check.title}” fail?",
-        [summary[0], why],
-        [*steps, new_step(verdict, "effect")],
-        notes,
-        tick=operation.ended if operation and operation.ended is not None else summary[0].tick,
-        key=operation.key if operation else None,
-        transaction=operation.transaction if operation else 0,
-        without=lines if causes else (),
-        takes_all=takes_all(fails_without, causes),
-    )
+                reason = DefectFound(tick, (), check_id, defects[0].title)
+                details = [
+                    DefectFound(tick, (), check_id, defect.title, defect.text) for defect in defects
+                ]
+                return [summary[0], reason], [*details, no_cause]
+        if is_searched and len(summary) > 1:
+            return [summary[0], summary[-1]], [no_cause]
+        return [summary[0], no_cause], []
 
 
 def _root_steps(run: _GradedRun, causes: Actions) -> Iterator[ExplanationStep]:
@@ -255,13 +321,13 @@ def _chain(inputs: RunInputs, run: _GradedRun, check: Check, has_causes: bool) -
         return _operation_chain(run, operation, has_causes)
     if has_causes:
         judged = judge_run(inputs.scenario, inputs.seed, inputs.actions)
-        if {verdict.name for verdict in judged if verdict.standing == "holds"}.issuperset(
-            _LIST_PROPERTIES
-        ):
+        holding = {verdict.name for verdict in judged if verdict.standing == "holds"}
+        if holding.issuperset(_LIST_PROPERTIES):
             return _Chain(right=_LIST_PROPERTIES)
     pair = run.pairs.pair_behind(check, rerun.until - 1)
-    with suppress(QueryError):  # One peer stopped before the other started.
-        return _pair_chain(rerun, pair) if pair else _Chain()
+    if pair:
+        with suppress(QueryError):  # One peer stopped before the other started.
+            return _pair_chain(rerun, pair)
     return _Chain()
 
 
@@ -285,31 +351,33 @@ def _operation_chain(run: _GradedRun, operation: OperationView, has_causes: bool
         steps += KeyCopies(rerun, operation.key, operation.started - 1).repair_steps()
     if not has_causes:  # The code did not survive the test's own crashes, so show them.
         steps[:0] = _last_stops(run, operation.started)
-    calls = traced.run.calls
     # If the key should exist, a refusal needs explaining even when it is the correct answer.
     is_expected = operation.outcome == "success" or (is_answered and operation.key == INVALID_KEY)
-    is_right = has_causes and is_expected and traced.run.is_linearizable
-    is_right = is_right and not any(calls.checked_answers(key).wrong for key in calls.calls)
+    is_right = has_causes and is_expected and _is_proven_consistent(traced.run)
     return _Chain([summary], steps, ["consistency"] if is_right else (), operation)
+
+
+def _is_proven_consistent(run: TracedRun) -> bool:
+    if not run.is_linearizable:
+        return False
+    return not any(run.calls.checked_answers(key).wrong for key in run.calls.calls)
 
 
 def _last_stops(
     run: _GradedRun, tick: int, excluded: Container[object] = ()
 ) -> list[ExplanationStep]:
-    stops = [incident for incident in run.incidents.until(tick) if incident.kind in ABSENCES]
-    return [
-        *incident_steps(
-            [incident for incident in stops if incident.action not in excluded][-_MAX_LISTED:],
-            "cause",
-        )
+    stops = [
+        incident
+        for incident in run.incidents.until(tick)
+        if incident.kind in ABSENCES and incident.action not in excluded
     ]
+    return list(incident_steps(stops[-_MAX_LISTED:], "cause"))
 
 
 def _pair_chain(rerun: Rerun, pair: Pair) -> _Chain:
     if pair.how == "removed-alive":
-        explanation = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1).answer(
-            rerun
-        )
+        query = WhyDetection("remove", pair.observer, pair.member, pair.tick + 1)
+        explanation = query.answer(rerun)
         judged = next(fact for fact in explanation.facts if isinstance(fact, DetectionJudged))
         return _Chain(
             [replace(judged, stands_alone=True, lines=(), deeds={})],

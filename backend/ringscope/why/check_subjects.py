@@ -1,6 +1,7 @@
 """Find what a failed grading check is about: a client operation, or a pair of peers."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import permutations
 from typing import Literal, NamedTuple
 
 from ringscope.course.report import Check
@@ -32,9 +33,8 @@ def operation_behind(
     ]
 
     def fit(view: OperationView) -> tuple[bool, int]:
-        return (view.outcome == "success") == needs_success(check), len(
-            {a.peer for a in view.answers}
-        )
+        has_right_outcome = (view.outcome == "success") == needs_success(check)
+        return has_right_outcome, len({answer.peer for answer in view.answers})
 
     return min(candidates, key=fit, default=None)
 
@@ -90,40 +90,43 @@ class PairTracker:
             "completeness": ("listed", "unlisted", "removed-alive"),
             "accuracy": ("removed-alive", "listed", "unlisted"),
         }.get(check.id.partition(".")[2], ())
-        first = {pair.how: pair for pair in reversed([*self._mistakes(last)])} if order else {}
-        return next((pair for how in order for key, pair in first.items() if key == how), None)
+        if not order:
+            return None
+        mistakes = list(self._mistakes(last))
+        for how in order:
+            for mistake in mistakes:
+                if mistake.how == how:
+                    return mistake
+        return None
 
     def _mistakes(self, last: int) -> Iterator[Pair]:
-        incidents = self._incidents
+        """Yield the wrong changes of the lists in order, and then the entries that stayed wrong."""
+        # Whether the last change of the entry (observer, member) added the member.
         listed: dict[tuple[int, int], bool] = {}
         for event in self._events:
             is_added = isinstance(event, MembersJoined)
             for observer, member in zip(
                 map(int, event.observers), map(int, event.members), strict=True
             ):
-                is_down = incidents.absence(member, event.tick) is not None
-                if observer != member and not (is_added or is_down):
+                is_down = self._incidents.absence(member, event.tick) is not None
+                was_removed = listed.get((observer, member)) is False
+                if observer != member and not is_added and not is_down:
                     yield Pair("removed-alive", observer, member, event.tick)
-                elif is_added and is_down and listed.get((observer, member)) is False:
+                elif is_added and is_down and was_removed:
                     yield Pair("listed", observer, member, event.tick)
                 listed[observer, member] = is_added
-        peers = sorted(
-            {
-                incident.peer
-                for incident in incidents.all
-                if incident.peer and incident.kind in STARTS
-            }
-        )
+        yield from self._final_mistakes(listed, last)
+
+    def _final_mistakes(self, listed: Mapping[tuple[int, int], bool], last: int) -> Iterator[Pair]:
+        """Yield the members that were never listed, and those still listed while they are down."""
+        incidents = self._incidents
+        starts = [incident for incident in incidents.all if incident.kind in STARTS]
+        peers = sorted({start.peer for start in starts if start.peer})
         stops = {peer: incidents.last(peer, last, *ABSENCES) for peer in peers}
-        for observer, member in (
-            (observer, member) for observer in peers for member in peers if observer != member
-        ):
+        for observer, member in permutations(peers, 2):
             if (observer, member) not in listed:
-                both_ran = min(
-                    [last, *(stop.began - 1 for stop in (stops[observer], stops[member]) if stop)]
-                )
-                yield Pair("unlisted", observer, member, both_ran)
-            elif (
-                listed[observer, member] and incidents.absence(member, last) and not stops[observer]
-            ):
-                yield Pair("listed", observer, member, last)
+                ends = [stop.began - 1 for stop in (stops[observer], stops[member]) if stop]
+                yield Pair("unlisted", observer, member, min([last, *ends]))
+            elif listed[observer, member] and incidents.absence(member, last):
+                if not stops[observer]:
+                    yield Pair("listed", observer, member, last)

@@ -38,25 +38,35 @@ def explain_misfit(
         return replace(fact, how="joins" if fact.check.endswith(".join") else "removals"), []
     fact = replace(fact, operation=operation.kind)
     answered = {answer.peer for answer in operation.answers}
-    others = OperationTracker()
-    EventDispatcher([others]).dispatch(without)
-    same = (
-        e
-        for e in others.operations.values()
-        if (e.started, e.key) == (operation.started, operation.key)
-    )
-    if (usual := next(same, None)) is None:
+    usual = _find_same_operation(operation, without)
+    if usual is None:
         return fact, []
     if has_to_fail_by_crashes(fact.check):
-        new = sorted(answered - {*usual.replicas})
-        stored = [e for e in events if isinstance(e, CopyStored) and e.key == operation.key]
-        first = {
-            e.peer: e for e in reversed(stored) if e.peer in new and e.tick < operation.started
-        }
-        copies = merge_facts(
-            CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values()
-        )
-        return replace(fact, how="quorum", peers=new), [*map(new_step, copies)]
-    if len(answered) != (count := len({answer.peer for answer in usual.answers})):
-        return replace(fact, how="count", peers=sorted(answered), usual=count), []
+        new_replicas = sorted(answered - set(usual.replicas))
+        steps = _first_copy_steps(operation, new_replicas, events)
+        return replace(fact, how="quorum", peers=new_replicas), steps
+    usual_count = len({answer.peer for answer in usual.answers})
+    if len(answered) != usual_count:
+        return replace(fact, how="count", peers=sorted(answered), usual=usual_count), []
     return fact, []
+
+
+def _find_same_operation(
+    operation: OperationView, other_run: Sequence[AnyEvent]
+) -> OperationView | None:
+    tracker = OperationTracker()
+    EventDispatcher([tracker]).dispatch(other_run)
+    for other in tracker.operations.values():
+        if other.started == operation.started and other.key == operation.key:
+            return other
+    return None
+
+
+def _first_copy_steps(
+    operation: OperationView, peers: Sequence[int], events: Sequence[AnyEvent]
+) -> list[ExplanationStep]:
+    """Show when each of `peers` first stored the key, if that was before the operation."""
+    stored = [e for e in events if isinstance(e, CopyStored) and e.key == operation.key]
+    first = {e.peer: e for e in reversed(stored) if e.peer in peers and e.tick < operation.started}
+    facts = [CopiesChanged(e.tick, (e.peer,), e.key, e.value) for e in first.values()]
+    return [new_step(fact) for fact in merge_facts(facts)]
