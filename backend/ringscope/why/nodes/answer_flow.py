@@ -2,6 +2,7 @@
 
 import json
 from collections.abc import Iterator, Sequence
+from typing import NamedTuple
 
 from ringscope.events import OperationEnded, OperationStarted
 from ringscope.why.nodes.data_flow import DataFlow, find_sender, named_variables
@@ -30,11 +31,38 @@ def overlooked_calls(
     calls, answer = lineage
     if not calls:
         return
-    values = [value for name, value in [*calls[0].arguments.items()][1:] if value != started.key]
-    value = values[-1] if values else answer and _answered_value(started, answer)
     read = {write.name for call in trail for write in flow.reads(call)}
     read = read.union(*map(named_variables, trail))
-    later = [write for write in flow.all_writes() if write.call.number >= calls[0].number]
+    writes = [
+        write
+        for write in flow.all_writes()
+        if write.call.number >= calls[0].number and write.name in read
+    ]
+    storing, losing, routine = _value_writes(writes, started, lineage)
+    yield from (answer, *storing[:1], *losing[:1], *losing[-1:])
+    if answer:  # The sender may have decided too early that the operation was complete.
+        yield find_sender(answer)
+    if not losing:
+        yield from _passed_without_storing(trail, lineage, routine)
+
+
+class _ValueWrites(NamedTuple):
+    """The calls that stored and removed the value of an operation.
+
+    Attributes:
+        routine: The variables that only hold the operation's own bookkeeping. Writes to them count
+            neither as `storing` nor as `losing`.
+    """
+
+    storing: list[HandlerCall]
+    losing: list[HandlerCall]
+    routine: set[str]
+
+
+def _value_writes(
+    writes: Sequence[Write], started: OperationStarted, lineage: Lineage
+) -> _ValueWrites:
+    value = _operation_value(started, lineage)
 
     def has_value(write: Write, content: object) -> bool:
         entry = [content, *(key for _, key in write.path)]
@@ -42,32 +70,44 @@ def overlooked_calls(
         return has_key and contains(content, value)
 
     lost = [
-        write
-        for write in later
-        if write.name in read and has_value(write, write.old) and not has_value(write, write.new)
+        write for write in writes if has_value(write, write.old) and not has_value(write, write.new)
     ]
     # An operation deletes its own bookkeeping when it ends.
-    routine = {write.name for write in lost if write.call in calls and not write.call.is_repeated}
-    losing = [write.call for write in lost if write.name not in routine]
+    routine = {
+        write.name for write in lost if write.call in lineage.calls and not write.call.is_repeated
+    }
     storing = [
-        write.call
-        for write in later
-        if write.name in read - routine and has_value(write, write.new)
+        write.call for write in writes if write.name not in routine and has_value(write, write.new)
     ]
-    yield from (answer, *storing[:1], *losing[:1], *losing[-1:])
-    if answer:  # The sender may have decided too early that the operation was complete.
-        yield find_sender(answer)
-    # A peer that gave the old value may have handled the operation without storing the new one.
-    for reader in () if losing else trail:
-        passing = [
-            call
-            for call in calls
-            if call.peer == reader.peer and call.handled and call not in (answer, *trail)
-            if named_variables(call) & named_variables(reader) - routine
-        ]
-        if passing:
-            yield passing[-1]
-            return
+    losing = [write.call for write in lost if write.name not in routine]
+    return _ValueWrites(storing, losing, routine)
+
+
+def _operation_value(started: OperationStarted, lineage: Lineage) -> object:
+    """Return the last argument of an operation except for its key, or else its result, or None."""
+    arguments = list(lineage.calls[0].arguments.values())[1:]  # The first one is the client.
+    values = [argument for argument in arguments if argument != started.key]
+    if values:
+        return values[-1]
+    return _answered_value(started, lineage.answer) if lineage.answer else None
+
+
+def _passed_without_storing(
+    trail: Sequence[HandlerCall], lineage: Lineage, routine: set[str]
+) -> list[HandlerCall]:
+    """Return at most one call in which a peer of `trail` handled the operation of `lineage`.
+
+    A peer that gave the old value may have handled the operation without storing the new one.
+    """
+    candidates = [
+        call for call in lineage.calls if call.handled and call not in (lineage.answer, *trail)
+    ]
+    for reader in trail:
+        read = named_variables(reader) - routine
+        for call in reversed(candidates):
+            if call.peer == reader.peer and named_variables(call) & read:
+                return [call]
+    return []
 
 
 def _answered_value(started: OperationStarted, answer: HandlerCall) -> object:

@@ -1,8 +1,9 @@
 """Explain how a user's code came to break an invariant or liveness condition, or to raise."""
 
 import re
-from collections.abc import Collection, Iterable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from itertools import islice
+from typing import NamedTuple
 
 from ringscope.events import NodeFailed
 from ringscope.history.incidents import Incident
@@ -12,6 +13,7 @@ from ringscope.why.explanation import ExplanationStep, as_essential, in_order
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.counterexample import Counterexample, ValueChange
 from ringscope.why.nodes.data_flow import DataFlow, find_sender, is_first_start
+from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.handler_steps import call_steps
 from ringscope.why.nodes.omissions import dropped_input, skipped_writes, stalled_request
 from ringscope.why.nodes.state import show, stem
@@ -45,9 +47,8 @@ def claim_steps(
     ticks = story_ticks(rerun, found.tick)
     handlers = record_story(rerun, ticks, found.peers[:_FOLLOWED_PEERS])
     flow = DataFlow(handlers.calls(ticks.start, found.tick))
-    writes = sorted(_last_writes(flow, found), key=lambda write: -write.call.number)
-    symptoms = [*dict.fromkeys(write.call for write in writes)][:_FOLLOWED_CALLS]
-    writes = [write for write in writes if write.call in symptoms]
+    writes = _latest_writes(flow, found)
+    symptoms = list(dict.fromkeys(write.call for write in writes))
     written = {change.new for call in symptoms for change in call.changes if "'" in change.new}
     story = Story(rerun.cache.operations, flow.calls, symptoms, written, is_stuck, flow=flow)
     story.keep_writes(writes)
@@ -71,17 +72,20 @@ def claim_steps(
 
 def _keep_origins(story: Story, flow: DataFlow, writes: Iterable[Write]) -> None:
     """Keep the calls that the values of `writes` came through."""
-    for write in (write for write in writes if not is_first_start(write.call)):
+    for write in writes:
+        if is_first_start(write.call):
+            continue
         trail = flow.trail(write.call, write.new) if _is_recognizable(write) else []
         story.keep_trail(trail)
         sender = find_sender(flow.receipt(write.call))
-        if sender and sender not in trail[:-1] and story.is_short:
+        if sender is None or sender in trail[:-1] or not story.is_short:
+            continue
+        if sender.changes:
+            story.keep_new([flow.receipt(sender)])
+        else:
             # A sender that changed nothing only reported its state, perhaps in another form.
-            if not sender.changes:
-                for writer in flow.writers(sender)[:1]:
-                    story.keep([writer, find_sender(writer)])
-            else:
-                story.keep_new([flow.receipt(sender)])
+            for writer in flow.writers(sender)[:1]:
+                story.keep([writer, find_sender(writer)])
 
 
 def _is_recognizable(write: Write) -> bool:
@@ -94,26 +98,59 @@ def _is_recognizable(write: Write) -> bool:
     return bool(new) and new is not True and new is not ABSENT and not is_counter
 
 
+def _latest_writes(flow: DataFlow, found: Counterexample) -> list[Write]:
+    """Return the writes that make a condition false, latest first, from the last few calls."""
+    writes = sorted(_last_writes(flow, found), key=lambda write: -write.call.number)
+    calls = list(dict.fromkeys(write.call for write in writes))[:_FOLLOWED_CALLS]
+    return [write for write in writes if write.call in calls]
+
+
 def _last_writes(flow: DataFlow, found: Counterexample) -> Iterator[Write]:
     """Yield the last write of each value that makes a condition false."""
-    held = [*found.remains, *found.values.items()]
-    labels = dict.fromkeys(label for _, values in held for label in values)
-    # An entry that no peer has any more can matter too.
-    labels |= {label: None for change in found.last_changes(1) for label in change.old or ()}
-    peers = found.peers[:_FOLLOWED_PEERS]
-    writes = {peer: [w for w in flow.all_writes() if w.call.peer == peer] for peer in peers}
-    for label in labels:
+    holders = list(_holders(flow, found))
+    for label in _labels(found):
         histories = []
-        for index, (peer, values) in enumerate(held):
-            changes = [change for change in found.changes if change.peer == peer]
-            until = found.tick
-            if index < len(found.remains):
-                until = max((c.tick for c in changes if c.new == values), default=until)
-            if peer in peers:
-                history = _writes_to(label, writes[peer], changes)
-                histories.append([write for write in history if write.call.tick <= until])
+        for holder in holders:
+            history = _writes_to(label, holder.writes, holder.changes)
+            histories.append([write for write in history if write.call.tick <= holder.until])
         for history in filter(None, histories):
             yield from _deciding_writes(history, histories)
+
+
+def _labels(found: Counterexample) -> list[str]:
+    """Return the displayed names of the values that make a condition false."""
+    held = [*found.remains, *found.values.items()]
+    labels = [label for _, values in held for label in values]
+    # An entry that no peer has any more can matter too.
+    for change in found.last_changes(1):
+        labels += change.old or ()
+    return list(dict.fromkeys(labels))
+
+
+class _Holder(NamedTuple):
+    """The history of a peer whose values after tick `until` make a condition false."""
+
+    writes: Sequence[Write]
+    changes: Sequence[ValueChange]
+    until: int
+
+
+def _holders(flow: DataFlow, found: Counterexample) -> Iterator[_Holder]:
+    """Yield the followed peers: first those with values from before a crash, then the others."""
+    followed = found.peers[:_FOLLOWED_PEERS]
+
+    def holder(peer: int, until: int) -> _Holder:
+        writes = [write for write in flow.all_writes() if write.call.peer == peer]
+        changes = [change for change in found.changes if change.peer == peer]
+        return _Holder(writes, changes, until)
+
+    for peer, values in found.remains:
+        if peer in followed:
+            ticks = [c.tick for c in found.changes if c.peer == peer and c.new == values]
+            yield holder(peer, max(ticks, default=found.tick))
+    for peer in found.values:
+        if peer in followed:
+            yield holder(peer, found.tick)
 
 
 def _writes_to(label: str, writes: Sequence[Write], changes: Sequence[ValueChange]) -> list[Write]:
@@ -126,10 +163,21 @@ def _writes_to(label: str, writes: Sequence[Write], changes: Sequence[ValueChang
     for change in changes:
         if (change.old or {}).get(label) != change.new.get(label):
             in_tick = [write for write in writes if write.call.tick == change.tick]
-            named = [write for write in in_tick if stem(write.name) == stem(label)] or in_tick
-            keyed = [w for w in named if w.path and show(w.path[0][1]) in label] or named
-            found += ([w for w in keyed if show(w.new) == change.new.get(label)] or keyed)[-1:]
+            found += _likely_writes(label, change.new.get(label), in_tick)[-1:]
     return found
+
+
+def _likely_writes(label: str, shown: str | None, writes: list[Write]) -> list[Write]:
+    """Narrow `writes` down to those that look most like setting `label` to the value `shown`."""
+    clues: list[Callable[[Write], bool]] = [
+        lambda write: stem(write.name) == stem(label),
+        lambda write: bool(write.path) and show(write.path[0][1]) in label,
+        lambda write: show(write.new) == shown,
+    ]
+    for clue in clues:
+        if matching := list(filter(clue, writes)):
+            writes = matching
+    return writes
 
 
 def _deciding_writes(history: list[Write], histories: list[list[Write]]) -> Iterator[Write]:
@@ -141,9 +189,16 @@ def _deciding_writes(history: list[Write], histories: list[list[Write]]) -> Iter
     last = history[-1]
     items = {w.path: w for w in history if w.path and w.path[-1][0] == "index"}
     present = [write for write in items.values() if write.new is not ABSENT]
-    others = [{write.path: write.new for write in other} for other in histories]
-    differing = [w for w in present if any(o.get(w.path, w.new) != w.new for o in others)]
-    yield from (last, *(differing or [write for write in present if write.new == last.new])[:1])
+    final_values = [{write.path: write.new for write in other} for other in histories]
+
+    def is_disputed(write: Write) -> bool:
+        return any(values.get(write.path, write.new) != write.new for values in final_values)
+
+    candidates = [write for write in present if is_disputed(write)]
+    if not candidates:
+        candidates = [write for write in present if write.new == last.new]
+    yield last
+    yield from candidates[:1]
 
 
 def error_steps(
@@ -161,10 +216,7 @@ def error_steps(
     ticks, scenario = story_ticks(rerun, tick), rerun.scenario
     handlers = record_story(rerun, ticks, [peer])
     calls = handlers.calls(ticks.start, tick)
-    peer_calls = [call for call in calls if (call.peer, call.tick) == (peer, tick)]
-    failed = [
-        call for call in peer_calls if any(isinstance(event, NodeFailed) for event in call.events)
-    ]
+    failed = [call for call in calls if call.peer == peer and call.tick == tick and _raised(call)]
     if not failed:
         return []
     if not (scenario.capabilities.shows_variables and failed[0].is_handler):
@@ -173,13 +225,23 @@ def error_steps(
     flow = DataFlow(calls[: calls.index(failed[0]) + 1])
     story = Story(rerun.cache.operations, flow.calls, failed, flow=flow)
     story.keep([failed[0], flow.find_trigger(failed[0])])
-    # The failed line matters most. If it names no variable, it got its values from earlier lines.
-    reads = flow.reads(failed[0])
-    words = {word for line in failed[0].lines[-1:] for word in line.mentions.words}
-    named = [write for write in reads if stem(write.name) in words] or reads
-    writes = {write.name: write for write in reversed(named)}.values()
+    writes = _writes_behind_error(flow, failed[0])
     story.keep_writes(writes)
     _keep_origins(story, flow, writes)
     story.show_causes(roots, incidents or CauseTracker(), tick)
     story.show(calls_leading_to(failed[0], _BEFORE))
     return story.steps()
+
+
+def _raised(call: HandlerCall) -> bool:
+    return any(isinstance(event, NodeFailed) for event in call.events)
+
+
+def _writes_behind_error(flow: DataFlow, failed: HandlerCall) -> list[Write]:
+    """Return the last write of each variable that the failed line of a call used."""
+    reads = flow.reads(failed)
+    words = failed.lines[-1].mentions.words if failed.lines else frozenset()
+    named = [write for write in reads if stem(write.name) in words]
+    # If the failed line names no variable, it got its values from earlier lines.
+    last_by_name = {write.name: write for write in reversed(named or reads)}
+    return list(last_by_name.values())

@@ -5,6 +5,7 @@ This reads the bytecode, because the code may have no source file.
 
 import dis
 from collections import defaultdict
+from collections.abc import Iterator
 from functools import lru_cache
 from types import CodeType
 from typing import NamedTuple
@@ -58,16 +59,24 @@ def _mentions(code: CodeType) -> dict[int, LineMentions]:
     for instruction in dis.get_instructions(code):
         number = starts.get(instruction.offset) or number
         by_line[number].append(instruction)
-    found = {}
-    for number, ops in by_line.items():
-        named = [op.argval for op in ops if op.opcode in dis.hasname]
-        names = frozenset(named)
-        for constant in (code.co_consts[op.arg or 0] for op in ops if op.opcode in dis.hasconst):
+    return {number: _line_mentions(code, ops) for number, ops in by_line.items()}
+
+
+def _line_mentions(code: CodeType, ops: list[dis.Instruction]) -> LineMentions:
+    names = frozenset(op.argval for op in ops if op.opcode in dis.hasname)
+    words = frozenset(word for word in (*names, *_constants(code, ops)) if isinstance(word, str))
+    writes = bool(words & _MUTATORS) or any(op.opname in _WRITES for op in ops)
+    tests = any("JUMP" in op.opname and "_IF_" in op.opname for op in ops)
+    loads = names & {op.argval for op in ops if op.opname in ("LOAD_ATTR", "LOAD_METHOD")}
+    return LineMentions(words, names, writes, tests, loads)
+
+
+def _constants(code: CodeType, ops: list[dis.Instruction]) -> Iterator[object]:
+    for op in ops:
+        if op.opcode in dis.hasconst:
+            constant = code.co_consts[op.arg or 0]
             # The names of keyword arguments are one constant, a tuple.
-            named += constant if type(constant) is tuple else [constant]
-        words = frozenset(word for word in named if isinstance(word, str))
-        writes = bool(words & _MUTATORS) or any(op.opname in _WRITES for op in ops)
-        tests = any("JUMP" in op.opname and "_IF_" in op.opname for op in ops)
-        loads = names & {op.argval for op in ops if op.opname in ("LOAD_ATTR", "LOAD_METHOD")}
-        found[number] = LineMentions(words, names, writes, tests, loads)
-    return found
+            if type(constant) is tuple:
+                yield from constant
+            else:
+                yield constant

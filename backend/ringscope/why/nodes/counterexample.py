@@ -101,26 +101,24 @@ class Counterexample(NamedTuple):
 
         Each item covers one peer, or several peers with equal values.
         """
-        every = [
-            *((*item, True) for item in self.remains),
-            *((*item, False) for item in self.values.items()),
-        ]
-        places = dict.fromkeys(place for _, values, _ in every for place in values)
-        facts = (
-            ValuesHeld(
-                self.tick, (peer,), held, [label for label in places if label not in held], is_past
-            )
-            for peer, held, is_past in every
-        )
-        return merge_facts(facts)[:_NAMED] if places else []
+        at_crash = [(peer, values, True) for peer, values in self.remains]
+        running = [(peer, values, False) for peer, values in self.values.items()]
+        every = at_crash + running
+        labels = dict.fromkeys(label for _, values, _ in every for label in values)
+        if not labels:
+            return []
+        facts = []
+        for peer, values, is_at_crash in every:
+            missing = [label for label in labels if label not in values]
+            facts.append(ValuesHeld(self.tick, (peer,), values, missing, is_at_crash))
+        return merge_facts(facts)[:_NAMED]
 
     def last_changes(self, most: int) -> list[ValueChange]:
         """Return the last `most` variable changes of each of `self.peers[:_NAMED]`, by tick."""
-        peers = self.peers[:_NAMED]
-        last = [
-            change for p in peers for change in [c for c in self.changes if c.peer == p][-most:]
-        ]
-        return sorted(last, key=lambda change: change[:2])
+        last = []
+        for peer in self.peers[:_NAMED]:
+            last += [change for change in self.changes if change.peer == peer][-most:]
+        return sorted(last, key=lambda change: (change.tick, change.peer))
 
 
 def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -> Counterexample:
@@ -134,7 +132,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
     error = after.refute(peers, kept)
     # The condition behaves differently with proxies, so show all attributes of all peers.
     if error is None or (error and error != after.refute_directly()):
-        names = [*dict.fromkeys(n for node in after.nodes.values() for n in attributes_of(node))]
+        names = after.all_attributes()
     else:
         if was_true and tick > 0:
             before = _Scene(claim, _cluster_after(rerun, tick - 1), tick - 1, was_true)
@@ -143,8 +141,7 @@ def find_counterexample(rerun: Rerun, claim: Claim, tick: int, was_true: bool) -
             peers = _find_unsatisfied(after)
         # What a liveness condition reads of all peers is shown, since it may compare them.
         after.refute(peers if was_true else [*after.nodes], kept)
-        names = [name for name in after.read if name != "id"]
-        names = [name for name in names if not name.startswith("_")] or names
+        names = after.attributes_to_show()
     view = _View(names, kept, [after.nodes[peer] for peer in peers])
     values = {peer: view.values(after.nodes[peer]) for peer in peers if peer > 0}
     remains = [(after.nodes[peer].id, view.values(after.nodes[peer])) for peer in peers if peer < 0]
@@ -190,6 +187,16 @@ class _Scene:
             {peer: _NodeProxy(self.nodes[peer], kept, self.read) for peer in visible}
         )
 
+    def all_attributes(self) -> list[str]:
+        names = (name for node in self.nodes.values() for name in attributes_of(node))
+        return list(dict.fromkeys(names))
+
+    def attributes_to_show(self) -> list[str]:
+        """Return the attributes in `read`, but private ones only if there are no others."""
+        names = [name for name in self.read if name != "id"]
+        public = [name for name in names if not name.startswith("_")]
+        return public or names
+
     def _evaluate(self, nodes: Mapping[int, Any]) -> str | None:
         running = [node for peer, node in nodes.items() if peer > 0]
         extras = self._claim.extras(self._paused, (nodes[peer] for peer in nodes if peer < 0))
@@ -225,12 +232,12 @@ def _narrow(before: _Scene, after: _Scene, error: str) -> tuple[list[int], _Kept
     if len(peers) <= _MAX_TRIED:
         peers = fewest(lambda group: bool(group) and shows(group, None), peers) or peers
     after.refute(peers, None)
-    keys = [
-        *dict.fromkeys(k for group in after.read.values() for value in group for k in _keys(value))
-    ]
-    if not 0 < len(keys) <= _MAX_TRIED or shows(peers, ()):
+    read_values = [value for group in after.read.values() for value in group]
+    keys = list(dict.fromkeys(key for value in read_values for key in _keys(value)))
+    if not keys or len(keys) > _MAX_TRIED or shows(peers, ()):
         return peers, None
-    return peers, {*fewest(lambda group: shows(peers, {*group}), keys)} or None
+    needed = fewest(lambda group: shows(peers, set(group)), keys)
+    return peers, set(needed) if needed else None
 
 
 def _find_unsatisfied(scene: _Scene) -> list[int]:
@@ -255,7 +262,10 @@ def _find_unsatisfied(scene: _Scene) -> list[int]:
     unsatisfied: list[int] = []
     for peer in [peer for peer in running if peer not in satisfied]:
         # In "all follow one leader", a follower is right only together with its leader.
-        (satisfied if is_true_for([*satisfied, peer]) else unsatisfied).append(peer)
+        if is_true_for([*satisfied, peer]):
+            satisfied.append(peer)
+        else:
+            unsatisfied.append(peer)
     return [*unsatisfied, *crashed]
 
 
@@ -267,9 +277,10 @@ class _Field(NamedTuple):
 
 def _holds_containers(value: object) -> bool:
     """Return whether `value` is a plain object of the user's that groups dicts, lists or sets."""
-    return all(is_own(cls.__module__) for cls in type(value).__mro__[:-1]) and any(
-        isinstance(field, dict | list | set) for field in fields_of(value).values()
-    )
+    classes = type(value).__mro__[:-1]  # The last one is `object`.
+    if not all(is_own(cls.__module__) for cls in classes):
+        return False
+    return any(isinstance(field, dict | list | set) for field in fields_of(value).values())
 
 
 def _keys(value: object, depth: int = _DEPTH) -> Iterator[object]:
@@ -338,9 +349,8 @@ class _View:
                 if _Field(field) in kept:
                     yield from self._entries(f"{name}.{field}", item, depth - 1)
         elif kept is not None and isinstance(value, set | frozenset):
-            for place in sorted(
-                f"{describe(element)} in {name}" for element in value if element in kept
-            ):
+            places = [f"{describe(element)} in {name}" for element in value if element in kept]
+            for place in sorted(places):
                 self.sets[place] = name
                 yield place, ""
         else:
@@ -366,29 +376,38 @@ def _first_difference(lists: Sequence[Any]) -> int:
         return 0
     if all(len(describe(items, room=SHOWN_CHARACTERS)) <= SHOWN_CHARACTERS // 2 for items in lists):
         return 0
-    columns = enumerate(zip(*lists, strict=False))
-    shortest = min(map(len, lists))
-    index = next((i for i, column in columns if len({*map(describe, column)}) > 1), shortest)
-    return 0 if index == max(map(len, lists)) else index
+    for index, column in enumerate(zip(*lists, strict=False)):
+        if len(set(map(describe, column))) > 1:
+            return index
+    lengths = set(map(len, lists))
+    return min(lengths) if len(lengths) > 1 else 0
 
 
 def _changes(rerun: Rerun, view: _View, peers: Sequence[int], last: int) -> Iterator[ValueChange]:
-    known: dict[int, tuple[Node, Values]] = {}
+    """Compute the run up to tick `last`, and yield each change of what `view` shows of `peers`."""
+    # A restart replaces the node of a peer. Then the values of the old node no longer count.
+    last_node: dict[int, Node] = {}
+    last_values: dict[int, Values] = {}
     crashes = 0
     for tick in replace(rerun, cache=RerunCache()).ticks(last + 1):
         host = _host(tick.cluster)
         # If a peer crashes inside a handler, its last change is visible only in the crashed node.
-        for node in (node for node in host.claims.crashed[crashes:] if node.id in peers):
-            old, new = known[node.id][1] if node.id in known else None, view.values(node)
-            if new != old and (new or old):
-                yield ValueChange(tick.number, node.id, old, new, view.sets)
-        runners, crashes = host.nodes, len(host.claims.crashed)
+        for node in host.claims.crashed[crashes:]:
+            if node.id in peers:
+                old = last_values.get(node.id)
+                new = view.values(node)
+                if new != (old or {}):
+                    yield ValueChange(tick.number, node.id, old, new, view.sets)
+        crashes = len(host.claims.crashed)
+        runners = host.nodes
         for peer in peers:
             if peer <= len(runners) and runners[peer - 1].is_running:
                 node = runners[peer - 1].node
-                old = known[peer][1] if peer in known and known[peer][0] is node else None
-                _, new = known[peer] = node, view.values(node)
-                if new != old and (new or old):
+                old = last_values[peer] if last_node.get(peer) is node else None
+                new = view.values(node)
+                last_node[peer] = node
+                last_values[peer] = new
+                if new != (old or {}):
                     yield ValueChange(tick.number, peer, old, new, view.sets)
 
 

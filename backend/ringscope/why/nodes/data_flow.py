@@ -11,13 +11,17 @@ The estimate only selects calls. An explanation never states that a call read a 
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from functools import cache
+from typing import TypeAlias
 
 from ringscope.nodes.values import describe
 from ringscope.why.nodes.handler_calls import HandlerCall
 from ringscope.why.nodes.state import copy_value, stem
 from ringscope.why.nodes.writes import ABSENT, Write, contains, parts_of, writes_of
+
+#: The last write of each entry of one peer, by variable and path.
+_LastWrites: TypeAlias = dict[str, dict[object, Write]]
 
 #: A line with one of these names uses a whole container, and not just one entry.
 _AGGREGATES = frozenset({"all", "any", "items", "len", "max", "min", "sorted", "sum", "values"})
@@ -62,23 +66,36 @@ class DataFlow:
         self.writes = {call: writes_of(call) for call in calls}
         self.reads = cache(self._reads)
         self._message_keys = cache(lambda message: _keys_in([*message.fields().values()]))
-        # For each call, the last writes of its peer before it, by variable and path.
-        self._visible: dict[HandlerCall, Mapping[str, Mapping[object, Write]]] = {}
+        # For each call, the last writes of its peer before it.
+        self._visible: dict[HandlerCall, _LastWrites] = {}
         # All keys that any peer has written, by variable and depth.
         self._keys: dict[tuple[str, int], set[object]] = defaultdict(set)
-        latest: dict[int, dict[str, dict[object, Write]]] = defaultdict(dict)
+        latest: dict[int, _LastWrites] = defaultdict(dict)
         for call, writes in self.writes.items():
-            known = self._visible[call] = latest[call.peer]
-            changed = {name: {**known.get(name, {})} for name in {w.name: 0 for w in writes}}
-            for write in writes:
-                entries, depth = changed[write.name], len(write.path)
-                for inner in [*entries.values()] if self._keys[write.name, depth] else ():
+            self._visible[call] = latest[call.peer]
+            if writes:
+                latest[call.peer] = self._apply(writes, latest[call.peer])
+
+    def _apply(self, writes: Sequence[Write], known: _LastWrites) -> _LastWrites:
+        """Return the last writes of a peer after it made `writes`, and record their keys.
+
+        `known` is not changed, because earlier calls refer to it.
+        """
+        changed: _LastWrites = {}
+        for write in writes:
+            if write.name not in changed:
+                changed[write.name] = dict(known.get(write.name, {}))
+            entries = changed[write.name]
+            depth = len(write.path)
+            if self._keys[write.name, depth]:
+                # A write to a container replaces all earlier writes to its entries.
+                for inner in list(entries.values()):
                     if inner.path[:depth] == write.path:
                         del entries[inner.path]
-                entries[write.path] = write
-                for level, (_, key) in enumerate(write.path):
-                    self._keys[write.name, level].add(key)
-            latest[call.peer] = known | changed if changed else known
+            entries[write.path] = write
+            for level, (_, key) in enumerate(write.path):
+                self._keys[write.name, level].add(key)
+        return known | changed
 
     def all_writes(self) -> Iterator[Write]:
         """Yield the writes of all peers, in order of time."""
@@ -132,19 +149,22 @@ class DataFlow:
         direct: list[HandlerCall] = []
         while waiting:
             trail = waiting.pop()
-            if (last := trail[-1]) not in seen:
-                seen.add(last)
-                if is_request(last) and contains([*last.arguments.values()][1:], value):
-                    return trail
-                sources = self._sources(last, value)
-                waiting += [[*trail, source] for source in reversed(sources)]
-                if not (sources or direct):
-                    direct = trail
+            last = trail[-1]
+            if last in seen:
+                continue
+            seen.add(last)
+            if is_request(last) and contains(list(last.arguments.values())[1:], value):
+                return trail
+            sources = self._sources(last, value)
+            waiting += [[*trail, source] for source in reversed(sources)]
+            if not sources and not direct:
+                direct = trail
         return direct
 
     def _sources(self, call: HandlerCall, value: object) -> list[HandlerCall]:
-        is_given = contains([*inputs_of(call).values()], value)
-        carrier = (find_sender(call) or call.setter) if is_given else None
+        carrier = None
+        if contains(list(inputs_of(call).values()), value):
+            carrier = find_sender(call) or call.setter
         holders = [
             write.call
             for write in self.reads(call)
@@ -193,9 +213,14 @@ class DataFlow:
 
     def _keys_of(self, call: HandlerCall, loaded: Iterable[str]) -> set[object]:
         """Return the values that a call may have used as keys."""
-        messages = {sent.content for sent in call.sent} | {*(call.handled or ())[2:]}
-        values = [*call.arguments.values()]
-        values += [v for name in loaded if isinstance(v := call.before.get(name), str | tuple)]
+        messages = {sent.content for sent in call.sent}
+        if call.handled:
+            messages.add(call.handled[2])
+        values = list(call.arguments.values())
+        for name in loaded:
+            value = call.before.get(name)
+            if isinstance(value, str | tuple):
+                values.append(value)
         written = {key for w in self.writes.get(call, ()) for kind, key in w.path if kind == "key"}
         return written.union(_keys_in(values), *map(self._message_keys, messages))
 

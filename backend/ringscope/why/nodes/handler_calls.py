@@ -165,12 +165,12 @@ class HandlerTracker:
             yield tick
 
     def _note_timers(self, tick: ComputedTick) -> None:
-        for runner in tick.cluster.hosting.nodes if self.with_lines else ():
-            if (
-                isinstance(runner, _WatchedRunner)
-                and runner.is_running
-                and runner.node.id in self.detailed
-            ):
+        if not self.with_lines:
+            return
+        for runner in tick.cluster.hosting.nodes:
+            if not isinstance(runner, _WatchedRunner):
+                continue
+            if runner.is_running and runner.node.id in self.detailed:
                 self.timers[tick.number, runner.node.id] = runner.scheduled_handlers()
 
     def _watch_python(self, cluster: Cluster) -> None:
@@ -185,14 +185,14 @@ class HandlerTracker:
         host: Any = cluster.hosting
 
         def watch(call: CppCall) -> None:
-            changes = [
-                StateChange("added", "members", new=str(member))
-                if type(event) is MembersJoined
-                else StateChange("removed", "members", old=str(member))
-                for event in call.events
-                if isinstance(event, MembersJoined | MembersRemoved)
-                for member in event.members
-            ]
+            changes = []
+            for event in call.events:
+                if type(event) is MembersJoined:
+                    changes += [StateChange("added", "members", new=str(m)) for m in event.members]
+                elif isinstance(event, MembersRemoved):
+                    changes += [
+                        StateChange("removed", "members", old=str(m)) for m in event.members
+                    ]
             logged = logged_members(call.records) if call.peer in self.detailed else ()
             places = {member: host.code.lines.origin(stack) for member, _, stack in logged}
             self.record(HandlerCall(*call[:5], changes, call.events, places=places), call.sent)
@@ -226,7 +226,8 @@ class HandlerTracker:
         """
         is_called_for = call.handled or call.transaction or call.is_restart or call.setter
         if is_called_for or call.changes or call.events or call.timers or sent:
-            call.number = self._count = self._count + 1
+            self._count += 1
+            call.number = self._count
             self._calls[call.tick].append(call)
             self._senders |= {content: call for _, _, content in sent}
 
@@ -260,9 +261,8 @@ class HandlerTracker:
         sent, received, _ = self._messages.on_tick(tick)
         for traced in sent:
             content: Any = tick.cluster.network.sent_in(traced.layer)[traced.original][2]
-            message = self._in_flight[traced.id] = SentMessage(
-                traced, content, self._senders[content]
-            )
+            message = SentMessage(traced, content, self._senders[content])
+            self._in_flight[traced.id] = message
             message.sender.sent.append(message)
         # A message and its duplicates have the same key, so each key has a list.
         arrived: dict[object, list[SentMessage]] = defaultdict(list)
@@ -279,14 +279,12 @@ class HandlerTracker:
                 self._handled.add(original)
         self._senders.clear()
         last = {call.peer: call for call in calls}
-        for error in (event for event in tick.events if isinstance(event, NodeFailed)):
-            if (
-                error.peer in last
-                and not error.peer_goes_on  # A program's step already has this event.
-                and last[error.peer].name == error.handler
-                and error not in last[error.peer].events
-            ):
-                last[error.peer].events.append(error)
+        for error in tick.events:
+            # If the peer goes on, it is a program, whose step already has this event.
+            if isinstance(error, NodeFailed) and not error.peer_goes_on and error.peer in last:
+                failed = last[error.peer]
+                if failed.name == error.handler and error not in failed.events:
+                    failed.events.append(error)
 
 
 #: How the calls of each kind of peer are recorded.
@@ -299,11 +297,13 @@ _WATCHERS = {
 
 def changed_members(call: HandlerCall, kind: type[MembersJoined | MembersRemoved]) -> list[int]:
     """Return the members that a call added to its peer's list or removed, depending on `kind`."""
-    old, new = ({*(state.get("members") or ())} for state in (call.before, call.after))
-    logged = (
+    old = set(call.before.get("members") or ())
+    new = set(call.after.get("members") or ())
+    changed = new - old if kind is MembersJoined else old - new
+    logged = {
         int(member) for event in call.events if isinstance(event, kind) for member in event.members
-    )
-    return sorted({*logged, *(new - old if kind is MembersJoined else old - new)})
+    }
+    return sorted(logged | changed)
 
 
 def operation_ticks(operations: Sequence[OperationStarted], timeout: int) -> set[int]:
@@ -348,9 +348,8 @@ class _WatchedRunner(NodeRunner):
             return
         # Between two ticks, invariants may have changed the node.
         old = self._seen[1] if self._seen[0] == self._now else self._state()
-        call = self._current_call = HandlerCall(
-            self._now, self._peer, name, 0, self._envelope, [], []
-        )
+        call = HandlerCall(self._now, self._peer, name, 0, self._envelope, [], [])
+        self._current_call = call
         call.is_restart, call.is_complete = is_restart, self._peer in tracker.detailed
         call.before = self._before_crash if is_restart else old
         if not self._envelope:
@@ -363,7 +362,8 @@ class _WatchedRunner(NodeRunner):
                 super()._call(transaction, handler, arguments, fields)
         finally:
             new = self._state()
-            call.after = tracker.last_states[self._peer] = old if new == old else new
+            call.after = old if new == old else new
+            tracker.last_states[self._peer] = call.after
             self._seen, self._current_call = (self._now, call.after), None
             call.transaction, call.events = self._transaction, self._events[events:]
             if call.after is not call.before:
@@ -384,7 +384,9 @@ class _WatchedRunner(NodeRunner):
     def scheduled_handlers(self) -> list[str]:
         """Return the names of the handlers that will run by themselves: timers, and `tick`."""
         names = [getattr(timer.handler, "__name__", "a function") for timer in self.timers]
-        return [*dict.fromkeys([*names, "tick"] if self._tick else names)]
+        if self._tick:
+            names.append("tick")
+        return list(dict.fromkeys(names))
 
     def _is_user_code(self, code: CodeType) -> bool:
         return code.co_filename in self._code._files
@@ -420,5 +422,8 @@ def _arguments_by_name(
     handler: Callable[..., object], arguments: Sequence[object]
 ) -> dict[str, object]:
     body = getattr(handler, "__code__", None)
-    names = body.co_varnames[hasattr(handler, "__self__") : body.co_argcount] if body else ()
+    if not body:
+        return {}
+    first = 1 if hasattr(handler, "__self__") else 0  # A method's first parameter is `self`.
+    names = body.co_varnames[first : body.co_argcount]
     return {name: copy_value(argument) for name, argument in zip(names, arguments, strict=False)}

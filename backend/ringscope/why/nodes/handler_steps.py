@@ -34,9 +34,12 @@ def trigger_of(call: HandlerCall) -> Trigger:
         )
         return Trigger(call.name, is_restart=call.is_restart, name=call.name, fields=shown)
     sender, _, message = call.handled
-    traced = call.cause.traced if call.cause else None
-    is_copy = traced is not None and call.is_repeated
-    sent = traced.tick if traced and (is_copy or call.tick > traced.tick + 1) else None
+    is_copy = False
+    sent = None
+    if call.cause:
+        is_copy = call.is_repeated
+        if is_copy or call.tick > call.cause.traced.tick + 1:
+            sent = call.cause.traced.tick
     return Trigger(
         call.name, sender, message.text(), sent, is_copy, name=message.kind, fields=_fields(message)
     )
@@ -58,25 +61,24 @@ def call_fact(
     for message in call.sent:
         if not message.traced.is_copy:
             alike[message.content.kind, message.content.text()].append(message)
+    sendings = []
+    for (kind, text), group in alike.items():
+        targets = tuple(message.traced.target for message in group)
+        sendings.append(Sending(kind, text, targets, _fields(group[0].content)))
+    operations = operations or {}
     ends = [event for event in call.events if isinstance(event, OperationEnded)]
     errors = [event for event in call.events if isinstance(event, NodeFailed)]
+    error = errors[0] if errors else None
     return HandlerRan(
         call.tick,
         (call.peer,),
         trigger_of(call),
         (*call.changes, *store_changes(call)),
-        tuple(
-            Sending(
-                *kind_and_text,
-                tuple(message.traced.target for message in group),
-                _fields(group[0].content),
-            )
-            for kind_and_text, group in alike.items()
-        ),
-        tuple(_answering(ended, (operations or {}).get(ended.transaction)) for ended in ends),
-        error="".join(f"{error.file}:{error.line}: {error.error}" for error in errors[:1]),
+        tuple(sendings),
+        tuple(_answering(ended, operations.get(ended.transaction)) for ended in ends),
+        error=f"{error.file}:{error.line}: {error.error}" if error else "",
         is_complete=call.is_complete,
-        goes_on=any(error.peer_goes_on for error in errors[:1]),
+        goes_on=bool(error and error.peer_goes_on),
     )
 
 
@@ -85,7 +87,9 @@ def store_changes(call: HandlerCall) -> Iterator[StateChange]:
 
     A restart yields nothing, because the copies that it loads are not new.
     """
-    for event in () if call.is_restart else call.events:
+    if call.is_restart:
+        return
+    for event in call.events:
         if isinstance(event, CopyStored) and event.value is not None:
             yield StateChange("stored", "store", event.key, new=event.value)
         elif isinstance(event, CopyStored | CopyDropped):

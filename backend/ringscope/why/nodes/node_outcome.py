@@ -1,13 +1,15 @@
 """Explain the outcome of an operation on a user's nodes, from the recorded handler calls."""
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 from ringscope.actions.operations import OPERATIONS
-from ringscope.events import ReplicaAnswered
+from ringscope.events import CopyStored, OperationStarted, ReplicaAnswered
 from ringscope.history.incidents import ABSENCES, Incident
+from ringscope.history.properties.single_copy import Call
 from ringscope.phrasing import capitalize, peer_set
+from ringscope.protocol.store.messages import TRANSACTION
 from ringscope.why.causes import incident_steps, merge_facts
 from ringscope.why.explanation import ExplanationStep, Part, as_essential, in_order, new_step
 from ringscope.why.facts.clients import (
@@ -23,7 +25,7 @@ from ringscope.why.facts.verdicts import OutcomeFact
 from ringscope.why.missing_messages import MissingMessages
 from ringscope.why.nodes.answer_flow import answer_trail, overlooked_calls
 from ringscope.why.nodes.data_flow import DataFlow
-from ringscope.why.nodes.handler_calls import HandlerCall
+from ringscope.why.nodes.handler_calls import HandlerCall, Lineage
 from ringscope.why.nodes.handler_steps import (
     call_steps,
     store_changes,
@@ -117,36 +119,18 @@ class NodeOutcome(ExplainedOutcome):
             for number, group in self._other_messages.items()
             for step in group.steps(number, meanwhile=not number)
         ]
-        capabilities = self._run.rerun.scenario.capabilities
-        if capabilities.shows_variables and (
-            self.wrong or self._is_fault_free_timeout or self.is_stuck
-        ):
-            story = self._story()
-            calls, missing = (
-                story.steps(),
-                [*others, *_missing(self._traced).steps()][:_MAX_MISSING],
-            )
-            shown = {message.id for step in missing for message in step.messages}
-            rest = (message for message in story.missed if message.id not in shown)
-            missing += [*MissingMessages(rest, self._run.incidents, self._ended.tick).steps()][:1]
-            return in_order(
-                as_essential(self._errors),
-                calls,
-                as_essential(missing[:1]),
-                missing[1:],
-                as_essential(self._waiting()),
-            )
+        shows_variables = self._run.rerun.scenario.capabilities.shows_variables
+        if shows_variables and (self.wrong or self._is_fault_free_timeout or self.is_stuck):
+            return self._story_steps(others)
         lineage_steps = _lineage_steps(self._traced, "root" if self._is_plain else "cause")
         copies = self._copy_steps() if self.wrong or self._lacks_copies else ()
         return in_order(copies, self._before, lineage_steps, others, self._errors)
 
     def _decided(self) -> list[str]:
         peers = [peer for step in self._errors for peer in step.peers]
-        return (
-            [f"{capitalize(peer_set(peers))} had crashed because of an error in the code."]
-            if peers
-            else []
-        )
+        if not peers:
+            return []
+        return [f"{capitalize(peer_set(peers))} had crashed because of an error in the code."]
 
     @cached_property
     def _errors(self) -> list[ExplanationStep]:
@@ -208,44 +192,84 @@ class NodeOutcome(ExplainedOutcome):
 
     # --- the story of its origin -----------------------------------------------------------------
 
+    def _story_steps(self, other_missing: Sequence[ExplanationStep]) -> list[ExplanationStep]:
+        """Return the story's calls, with a few missing messages, beginning with `other_missing`."""
+        story = self._story()
+        calls = story.steps()
+        missing = [*other_missing, *_missing(self._traced).steps()][:_MAX_MISSING]
+        shown = {message.id for step in missing for message in step.messages}
+        rest = (message for message in story.missed if message.id not in shown)
+        missing += list(MissingMessages(rest, self._run.incidents, self._ended.tick).steps())[:1]
+        return in_order(
+            as_essential(self._errors),
+            calls,
+            as_essential(missing[:1]),
+            missing[1:],
+            as_essential(self._waiting()),
+        )
+
     def _story(self) -> Story:
-        run, started, last = self._run, self._traced.started, self._ended.tick
-        handlers, ticks = run.story_handlers, story_ticks(run.rerun, last)
-        calls = handlers.calls(ticks.start, last)
+        run = self._run
+        started = self._traced.started
+        last = self._ended.tick
+        calls = run.story_handlers.calls(story_ticks(run.rerun, last).start, last)
         run.alternatives.spend(len(calls))
-        lineage_calls, answer = handlers.lineage(started, last)
+        lineage_calls, answer = run.story_handlers.lineage(started, last)
         if answer:
             calls = [call for call in calls if call.number <= answer.number]
-        others = (
-            [run.operations[other.transaction] for other in self.wrong.others] if self.wrong else []
+            end = [answer]
+        else:
+            end = [*lineage_calls[-1:], *lineage_calls[:1]]
+
+        contradicted = self._contradicted()
+        confirmed = [lineage.answer for _, lineage in contradicted if lineage.answer]
+        storing = [call for _, lineage in contradicted for call in lineage.calls if _gained(call)]
+        flow = DataFlow(calls)
+        story = Story(
+            run.operations,
+            calls,
+            symptoms=[*end, *confirmed],
+            written={text for call in storing for text in _gained(call)},
+            is_stuck=not self.wrong,
+            aside=self._unrelated(calls),
+            flow=flow,
         )
-        lineages = [
-            handlers.lineage(other, min(last, other.tick + run.timeout)) for other in others[::-1]
-        ]
-        confirmed = [lineage.answer for lineage in lineages if lineage.answer]
-        storing = [call for lineage in lineages for call in lineage.calls if _gained(call)]
-        end = [answer] if answer else [*lineage_calls[-1:], *lineage_calls[:1]]
-        written = {text for call in storing for text in _gained(call)}
-        # On a ring each key has its own replicas, so calls for other keys are irrelevant. That is
-        # not so for a shared log, which mixes all keys.
-        unrelated = {
-            call
-            for call in (calls if run.rerun.scenario.capabilities.uses_ring else ())
-            if call.transaction and run.operations[call.transaction].key != started.key
-        }
-        flow, symptoms = DataFlow(calls), [*end, *confirmed]
-        story = Story(run.operations, calls, symptoms, written, not self.wrong, unrelated, flow)
         if answer:
             trail = answer_trail(flow, started, answer)
             story.keep(trail[:_NEAREST])
             story.keep_trail(trail)
-            for other, lineage in zip(others[::-1], lineages[:_MAX_CONTRADICTED], strict=False):
+            for other, lineage in contradicted[:_MAX_CONTRADICTED]:
                 story.keep(overlooked_calls(flow, trail, other, lineage))
         else:
             story.keep(end)
         story.show_causes(self._faults, run.incidents, last)
         story.show(storing, 1)
         return story
+
+    def _contradicted(self) -> list[tuple[OperationStarted, Lineage]]:
+        """Return the operations that a wrong answer contradicts, with their calls, last first."""
+        if not self.wrong:
+            return []
+        run = self._run
+        found = []
+        for other in reversed(self.wrong.others):
+            started = run.operations[other.transaction]
+            last = min(self._ended.tick, started.tick + run.timeout)
+            found.append((started, run.story_handlers.lineage(started, last)))
+        return found
+
+    def _unrelated(self, calls: Sequence[HandlerCall]) -> set[HandlerCall]:
+        """Return those `calls` that cannot have affected the operation's key."""
+        # On a ring each key has its own replicas, so calls for other keys are irrelevant. That is
+        # not so for a shared log, which mixes all keys.
+        if not self._run.rerun.scenario.capabilities.uses_ring:
+            return set()
+        key = self._traced.started.key
+        return {
+            call
+            for call in calls
+            if call.transaction and self._run.operations[call.transaction].key != key
+        }
 
     def _waiting(self) -> Iterator[ExplanationStep]:
         if not self.wrong and self._traced.lineage.calls:
@@ -265,15 +289,8 @@ class NodeOutcome(ExplainedOutcome):
         """
         traced, run, until = self._traced, self._run, self._ended.tick
         if self.wrong:
-            return {
-                write.transaction: MissingMessages(
-                    unhandled(run.write_handlers.lineage(write, last).messages, last),
-                    traced.incidents,
-                    last,
-                )
-                for write in run.contradicted_writes(traced.started)
-                for last in [min(until, write.tick + run.timeout)]
-            }
+            writes = run.contradicted_writes(traced.started)
+            return {write.transaction: self._missing_of(write) for write in writes}
         calls = traced.lineage.calls
         if self._ended.outcome != "timeout" or not calls or any(_missing(traced).steps()):
             return {}
@@ -288,6 +305,11 @@ class NodeOutcome(ExplainedOutcome):
         ]
         return {0: MissingMessages(unhandled(near, until), traced.incidents, until)}
 
+    def _missing_of(self, write: OperationStarted) -> MissingMessages:
+        last = min(self._ended.tick, write.tick + self._run.timeout)
+        messages = self._run.write_handlers.lineage(write, last).messages
+        return MissingMessages(unhandled(messages, last), self._traced.incidents, last)
+
     @cached_property
     def _before(self) -> list[ExplanationStep]:
         """A timeline entry that describes the key before the operation, or an empty list.
@@ -296,11 +318,16 @@ class NodeOutcome(ExplainedOutcome):
         operation was refused, it shows the earlier create or delete, or that the key was never
         written.
         """
-        started, calls = self._traced.started, self._run.calls
         if (self.wrong and self._traced.stored) or self._lacks_copies:
             return [new_step(self._holders())]
-        if self.wrong or self._ended.outcome != "failure" or started.request:
+        if self.wrong or self._ended.outcome != "failure" or self._traced.started.request:
             return []
+        return self._refusal_steps()
+
+    def _refusal_steps(self) -> list[ExplanationStep]:
+        """Return a step on why the key's state did not allow the operation, if we can tell."""
+        started = self._traced.started
+        calls = self._run.calls
         others = [
             other
             for other in calls.calls[started.key].values()
@@ -309,16 +336,12 @@ class NodeOutcome(ExplainedOutcome):
         needs_key = OPERATIONS[started.kind].needs_key
         if needs_key and not any(OPERATIONS[other.kind].stores for other in others):
             return [new_step(NeverWritten(started.tick, (), started.key))]
-        done = [  # the creates and deletes
-            (other.ended, other.transaction, other.kind)
-            for other in others
-            if other.outcome == "success"
-            if OPERATIONS[other.kind].deletes or not OPERATIONS[other.kind].needs_key
-            if other.ended is not None and other.ended <= self._ended.tick
-        ]
-        if not done or OPERATIONS[max(done)[2]].deletes != needs_key:
+        last_change = _find_last_create_or_delete(others, self._ended.tick)
+        if last_change is None:
+            return []
+        tick, writer, kind = last_change
+        if OPERATIONS[kind].deletes != needs_key:
             return []  # The last create or delete does not explain the refusal.
-        tick, writer, kind = max(done)
         line = None if self._faults else calls.actions_of(writer)
         is_root = line and not self._is_as_bad_without(line)
         state: KeyState = "absent" if needs_key else "exists"
@@ -340,10 +363,7 @@ class NodeOutcome(ExplainedOutcome):
         with the operations that the answer contradicts.
         """
         traced, key = self._traced, self._traced.started.key
-        writes = [event.version[1] for event in traced.stored if event.tick < self._started]
-        begun = [event.tick for event in traced.stored if writes and event.version[1] == writes[-1]]
-        others = [other.started for other in self.wrong.others] if self.wrong else begun
-        since = min(others, default=self._started)
+        since = self._copies_since()
         in_lineage = {event for call in traced.lineage.calls for event in call.events}
         stored = [
             event for event in traced.stored if event.tick >= since and event not in in_lineage
@@ -353,13 +373,38 @@ class NodeOutcome(ExplainedOutcome):
             if since <= event.tick <= traced.last_tick and event not in in_lineage:
                 facts.append(CopiesChanged(event.tick, (event.peer,), key, None, is_dropped=True))
         yield from map(new_step, merge_facts(facts)[-_MAX_COPIES:])
-        stops = [
+        yield from incident_steps(self._stops_with(stored), "cause")
+
+    def _copies_since(self) -> int:
+        """Return the tick from which the changes of the key's copies are shown."""
+        if self.wrong:
+            return min((other.started for other in self.wrong.others), default=self._started)
+        stored = self._traced.stored
+        earlier = [event for event in stored if event.tick < self._started]
+        if not earlier:
+            return self._started
+        last_writer = earlier[-1].version[TRANSACTION]
+        return min(event.tick for event in stored if event.version[TRANSACTION] == last_writer)
+
+    def _stops_with(self, copies: Sequence[CopyStored]) -> list[Incident]:
+        """Return the crashes and leaves of peers with one of `copies`, except for root causes."""
+        return [
             incident
-            for incident in traced.incidents.until(traced.last_tick)
+            for incident in self._traced.incidents.until(self._traced.last_tick)
             if incident.kind in ABSENCES and incident not in self._faults
-            if any(copy.peer == incident.peer and copy.tick <= incident.began for copy in stored)
+            if any(copy.peer == incident.peer and copy.tick <= incident.began for copy in copies)
         ]
-        yield from incident_steps(stops, "cause")
+
+
+def _find_last_create_or_delete(calls: Sequence[Call], until: int) -> tuple[int, int, str] | None:
+    """Return (end tick, transaction, kind) of the last one that succeeded by tick `until`."""
+    found = []
+    for call in calls:
+        if call.outcome == "success" and call.ended is not None and call.ended <= until:
+            operation = OPERATIONS[call.kind]
+            if operation.deletes or not operation.needs_key:
+                found.append((call.ended, call.transaction, call.kind))
+    return max(found, default=None)
 
 
 def _gained(call: HandlerCall) -> list[str]:

@@ -24,21 +24,30 @@ def skipped_writes(
         for write in flow.all_writes()
         if (write.name, write.path) in entries and write.call.handled
     }
-    for write in {write.call: write for write in last.values()}.values():
-        model = write.call
-        changes = {(w.name, w.path): (w.old, w.new) for w in flow.writes[model] if w.path}
-        inputs = inputs_of(model)
-        for peer in (peer for peer in peers if peer != model.peer):
-            calls = [call for call in flow.calls if (call.peer, call.name) == (peer, model.name)]
-            twins = [
-                call
-                for call in calls
-                if any(changes.get((w.name, w.path)) == (w.old, w.new) for w in flow.writes[call])
-            ]
-            twins = twins or [call for call in calls if inputs_of(call) == inputs]
+    last_by_call = {write.call: write for write in last.values()}
+    for model, write in last_by_call.items():
+        for peer in peers:
+            if peer == model.peer:
+                continue
+            twins = _twins(flow, model, peer)
             written = {(w.name, w.path) for call in twins for w in flow.writes[call]}
             if (write.name, write.path) not in written:
                 yield from twins[:1]
+
+
+def _twins(flow: DataFlow, model: HandlerCall, peer: int) -> list[HandlerCall]:
+    """Return the calls of `peer` that made a change of `model`, or else that had its inputs."""
+    changes = {(w.name, w.path): (w.old, w.new) for w in flow.writes[model] if w.path}
+    inputs = inputs_of(model)
+
+    def has_same_change(call: HandlerCall) -> bool:
+        return any(changes.get((w.name, w.path)) == (w.old, w.new) for w in flow.writes[call])
+
+    calls = [call for call in flow.calls if call.peer == peer and call.name == model.name]
+    twins = [call for call in calls if has_same_change(call)]
+    if twins:
+        return twins
+    return [call for call in calls if inputs_of(call) == inputs]
 
 
 def dropped_input(flow: DataFlow, total: Write) -> list[HandlerCall | None]:
@@ -46,30 +55,43 @@ def dropped_input(flow: DataFlow, total: Write) -> list[HandlerCall | None]:
 
     Returns that call, the last writer of what it read, and the sender of that writer's message.
     """
-    adder = flow.trail(total.call, total.new)[-1:] if type(total.new) in (int, float) else []
-    handlers = {
-        (call.peer, call.name)
-        for call in adder
-        if call.handled and any(writer.name == call.name for writer in flow.writers(call))
-    }
+    if type(total.new) not in (int, float):
+        return []
+    trail = flow.trail(total.call, total.new)
+    if not trail or not _accumulates(flow, trail[-1]):
+        return []
+    adder = trail[-1]
     for call in reversed(flow.calls):
-        is_ignored = not (call.changes or call.sent or call.events or call.is_repeated)
-        if is_ignored and (call.peer, call.name) in handlers and call.number < total.call.number:
+        is_same_handler = call.peer == adder.peer and call.name == adder.name
+        if is_same_handler and call.number < total.call.number and _ignores_input(call):
             guards = flow.writers(call)[:1]
             return [call, *guards, *map(find_sender, guards)]
     return []
 
 
+def _accumulates(flow: DataFlow, call: HandlerCall) -> bool:
+    """Return whether `call` handled a message, and read what its own handler wrote before."""
+    return bool(call.handled) and any(writer.name == call.name for writer in flow.writers(call))
+
+
+def _ignores_input(call: HandlerCall) -> bool:
+    return not (call.changes or call.sent or call.events or call.is_repeated)
+
+
 def overtaking_calls(flow: DataFlow, late: HandlerCall) -> list[HandlerCall]:
     """Return the calls whose message overtook that of `late`, and that use a variable it wrote."""
-    sender, written = find_sender(late), {write.name for write in flow.writes[late]}
-    return [
-        call
-        for call in flow.calls
-        if sender and call.peer == late.peer and call.number < late.number
-        if (other := find_sender(call)) and other.peer == sender.peer
-        if other.number > sender.number and written & named_variables(call)
-    ]
+    written = {write.name for write in flow.writes[late]}
+    sender = find_sender(late)
+    if sender is None:
+        return []
+    found = []
+    for call in flow.calls:
+        if call.peer == late.peer and call.number < late.number:
+            other = find_sender(call)
+            is_sent_later = other and other.peer == sender.peer and other.number > sender.number
+            if is_sent_later and written & named_variables(call):
+                found.append(call)
+    return found
 
 
 def stalled_request(flow: DataFlow, peer: int) -> list[HandlerCall]:
@@ -77,9 +99,10 @@ def stalled_request(flow: DataFlow, peer: int) -> list[HandlerCall]:
 
     Returns that call and, if it stored the request, the last call that read it and sent something.
     """
-    call = next((c for c in reversed(flow.calls) if c.peer == peer and c.sent), None)
+    senders = [call for call in flow.calls if call.peer == peer and call.sent]
+    call = senders[-1] if senders else None
     while call and call.sent:
-        call = next((sent.receiver for sent in call.sent if sent.receiver in flow.writes), None)
+        call = _find_receiver(flow, call)
     if call is None:
         return []
     stored = {write.name for write in flow.writes[call]}
@@ -90,3 +113,11 @@ def stalled_request(flow: DataFlow, peer: int) -> list[HandlerCall]:
         if later.sent and stored & named_variables(later)
     ]
     return [call, *readers[-1:]]
+
+
+def _find_receiver(flow: DataFlow, sender: HandlerCall) -> HandlerCall | None:
+    """Return the call that handled the first message of `sender` which arrived within `flow`."""
+    for message in sender.sent:
+        if message.receiver in flow.writes:
+            return message.receiver
+    return None

@@ -58,15 +58,15 @@ class WatchedProgram(ProgramRunner):
         before, known = self._state(), len(self._events)
         sent = super()._take_step(step, handled, asked)
         events, after = self._events[known:], self._state()
-        name = join_words(threads, 3) or ("only its system" if self._is_killed else "TCP")
         if cause == "client":
             name = next(kind for client, kind, _ in asked if client == number)
-        packets = [*sent, *([handled] if handled else [])]
-        is_routine = (
-            all(envelope[2].kind == BARE_ACK for envelope in packets)
-            and not events
-            and before == after
-        )
+        else:
+            name = join_words(threads, 3)
+            if not name:
+                name = "only its system" if self._is_killed else "TCP"
+        envelopes = [*sent, handled] if handled else sent
+        has_only_acks = all(packet.kind == BARE_ACK for _, _, packet in envelopes)
+        is_routine = has_only_acks and not events and before == after
         where = self._now, self._peer, name, self._transaction, handled
         self._report(WatchedStep(*where, events, sent, before, after, is_routine))
         return sent

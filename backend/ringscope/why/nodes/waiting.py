@@ -1,10 +1,10 @@
 """Describe what a stuck peer is waiting for."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from ringscope.why.explanation import ExplanationStep, new_step
 from ringscope.why.facts.code import PeerWaits
-from ringscope.why.nodes.handler_calls import HandlerTracker
+from ringscope.why.nodes.handler_calls import HandlerCall, HandlerTracker, SentMessage
 
 
 def waiting_step(
@@ -15,22 +15,31 @@ def waiting_step(
     The step lists the peer's timers, and the peers that have not replied to its latest request.
     Requests before tick `since`, and those too recent for a reply, are ignored.
     """
-    if (timers := handlers.timers.get((last, peer))) is None:
+    timers = handlers.timers.get((last, peer))
+    if timers is None:
         return  # The peer is down.
     calls = [call for call in handlers.calls(since, last) if call.peer == peer]
+    unanswered = _unanswered_requests(calls, last)
+    if unanswered:
+        awaited = sorted({request.traced.target for request in unanswered})
+        first = unanswered[0]
+        fact = PeerWaits(last, (peer,), timers, awaited, first.traced.kind, first.sender.tick)
+        yield new_step(fact, "missing", [request.traced for request in unanswered])
+    else:
+        yield new_step(PeerWaits(last, (peer,), timers), "missing")
+
+
+def _unanswered_requests(calls: Sequence[HandlerCall], last: int) -> list[SentMessage]:
+    """Return the latest requests in one peer's `calls` whose receivers have been silent since."""
     # A reply takes two ticks, so none can be missing for the newest messages.
-    asking = next((call for call in reversed(calls) if call.sent and call.tick < last - 1), None)
-    if asking is not None:
-        heard = {call.handled[0] for call in calls if call.handled and call.number > asking.number}
-        sent = [
-            message.traced
-            for message in asking.sent
-            if message.traced.kind == asking.sent[-1].traced.kind
-        ]
-        if awaited := sorted({message.target for message in sent} - heard):
-            fact = PeerWaits(last, (peer,), timers, awaited, sent[0].kind, asking.tick)
-            yield new_step(
-                fact, "missing", (message for message in sent if message.target in awaited)
-            )
-            return
-    yield new_step(PeerWaits(last, (peer,), timers), "missing")
+    senders = [call for call in calls if call.sent and call.tick < last - 1]
+    if not senders:
+        return []
+    asking = senders[-1]
+    heard = {call.handled[0] for call in calls if call.handled and call.number > asking.number}
+    kind = asking.sent[-1].traced.kind
+    return [
+        message
+        for message in asking.sent
+        if message.traced.kind == kind and message.traced.target not in heard
+    ]

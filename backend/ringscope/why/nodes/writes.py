@@ -48,45 +48,57 @@ def _is_within(inner: str, outer: str) -> bool:
 def writes_of(call: HandlerCall) -> list[Write]:
     """Return the writes of a call. Those of a restart include all that the crash erased."""
     before, after = call.before, call.after
+    if before is after:
+        return []
+    writes: list[Write] = []
     try:
-        return [
-            write
-            for name in (() if before is after else {**before, **after})
-            if (old := before.get(name, ABSENT)) != (new := after.get(name, ABSENT))
-            for write in _split(Write(call, name, (), old, new))
-        ]
+        for name in {**before, **after}:
+            old = before.get(name, ABSENT)
+            new = after.get(name, ABSENT)
+            if old != new:
+                writes += _split(Write(call, name, (), old, new))
     except Exception:  # The user's `__eq__` may raise.
         return []
+    return writes
 
 
 def _split(write: Write) -> Iterator[Write]:
     """Yield the changes of the innermost entries that exist both before and after `write`."""
     old, new = write.old, write.new
     if isinstance(old, list) and isinstance(new, list):
-        # Items that only moved, as after `pop(0)`, were not written.
-        pairs = enumerate(zip(reversed(old), reversed(new), strict=False))
-        moved = next((n for n, (a, b) in pairs if a != b), min(len(old), len(new)))
-        if all(a == b for a, b in zip(old, new, strict=False)):
-            moved = 0
+        moved = _count_moved_items(old, new)
         items = zip_longest(old[: len(old) - moved], new[: len(new) - moved], fillvalue=ABSENT)
-        changes = [(("index", index), *pair) for index, pair in enumerate(items)]
+        parts = [(("index", index), was, now) for index, (was, now) in enumerate(items)]
     elif type(old) is type(new) and isinstance(old, dict | frozenset | _Record):
         before, after = _entries(old), _entries(new)
-        changes = [(k, before.get(k, ABSENT), after.get(k, ABSENT)) for k in {**before, **after}]
+        parts = [(k, before.get(k, ABSENT), after.get(k, ABSENT)) for k in {**before, **after}]
     else:
         yield write
         return
-    changes = [change for change in changes if change[1] != change[2]]
-    # The order of a set differs between processes.
-    for part, was, now in sorted(changes, key=describe) if type(old) is frozenset else changes:
+    changes = [(part, was, now) for part, was, now in parts if was != now]
+    if type(old) is frozenset:
+        changes.sort(key=describe)  # The order of a set differs between processes.
+    for part, was, now in changes:
         yield from _split(Write(write.call, write.name, (*write.path, part), was, now))
+
+
+def _count_moved_items(old: list[object], new: list[object]) -> int:
+    """Count the last items of a list that only moved, as after `pop(0)`, and were not written."""
+    same_at_end = 0
+    for was, now in zip(reversed(old), reversed(new), strict=False):
+        if was != now:
+            break
+        same_at_end += 1
+    is_prefix = all(was == now for was, now in zip(old, new, strict=False))
+    return 0 if is_prefix else same_at_end
 
 
 def _entries(value: Any) -> Mapping[tuple[str, Any], object]:
     if isinstance(value, frozenset):
         return {("element", element): copy_value(element) for element in value}
-    kind, items = ("field", value.fields) if isinstance(value, _Record) else ("key", value)
-    return {(kind, key): item for key, item in items.items()}
+    if isinstance(value, _Record):
+        return {("field", name): item for name, item in value.fields.items()}
+    return {("key", key): item for key, item in value.items()}
 
 
 def parts_of(value: object) -> Iterator[object]:
@@ -100,7 +112,10 @@ def parts_of(value: object) -> Iterator[object]:
         value = [*map(copy_value, value)]
     if isinstance(value, list | tuple):
         for item in value:
-            yield from (item,) if type(item) in (int, str) else parts_of(item)
+            if type(item) in (int, str):
+                yield item  # Most items are plain, and need no recursive call.
+            else:
+                yield from parts_of(item)
 
 
 def contains(whole: object, value: object) -> bool:
