@@ -32,5 +32,7 @@ def deed_of(action: Action, is_undone: bool = False) -> str:
     if not isinstance(action, Fault):
         return f"sent {action.text}"
     if deed := deed_before_peers(action):
-        return f"{(is_undone and action.undone) or deed} {name_peers(peers_of(action))}"
+        if is_undone and action.undone:
+            deed = action.undone
+        return f"{deed} {name_peers(peers_of(action))}"
     return action.format_sentence(action.deed) or f"injected {action.text}"

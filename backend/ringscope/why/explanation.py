@@ -126,36 +126,41 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         """Return the whole explanation as text. Each step ends with up to four message ids."""
         lines = [self.question, *dict.fromkeys(filter(None, (self.headline, self.answer)))]
         for step in self.steps:
-            ids = [message.id for message in step.messages]
-            more = f" and {len(ids) - 4} more" if len(ids) > 4 else ""
-            named = f"{phrasing.verb(len(ids), 'message', 'messages')} {' '.join(ids[:4])}"
-            lines.append(step.line + (f"  [{named}{more}]" if ids else ""))
+            lines.append(step.line + _message_ids(step))
         return "\n".join([*lines, *self.legend(), *self.notes])
 
     def __repr__(self) -> str:
         """Return the headline with the essential steps, and other lines that fit on one screen."""
         head = [self.question, self.headline or self.answer]
         lines = [*(step.line for step in self.steps), *self.notes]
+        kept = self._fitting_lines(head, lines)
+        shown = [line for index, line in enumerate(lines) if index in kept]
+        if any(step.suspect for index, step in enumerate(self.steps) if index in kept):
+            shown += self.legend()
+        if len(kept) < len(lines):
+            left = phrasing.pluralize(len(lines) - len(kept), "more line")
+            shown.append(f"(to see {left}, use --full, or .in_full() in Python)")
+        return "\n".join([*head, *shown])
+
+    def _fitting_lines(self, head: Sequence[str], lines: Sequence[str]) -> set[int]:
+        """Return the indexes of the `lines` (the steps, then the notes) to print below `head`."""
         weights = [_weigh(step) for step in self.steps]
         weights += [_NOTE_WEIGHT] * len(self.notes)
         kept = {index for index, step in enumerate(self.steps) if step.importance == "essential"}
         if kept:  # These steps make no sense without the root causes, the effect and the notes.
             kept |= {index for index, weight in enumerate(weights) if weight >= _NOTE_WEIGHT}
         details = {index for index, step in enumerate(self.steps) if step.importance == "detail"}
-        optional = {*range(len(lines))} - kept - details
+        optional = set(range(len(lines))) - kept - details
         fixed = [*head, *self.legend(), *(lines[index] for index in kept)]
         words_left = SCREEN_WORDS - words_in(" ".join(fixed))
         # If the weights are equal, prefer the later line: it is nearer to the effect, or it
         # suggests a fix.
         for index in sorted(optional, key=lambda index: (weights[index], index), reverse=True):
-            if (words := words_in(lines[index])) <= words_left:
+            words = words_in(lines[index])
+            if words <= words_left:
                 words_left -= words
                 kept.add(index)
-        shown = [line for index, line in enumerate(lines) if index in kept]
-        has_suspect = any(step.suspect for index, step in enumerate(self.steps) if index in kept)
-        left = phrasing.pluralize(len(lines) - len(kept), "more line")
-        more = [f"(to see {left}, use --full, or .in_full() in Python)"] * (len(kept) < len(lines))
-        return "\n".join([*head, *shown, *self.legend() * has_suspect, *more])
+        return kept
 
     def with_figures(self, draw: Callable[["Explanation"], str]) -> "Explanation":
         """Return a copy whose notebook display includes the HTML figures that `draw` returns.
@@ -182,6 +187,16 @@ class Explanation(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
             + "".join(f"<p>{escape(note)}</p>" for note in self.notes)
             + "</div>"
         )
+
+
+def _message_ids(step: ExplanationStep) -> str:
+    """Return the suffix of a printed step, such as `  [message 40s3]`, or "" without messages."""
+    ids = [message.id for message in step.messages]
+    if not ids:
+        return ""
+    noun = phrasing.verb(len(ids), "message", "messages")
+    more = f" and {len(ids) - 4} more" if len(ids) > 4 else ""
+    return f"  [{noun} {' '.join(ids[:4])}{more}]"
 
 
 def _weigh(step: ExplanationStep) -> int:
@@ -228,9 +243,9 @@ def in_order(*steps: Iterable[ExplanationStep]) -> list[ExplanationStep]:
             kept.append(step)
     for crash in [step for step in kept if step.is_within_step]:
         indexes = [
-            n
-            for n, other in enumerate(kept)
-            if (other.tick, *other.peers) == (crash.tick, *crash.peers)
+            index
+            for index, other in enumerate(kept)
+            if other.tick == crash.tick and tuple(other.peers) == tuple(crash.peers)
         ]
         kept.insert(indexes[-1], kept.pop(kept.index(crash)))
     return kept
@@ -263,10 +278,11 @@ def _as_deeds(fact: _Fact, injected: Mapping[str, Action]) -> _Fact:
     if not hasattr(fact, "deeds"):
         return fact
     lines = fact.injected if isinstance(fact, IncidentOrigin) else getattr(fact, "lines", ())
-    done = {line: injected[line] for line in lines if line in injected}
-    deeds = {
-        n: f"{deed_of(action, fact.undoes)} at tick {action.tick}" for n, action in done.items()
-    }
+    deeds = {}
+    for line in lines:
+        if line in injected:
+            action = injected[line]
+            deeds[line] = f"{deed_of(action, fact.undoes)} at tick {action.tick}"
     return replace(fact, deeds=deeds)
 
 
@@ -291,10 +307,14 @@ def new_explanation(
         without: The root causes, as actions or scenario lines.
         takes_all: Whether the event happens only if all root causes come together.
     """
-    if injected := {str(action): action for action in rerun.injected}:
-        answer, notes = ([_as_deeds(fact, injected) for fact in group] for group in (answer, notes))
+    injected = {str(action): action for action in rerun.injected}
+    if injected:
+        answer = [_as_deeds(fact, injected) for fact in answer]
+        notes = [_as_deeds(fact, injected) for fact in notes]
         facts = [(step, _as_deeds(step.fact, injected)) for step in steps if step.fact]
         steps = [replace(step, fact=fact, text=fact.text) for step, fact in facts]
+    if tick is None and steps:
+        tick = steps[-1].tick
     headline = Headline(
         (*answer, *notes),
         [step.fact for step in steps if step.fact and step.part == "root"],
@@ -310,7 +330,7 @@ def new_explanation(
         faults,
         tuple(fact.text for fact in notes),
         (*answer, *notes),
-        steps[-1].tick if tick is None and steps else tick,
+        tick,
         key or "",
         transaction,
         tuple(map(str, without)),

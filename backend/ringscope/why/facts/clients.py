@@ -223,13 +223,11 @@ class CopiesNow(Fact, frozen=True):
         copy = f"{name_copy(self.value)}, the newest copy of key {self.key}"
         if not self.peers:
             return f"No running peer has {copy}."
-        do = verb(len(self.lacking), "does", "do")
-        others = (
-            f". {capitalize(peer_set(self.lacking))} {do} not have this copy"
-            if self.lacking
-            else ""
-        )
-        return f"{self.who} {verb(len(self.peers))} {copy}{others}."
+        text = f"{self.who} {verb(len(self.peers))} {copy}."
+        if self.lacking:
+            do = verb(len(self.lacking), "does", "do")
+            text += f" {capitalize(peer_set(self.lacking))} {do} not have this copy."
+        return text
 
 
 class NoCopySent(Fact, frozen=True):

@@ -76,10 +76,13 @@ def _change_clauses(
     for change in changes:
         is_long = len(change.old + change.new) >= LONG and change.how != "stored"
         alike[(change.how, change.old, change.new) if is_long else change].append(change)
+    forms = _AFTER_RESTART if is_restart else _CHANGES
     for change, *more in alike.values():
         place = join_words(other.name + other.entry for other in (change, *more))
-        form = (_AFTER_RESTART if is_restart else _CHANGES)[change.how]
-        form = form if change.old or change.how != "deleted" else "deleted {place}"
+        if change.how == "deleted" and not change.old:
+            form = "deleted {place}"
+        else:
+            form = forms[change.how]
         # A stored value is put in quotes, so it cannot be replaced by "the same".
         new = change.new if change.how == "stored" else said.value(change.new)
         it = "each" if more else "it"
@@ -150,11 +153,11 @@ class Answering(msgspec.Struct, frozen=True):
     def clause(self) -> str:
         """Words for what the handler did, such as `answered operation 3 with 'a'`."""
         operation = f"operation {self.transaction}" + (f" ({self.asked})" if self.asked else "")
+        if self.outcome == "failure":
+            return f"refused {operation}"
         if self.outcome != "success":
             logged = "a failure" if self.logged == "fail" else "no clear result"
-            return (
-                f"{'refused' if self.outcome == 'failure' else f'logged {logged} for'} {operation}"
-            )
+            return f"logged {logged} for {operation}"
         return f"answered {operation}" + (f" with {self.got}" if self.got else "")
 
 
@@ -229,30 +232,47 @@ class HandlerRan(Fact, frozen=True):
     @property
     def text(self) -> str:
         said = LongValues()
-        trigger, sent_at = self.trigger.clause_in(said), self.trigger.sent
-        if sent_at is not None:
-            trigger += (
-                f" (sent at tick {sent_at}, {pluralize(self.tick - sent_at, 'tick')} earlier)"
-            )
-        if kept := [f"{name} = {said.value(value)}" for name, value in self.kept]:
-            trigger += f", with {join_words(kept)}"
-        did = [*_change_clauses(self.changes, self.trigger.is_restart, said)]
-        if len(did) > NAMED:
-            did[NAMED - 1 :] = [f"made {len(did) - NAMED + 1} more changes"]
-        did += [answer.clause for answer in self.answers]
-        if sent := [sending.clause(said) for sending in self.sendings]:
-            did.append(f"sent {join_words(sent, NAMED // 2)}")
-        did += [f"set a timer for {join_words(self.timers)}"] if self.timers else []
-        did += [f"cancelled the timer for {join_words(self.cancelled)}"] if self.cancelled else []
-        if did and not (sent or self.answers or self.error or self.is_complete):
-            did.append("sent nothing")
-        ending = "one of its threads crashed" if self.goes_on else "crashed"
-        did += [f"{ending} ({self.error})"] if self.error else []
-        nothing = "changed nothing and sent nothing" if self.is_complete else "sent nothing"
-        if self.trigger.is_restart and self.is_complete:
-            nothing = "its variables have the same values as before the crash, and it sent nothing"
-        text = f"{self.who} {trigger}: {join_words(did) or nothing}."
+        cause = self._cause_clause(said)
+        effects = join_words(self._effect_clauses(said)) or self._no_effect_clause()
+        text = f"{self.who} {cause}: {effects}."
         return f"{text} {self.unusual.text}" if self.unusual else text
+
+    def _cause_clause(self, said: LongValues) -> str:
+        clause = self.trigger.clause_in(said)
+        sent = self.trigger.sent
+        if sent is not None:
+            clause += f" (sent at tick {sent}, {pluralize(self.tick - sent, 'tick')} earlier)"
+        if self.kept:
+            values = [f"{name} = {said.value(value)}" for name, value in self.kept]
+            clause += f", with {join_words(values)}"
+        return clause
+
+    def _effect_clauses(self, said: LongValues) -> list[str]:
+        clauses = list(_change_clauses(self.changes, self.trigger.is_restart, said))
+        if len(clauses) > NAMED:
+            clauses[NAMED - 1 :] = [f"made {len(clauses) - NAMED + 1} more changes"]
+        clauses += [answer.clause for answer in self.answers]
+        if self.sendings:
+            sent = [sending.clause(said) for sending in self.sendings]
+            clauses.append(f"sent {join_words(sent, NAMED // 2)}")
+        if self.timers:
+            clauses.append(f"set a timer for {join_words(self.timers)}")
+        if self.cancelled:
+            clauses.append(f"cancelled the timer for {join_words(self.cancelled)}")
+        is_silent = not (self.sendings or self.answers or self.error)
+        if clauses and is_silent and not self.is_complete:
+            clauses.append("sent nothing")
+        if self.error:
+            ending = "one of its threads crashed" if self.goes_on else "crashed"
+            clauses.append(f"{ending} ({self.error})")
+        return clauses
+
+    def _no_effect_clause(self) -> str:
+        if not self.is_complete:
+            return "sent nothing"
+        if self.trigger.is_restart:
+            return "its variables have the same values as before the crash, and it sent nothing"
+        return "changed nothing and sent nothing"
 
 
 class StepsOmitted(Fact, frozen=True):
@@ -298,12 +318,10 @@ class PeerAnswered(Fact, frozen=True):
         did = {"success": "answered", "failure": "refused the operation"}.get(
             self.outcome, "logged the end of the operation"
         )
-        part = (
-            f". {capitalize(peer_set(self.helpers))} took part in the operation"
-            if len(self.helpers) > 1
-            else ""
-        )
-        return f"{self.who} {did} at tick {self.tick}, when it {self.trigger.clause}{part}."
+        text = f"{self.who} {did} at tick {self.tick}, when it {self.trigger.clause}."
+        if len(self.helpers) > 1:
+            text += f" {capitalize(peer_set(self.helpers))} took part in the operation."
+        return text
 
 
 class NoResult(Fact, frozen=True):
@@ -391,7 +409,8 @@ class PeerWaits(Fact, frozen=True):
         if self.timers:
             named = join_words((timer for timer in self.timers if timer != "tick"), NAMED)
             clauses = [f"has a timer set for {named}"] if named else []
-            clauses += ["runs its tick handler"] if "tick" in self.timers else []
+            if "tick" in self.timers:
+                clauses.append("runs its tick handler")
             timers = (
                 f"{join_words(clauses)}. Its other code runs only when a message or a client's "
                 "request arrives"

@@ -14,10 +14,13 @@ def _without(lines: Sequence[str], deeds: Deeds) -> str:
     written, done = written_and_done(lines, deeds)
     # "Not" is repeated, because in "you had not A and B" it could apply to A alone.
     added = [deeds[line] for line in lines if line in deeds]
-    not_done = f"you had not {' and had not '.join(added) if len(added) == 2 else done},"
+    if len(added) == 2:
+        done = " and had not ".join(added)
     if not written:
-        return f"If {not_done}"
-    return f"Without {written}," + (f" and if {not_done}" if done else "")
+        return f"If you had not {done},"
+    if not done:
+        return f"Without {written},"
+    return f"Without {written}, and if you had not {done},"
 
 
 class OperationOtherwise(Fact, frozen=True):

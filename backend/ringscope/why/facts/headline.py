@@ -114,33 +114,40 @@ class Headline(NamedTuple):
 
         For example: `you split the network, and peer 3 crashed (it takes both)`.
         """
-        yours = [fact for fact in self._incidents if fact.line in self.injected]
-        others = [fact for fact in self._incidents if fact not in yours]
-        changes = [fact for fact in self._changes if fact not in yours]
-        parts = {
-            "you ": [*self._deeds(yours)],
-            "the scenario ": [*self._deeds([fact for fact in others if fact not in changes])],
-            "": [f"{peers} {_did(group)}" for peers, group in self._by_peers(changes).items()],
-        }
-        clauses, slots_left = [], _NAMED
-        for subject, group in parts.items():
+        clauses = []
+        slots_left = _NAMED
+        for subject, group in self._causes_by_subject().items():
             if group and slots_left > 0:
                 clauses.append(subject + join_words(group[:slots_left]))
             slots_left -= len(group)
-        text = ", and ".join(clauses) + (
-            f", with {pluralize(-slots_left, 'more cause')}" * (slots_left < 0)
-        )
-        text += " much earlier" if text and self._find(LongOver) else ""
-        # It is obvious that a peer's restart needs its crash, so "it takes both" is omitted then.
+        text = ", and ".join(clauses)
+        if slots_left < 0:
+            text += f", with {pluralize(-slots_left, 'more cause')}"
+        if text and self._find(LongOver):
+            text += " much earlier"
+        return text + self._all_causes_note()
+
+    def _causes_by_subject(self) -> dict[str, list[str]]:
+        """Return a phrase for each root cause, grouped by the words that begin their clause."""
+        yours = [fact for fact in self._incidents if fact.line in self.injected]
+        changes = [fact for fact in self._changes if fact not in yours]
+        others = [fact for fact in self._incidents if fact not in yours and fact not in changes]
+        return {
+            "you ": list(self._deeds(yours)),
+            "the scenario ": list(self._deeds(others)),
+            "": [f"{peers} {_did(group)}" for peers, group in self._by_peers(changes).items()],
+        }
+
+    def _all_causes_note(self) -> str:
+        """Return a note in parentheses if the problem needs several causes together, or ""."""
+        # It is obvious that a peer's restart needs its crash, so the note is omitted then.
         is_one_peer = len(self._named) == 1 and len(self._changes) == len(self._incidents)
         lines = len({fact.line for fact in self._incidents})
-        if self.takes_all and lines > 1 and not is_one_peer:
-            text += (
-                " (the problem needs both causes)"
-                if lines == 2
-                else f" (the problem needs all {number_word(lines)} causes)"
-            )
-        return text
+        if not self.takes_all or lines <= 1 or is_one_peer:
+            return ""
+        if lines == 2:
+            return " (the problem needs both causes)"
+        return f" (the problem needs all {number_word(lines)} causes)"
 
     def _deeds(self, facts: Sequence[PeersChanged | FaultActive | LineApplied]) -> Iterator[str]:
         changes = [fact for fact in facts if isinstance(fact, PeersChanged)]
@@ -154,8 +161,10 @@ class Headline(NamedTuple):
     def _by_peers(self, facts: Sequence[PeersChanged]) -> dict[str, list[PeersChanged]]:
         """Merge changes of one kind, such as crashes, and key them by text like `peers 1 and 2`."""
         found: dict[str, list[PeersChanged]] = {}
-        for change in dict.fromkeys((fact.change, bool(fact.within)) for fact in facts):
-            alike = [fact for fact in facts if (fact.change, bool(fact.within)) == change]
+        by_kind: dict[tuple[str, bool], list[PeersChanged]] = {}
+        for fact in facts:
+            by_kind.setdefault((fact.change, bool(fact.within)), []).append(fact)
+        for alike in by_kind.values():
             peers = sorted({peer for fact in alike for peer in fact.peers})
             combined = replace(
                 alike[0], peers=peers, lost_disk=all(fact.lost_disk for fact in alike)
@@ -198,10 +207,12 @@ class Headline(NamedTuple):
     @property
     def _named(self) -> set[int]:
         """The peers that the root causes affect."""
-        faults = (fact.named for fact in self._incidents if isinstance(fact, FaultActive))
-        return {
-            peer for group in (*faults, *(fact.peers for fact in self._incidents)) for peer in group
-        }
+        peers: set[int] = set()
+        for fact in self._incidents:
+            peers.update(fact.peers)
+            if isinstance(fact, FaultActive):
+                peers.update(fact.named)
+        return peers
 
     @property
     def _are_stops(self) -> bool:
@@ -240,11 +251,12 @@ class Headline(NamedTuple):
 
     def _listing(self, fact: ListState) -> str:
         member = self._peer(fact.member)
-        lists = f"lists {member}" if fact.is_listed else f"does not list {member}"
-        if fact.undid is not None:
-            lists = f"removed {member} " + (
-                "and later added it again" if fact.is_listed else "again"
-            )
+        if fact.undid is None:
+            lists = f"lists {member}" if fact.is_listed else f"does not list {member}"
+        elif fact.is_listed:
+            lists = f"removed {member} and later added it again"
+        else:
+            lists = f"removed {member} again"
         since = "because" if fact.is_listed == fact.is_up else "although"
         state = "up" if fact.is_up else "down"
         return f"{self._peer(fact.peers[0])} {lists}, {since} {member} is {state}"
@@ -264,15 +276,21 @@ class Headline(NamedTuple):
             how = f" after {pluralize(last.tick - last.since, 'tick')} without a new heartbeat"
         elif last.place:
             how = f" in {last.place}"
-        did = "wrongly " * is_wrong + ("suspected" if last.verb == "suspect" else "removed")
+        did = "suspected" if last.verb == "suspect" else "removed"
+        if is_wrong:
+            did = f"wrongly {did}"
         return f"{self._peer(last.peers[0])} {did} {self._peer(last.member)}{how}"
 
     def _violation(self, fact: PropertyViolated) -> str:
         if fact.how == "removed-alive" and (removal := self._detection(is_wrong=True)):
             return removal
         if fact.claim:
-            became = "became false" if fact.name == "invariant" else "did not become true in time"
-            became = "did not stay true" if fact.how == "relapse" else became
+            if fact.how == "relapse":
+                became = "did not stay true"
+            elif fact.name == "invariant":
+                became = "became false"
+            else:
+                became = "did not become true in time"
             return f"“{fact.claim.removesuffix('.')}” {became}"
         if fact.how == "exception":
             return f"the code of peer {fact.peers[0]} raised an exception in {fact.place}"
@@ -290,20 +308,9 @@ class Headline(NamedTuple):
                 agreed = pluralize(len(fact.agreed), "replica")
                 return f"{agreed} reported success for {asked}, and the quorum is {fact.quorum}"
             case WrongResult():
-                did = f"peer {fact.peers[0]} wrongly {fact.deed}"
-                if missed := self._find(WriteMissed):
-                    write = "delete" if missed.value is None else "write"
-                    return f"a replica missed a {write}, and {did}"
-                return f"{did} after a confirmed {fact.after}" if fact.after else did
+                return self._wrong_result(fact)
             case RefusalDecided():
-                if self._incidents and self._find(NeverWritten):
-                    return f"{fact.key} was never written, and {asked} found nothing"
-                if fact.state == "absent":
-                    return f"{asked} found nothing"
-                return (
-                    f"{asked} found that the key "
-                    f"{'already existed' if fact.state == 'exists' else 'had another value'}"
-                )
+                return self._refusal(fact)
             case CoordinatorLost():
                 return f"the coordinator stopped, and {asked} got no answer"
             case NoTimeLeft():
@@ -316,15 +323,33 @@ class Headline(NamedTuple):
                 )
                 return f"peer {fact.peers[0]} {did} {asked} {_when(fact.trigger)}"
             case NoResult():
-                end = f"{asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
-                if (
-                    fact.trigger
-                    and fact.sent_nothing
-                    and not (self._incidents or self._other_cause())
-                ):
-                    return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
-                return end
+                return self._no_result(fact)
         return ""
+
+    def _wrong_result(self, fact: WrongResult) -> str:
+        did = f"peer {fact.peers[0]} wrongly {fact.deed}"
+        if missed := self._find(WriteMissed):
+            write = "delete" if missed.value is None else "write"
+            return f"a replica missed a {write}, and {did}"
+        return f"{did} after a confirmed {fact.after}" if fact.after else did
+
+    def _refusal(self, fact: RefusalDecided) -> str:
+        asked = self._asked
+        if self._incidents and self._find(NeverWritten):
+            return f"{fact.key} was never written, and {asked} found nothing"
+        if fact.state == "absent":
+            return f"{asked} found nothing"
+        if fact.state == "exists":
+            return f"{asked} found that the key already existed"
+        return f"{asked} found that the key had another value"
+
+    def _no_result(self, fact: NoResult) -> str:
+        end = f"{self._asked} {'got no answer' if fact.is_over else 'has no answer yet'}"
+        if not (fact.trigger and fact.sent_nothing):
+            return end
+        if self._incidents or self._other_cause():
+            return end  # The headline already has a cause.
+        return f"peer {fact.peers[0]} sent nothing {_when(fact.trigger)}, and {end}"
 
     def _tally(self, fact: RoundTally) -> str:
         asked, replies = self._asked, len(fact.replied)
@@ -344,10 +369,8 @@ class Headline(NamedTuple):
             return tally
         if fact.outcome == "success" and replies >= fact.quorum:
             return f"{tally}, so it succeeded"
-        return (
-            f"{tally}, but the store reported "
-            f"{'a success' if fact.outcome == 'success' else 'a failure'}"
-        )
+        reported = "a success" if fact.outcome == "success" else "a failure"
+        return f"{tally}, but the store reported {reported}"
 
 
 def _did(changes: Sequence[PeersChanged]) -> str:

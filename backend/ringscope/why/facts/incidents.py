@@ -89,7 +89,9 @@ class PeersChanged(Fact, frozen=True):
         """Extra words on how the peers crashed or restarted, such as ` without its disk`, or ""."""
         if self.within:
             return f" {self.within.clause}" if len(self.peers) == 1 else " in the middle of a step"
-        return f" without {verb(len(self.peers), 'its disk', 'their disks')}" * self.lost_disk
+        if self.lost_disk:
+            return f" without {verb(len(self.peers), 'its disk', 'their disks')}"
+        return ""
 
     @property
     def clause(self) -> str:

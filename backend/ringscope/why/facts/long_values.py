@@ -26,10 +26,12 @@ class LongValues:
 
         `field` is the name of the field that holds the value, if any.
         """
-        same = next(
-            (name for name in (field, *self._known) if self._known.get(name) == shown), None
-        )
-        return shown if same is None else "the same" if same == field else f"the same {same}"
+        if self._known.get(field) == shown:
+            return "the same"
+        for name, known in self._known.items():
+            if known == shown:
+                return f"the same {name}"
+        return shown
 
     def call(self, name: str, fields: Fields) -> str:
         """Format a message or a call, as in `append(term=3, log=the same)`.
@@ -38,7 +40,9 @@ class LongValues:
         """
         text = ""
         for field, shown in fields:
-            text += f"{', ' if text else ''}{field}={self.value(shown, field)}"
+            if text:
+                text += ", "
+            text += f"{field}={self.value(shown, field)}"
             is_whole = len(text) < SHOWN_CHARACTERS and "…" not in shown
             if len(shown) >= LONG and is_whole:
                 self._known[field] = shown

@@ -135,7 +135,9 @@ class MessageHindered(Fact, frozen=True):
     @property
     def text(self) -> str:
         because = join_words(fault.clause for fault in self.faults)
-        return f"The message was {self.fate}{f', because {because}' if because else ''}."
+        if because:
+            return f"The message was {self.fate}, because {because}."
+        return f"The message was {self.fate}."
 
 
 class TargetDown(Fact, frozen=True):
@@ -227,7 +229,8 @@ class MessagesMissed(Fact, frozen=True):
     @property
     def text(self) -> str:
         whose = f" of operation {self.transaction}" if self.transaction else ""
-        whose += " sent during that time" if self.meanwhile else ""
+        if self.meanwhile:
+            whose += " sent during that time"
         fate = self.fate + in_brackets(self.lines)
         if self.fate == "down":
             had = "{} at tick {}".format(*self.down) if self.down else "not started"

@@ -15,9 +15,9 @@ class PeerPrinted(Fact, frozen=True):
     @property
     def text(self) -> str:
         quoted = [f"“{line}”" for line in self.lines]
-        return (
-            f"{self.who} printed {join_words([*quoted, *[f'{self.more} more'] * (self.more > 0)])}."
-        )
+        if self.more > 0:
+            quoted.append(f"{self.more} more")
+        return f"{self.who} printed {join_words(quoted)}."
 
 
 class SystemObserved(Fact, frozen=True):

@@ -64,7 +64,9 @@ class RoundBegan(Fact, frozen=True):
 
 def show_copy(has_copy: bool, value: str | None) -> str:
     """Return the value of a copy, `deleted` for a tombstone, or `no copy`."""
-    return "no copy" if not has_copy else "deleted" if value is None else value
+    if not has_copy:
+        return "no copy"
+    return "deleted" if value is None else value
 
 
 class ReplicasReplied(Fact, frozen=True):
@@ -153,7 +155,8 @@ class NoReplyReason(msgspec.Struct, frozen=True):
 
 def describe_no_replies(reasons: Sequence[NoReplyReason], was: str = "it was") -> str:
     """Combine the reasons why replicas did not reply into one clause, without duplicates."""
-    clauses = [*dict.fromkeys(filter(None, (_no_reply_clause(reason, was) for reason in reasons)))]
+    every = [_no_reply_clause(reason, was) for reason in reasons]
+    clauses = [clause for clause in dict.fromkeys(every) if clause]
     # The last reason names the peers that were the slowest to hand over.
     if waits := [reason.named for reason in reasons if reason.why == "hand-over"]:
         clauses.append(f"{was} waiting for {peer_set(waits[-1])} to hand the key over")
@@ -190,7 +193,8 @@ class ReplicasSilent(Fact, frozen=True):
     def text(self) -> str:
         at_first = " at first" if self.at_first else ""
         why = describe_no_replies(self.reasons, verb(len(self.peers), "it was", "they were"))
-        return f"{self.who} did not reply{at_first}{f': {why}' if why else ''}."
+        reason = f": {why}" if why else ""
+        return f"{self.who} did not reply{at_first}{reason}."
 
 
 class RepliesUseless(Fact, frozen=True):
@@ -237,24 +241,30 @@ class RoundTally(Fact, frozen=True):
 
     @property
     def _clause(self) -> str:
-        replied, replicas = len(self.replied), len(self.peers)
-        share, in_time = _share(replied, replicas), ""
-        if self.outcome is None:
-            in_time = " so far"
-        elif replied < min(self.quorum, replicas):
-            share, in_time = f"only {share}" if replied else share, " in time"
-            if self.outcome == "success":  # The coordinator did not wait, so no replica was late.
-                in_time = " by then"
+        replied = len(self.replied)
+        replicas = len(self.peers)
+        has_too_few = self.outcome is not None and replied < min(self.quorum, replicas)
+        share = _share(replied, replicas)
+        if has_too_few and replied:
+            share = f"only {share}"
+
         did = {
             "query": "replied",
             "write": "confirmed the new copy",
             "repair": "confirmed the newest copy",
         }[self.round]
         if self.has_discarded:
-            did, in_time = "gave a reply that counted towards the quorum", ""
+            did = "gave a reply that counted towards the quorum"
+        elif self.outcome is None:
+            did += " so far"
+        elif has_too_few and self.outcome == "success":
+            did += " by then"  # The coordinator did not wait, so no replica was late.
+        elif has_too_few:
+            did += " in time"
+
         name = "query" if self.round == "query" else "write"
-        yet = "but" if replied == replicas < self.quorum else "and"
-        return f"in the {name} round, {share} {did}{in_time}, {yet} the quorum is {self.quorum}"
+        yet = "but" if replied == replicas and replicas < self.quorum else "and"
+        return f"in the {name} round, {share} {did}, {yet} the quorum is {self.quorum}"
 
     @property
     def text(self) -> str:
@@ -302,11 +312,12 @@ class RefusalDecided(Fact, frozen=True):
     @property
     def text(self) -> str:
         state = {"absent": "did not exist", "exists": "existed", "differs": "had another value"}
-        why = f"key {self.key} {state[self.state]} after operation {self.writer}"
-        if self.writer and self.state == "absent":
-            why = f"operation {self.writer} had deleted key {self.key}"
         if not self.writer:
             why = f"a quorum of replies showed that key {self.key} {state[self.state]}"
+        elif self.state == "absent":
+            why = f"operation {self.writer} had deleted key {self.key}"
+        else:
+            why = f"key {self.key} {state[self.state]} after operation {self.writer}"
         return f"The operation failed at tick {self.tick}, because {why}."
 
 
