@@ -1,6 +1,6 @@
 """Explain where a key is: which peers stored or lost its newest copy, and what repair did."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 import msgspec
@@ -10,6 +10,7 @@ from ringscope.history.copies import CopyTracker
 from ringscope.history.incidents import ABSENCES, Incident
 from ringscope.history.membership_matrix import MembershipMatrix
 from ringscope.history.message_tracker import MessageTracker, TracedMessage
+from ringscope.protocol.store.messages import TRANSACTION, Version
 from ringscope.simulation.play import EventDispatcher
 from ringscope.simulation.rerun import QueryError, Rerun
 from ringscope.why.causes import CauseTracker, incident_steps, merge_facts, notice_facts
@@ -45,9 +46,8 @@ class WhyKey(msgspec.Struct, frozen=True, tag=True):
         until = rerun.until if self.before is None else min(self.before, rerun.until)
         copies = KeyCopies(rerun, self.key, until - 1)
         now = copies.now
-        question = (
-            f"Why is key {self.key} {'not repaired' if now.lacking else 'stored where it is'}?"
-        )
+        state = "not repaired" if now.lacking else "stored where it is"
+        question = f"Why is key {self.key} {state}?"
         return new_explanation(
             rerun, question, [now], copies.between(), tick=now.tick, key=self.key
         )
@@ -61,47 +61,59 @@ class KeyCopies:
     """
 
     def __init__(self, rerun: Rerun, key: str, last: int) -> None:
-        self._rerun, self._key, self._last = rerun, key, last
-        self._incidents, membership = CauseTracker(), MembershipMatrix()
-        copies = CopyTracker(membership, rerun.scenario.placement)
-        dispatcher = EventDispatcher([membership, copies])
+        self._rerun = rerun
+        self._key = key
+        self._last = last
+        self._incidents = CauseTracker()
         self._events: list[CopyStored | CopyDropped] = []
         self._removals: list[MembersRemoved] = []
-        for tick in rerun.spans(last + 1):
-            self._incidents.on_tick(tick)
-            dispatcher.dispatch(tick.events)
-            for event in tick.events:
-                if isinstance(event, CopyStored | CopyDropped) and event.key == key:
-                    self._events.append(event)
-                elif isinstance(event, MembersRemoved):
-                    self._removals.append(event)
+        membership = MembershipMatrix()
+        copies = CopyTracker(membership, rerun.scenario.placement)
+        self._record(EventDispatcher([membership, copies]))
+
         stored = [event for event in self._events if isinstance(event, CopyStored)]
         if not stored:
             raise QueryError(f"no peer stored the key {key[:40]!r} in the first {last + 1} ticks")
-        self._newest = newest = max(stored, key=lambda event: event.version)
+        self._newest = max(stored, key=lambda event: event.version)
+        versions = self._newest_versions(stored)
+        # The last tick in which each peer stored the newest copy.
+        self._holders = {event.peer: event.tick for event in stored if event.version in versions}
+        held = copies.held.get(key, {})
+        have = sorted(peer for peer, copy in held.items() if copy[0] in versions)
+        due = self._due_peers(membership, copies)
+        lacking = sorted(due - set(have)) if self._newest.value is not None else []
+        self.now = CopiesNow(last, have, key, self._newest.value, lacking)
+
+    def _record(self, dispatcher: EventDispatcher) -> None:
+        for tick in self._rerun.spans(self._last + 1):
+            self._incidents.on_tick(tick)
+            dispatcher.dispatch(tick.events)
+            for event in tick.events:
+                if isinstance(event, CopyStored | CopyDropped) and event.key == self._key:
+                    self._events.append(event)
+                elif isinstance(event, MembersRemoved):
+                    self._removals.append(event)
+
+    def _newest_versions(self, stored: Sequence[CopyStored]) -> set[Version]:
+        """Return the versions that count as the newest copy."""
+        newest = self._newest
         versions = {newest.version}
-        if rerun.scenario.capabilities.recovery.is_strict:
+        if self._rerun.scenario.capabilities.recovery.is_strict:
             # Like the property `replicas`, treat copies with equal values as the same copy,
             # whatever their versions.
             latest = {event.peer: event for event in stored}.values()
             versions |= {event.version for event in latest if event.value == newest.value}
-        self._holders = {event.peer: event.tick for event in stored if event.version in versions}
-        held = copies.held.get(key, {})
-        have = sorted(peer for peer, copy in held.items() if copy[0] in versions)
-        running = [index + 1 for index, is_up in enumerate(membership.up) if is_up]
-        due = copies.replica_set(key) if rerun.scenario.capabilities.uses_ring else running
-        lacking = sorted({*due} - {*have}) if newest.value is not None else []
-        self.now = CopiesNow(last, have, key, newest.value, lacking)
+        return versions
+
+    def _due_peers(self, membership: MembershipMatrix, copies: CopyTracker) -> set[int]:
+        """Return the peers that should have the key: its replicas, or all running peers."""
+        if self._rerun.scenario.capabilities.uses_ring:
+            return set(copies.replica_set(self._key))
+        return {index + 1 for index, is_up in enumerate(membership.up) if is_up}
 
     def between(self) -> list[ExplanationStep]:
         """Return explanation steps on how peers stored, lost and repaired the newest copy."""
-        facts = [
-            CopiesChanged(event.tick, (event.peer,), event.key, event.value)
-            if isinstance(event, CopyStored)
-            else CopiesChanged(event.tick, (event.peer,), event.key, None, is_dropped=True)
-            for event in self._events
-            if event.tick >= self._newest.tick
-        ]
+        facts = [_change_fact(event) for event in self._events if event.tick >= self._newest.tick]
         first, *later = merge_facts(facts)
         changes = map(new_step, [first, *later[1 - _CHANGES :]])
         return in_order(changes, incident_steps(self._stops, "cause"), self.repair_steps())
@@ -109,11 +121,11 @@ class KeyCopies:
     @cached_property
     def _stops(self) -> list[Incident]:
         """The crashes and leaves of peers that had the newest copy."""
-        stops = (incident for incident in self._incidents.all if incident.kind in ABSENCES)
         return [
             stop
-            for stop in stops
-            if self._holders.get(stop.peer or 0, stop.began + 1) <= stop.began
+            for stop in self._incidents.all
+            if stop.kind in ABSENCES and stop.peer in self._holders
+            if self._holders[stop.peer] <= stop.began
         ]
 
     def repair_steps(self) -> Iterator[ExplanationStep]:
@@ -124,13 +136,10 @@ class KeyCopies:
         """
         if not (self.now.lacking and self.now.peers):
             return
-        since = self._stops[-1].began if self._stops else self._newest.tick
-        gone = [stop.peer for stop in self._stops if stop.began == since and stop.peer]
-        removals = (removal for removal in self._removals if removal.tick >= since)
-        yield from map(new_step, notice_facts("removed", removals, gone, self.now.peers))
+        yield from self._removal_steps()
         first = max(story_ticks(self._rerun, self._last).start, self._write_start_tick)
         named, received = self._messages(range(first, self._last + 1))
-        since = max(since, first) if self._stops else first
+        since = max(self._stops[-1].began, first) if self._stops else first
         sent = [
             message
             for message in named
@@ -141,29 +150,33 @@ class KeyCopies:
         if named and not sent:
             yield new_step(NoCopySent(self._last, self.now.lacking, self._key, since), "missing")
         missed = (message for message in sent if message.id not in received)
-        yield from [*MissingMessages(missed, self._incidents, self._last).steps()][-_MISSING:]
-        reads = {
-            number for number, started in self._rerun.cache.operations.items() if not started.writes
-        }
-        arrived = [
-            message
-            for message in sent
-            if message.id in received and message.transaction not in reads
-        ]
-        arrived = arrived[-_CALLS:]
-        if arrived and has_handlers(self._rerun.scenario):
-            ticks = range(arrived[0].tick, self._last + 1)
-            handlers = HandlerTracker(ticks, self.now.lacking)
-            ids = {message.id for message in arrived}
-            handlers.play(self._rerun, max(message.arrival or 0 for message in arrived) + 1)
-            calls = handlers.calls(ticks.start, self._last)
-            yield from call_steps(
-                call for call in calls if call.cause and call.cause.traced.id in ids
-            )
+        yield from list(MissingMessages(missed, self._incidents, self._last).steps())[-_MISSING:]
+        yield from self._handler_steps([message for message in sent if message.id in received])
+
+    def _removal_steps(self) -> Iterator[ExplanationStep]:
+        """Show whether the peers with the copy removed the last peers that stopped with it."""
+        since = self._stops[-1].began if self._stops else self._newest.tick
+        gone = [stop.peer for stop in self._stops if stop.began == since and stop.peer]
+        removals = (removal for removal in self._removals if removal.tick >= since)
+        return map(new_step, notice_facts("removed", removals, gone, self.now.peers))
+
+    def _handler_steps(self, arrived: Sequence[TracedMessage]) -> list[ExplanationStep]:
+        """Show how a user's code handled the last of the `arrived` messages, except for reads."""
+        operations = self._rerun.cache.operations
+        reads = {number for number, started in operations.items() if not started.writes}
+        shown = [message for message in arrived if message.transaction not in reads][-_CALLS:]
+        if not (shown and has_handlers(self._rerun.scenario)):
+            return []
+        ticks = range(shown[0].tick, self._last + 1)
+        handlers = HandlerTracker(ticks, self.now.lacking)
+        handlers.play(self._rerun, max(message.arrival or 0 for message in shown) + 1)
+        ids = {message.id for message in shown}
+        calls = handlers.calls(ticks.start, self._last)
+        return call_steps(call for call in calls if call.cause and call.cause.traced.id in ids)
 
     @property
     def _write_start_tick(self) -> int:
-        writer = self._rerun.cache.operations.get(self._newest.version[1])
+        writer = self._rerun.cache.operations.get(self._newest.version[TRANSACTION])
         return min(writer.tick, self._newest.tick) if writer else self._newest.tick
 
     def _messages(self, ticks: range) -> tuple[list[TracedMessage], set[str]]:
@@ -178,3 +191,9 @@ class KeyCopies:
             sent += messages.sent
             received |= {message.id for message in messages.received}
         return sent, received
+
+
+def _change_fact(event: CopyStored | CopyDropped) -> CopiesChanged:
+    if isinstance(event, CopyStored):
+        return CopiesChanged(event.tick, (event.peer,), event.key, event.value)
+    return CopiesChanged(event.tick, (event.peer,), event.key, None, is_dropped=True)

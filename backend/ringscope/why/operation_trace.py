@@ -61,14 +61,21 @@ def trace_operations(
 ) -> dict[int, OperationTrace]:
     """Return the trace of each operation by transaction number. One rerun serves them all."""
     wanted = {started.transaction: started for started in operations}
-    if wanted and has_handlers(scenario := rerun.scenario):
-        found = _trace_lineages(rerun, [*wanted.values()], scenario.operation_timeout)
+    if not wanted:
+        return {}
+    if has_handlers(rerun.scenario):
+        found = _trace_lineages(rerun, list(wanted.values()), rerun.scenario.operation_timeout)
         return {trace.transaction: trace for trace in found}
+    return _trace_rounds(rerun, wanted)
+
+
+def _trace_rounds(rerun: Rerun, wanted: dict[int, OperationStarted]) -> dict[int, OperationTrace]:
+    """Return the traces of the operations in `wanted`, for peers that run the built-in store."""
     traces: dict[int, OperationTrace] = {}
     running: dict[int, RoundTracker] = {}
     # Message events are expensive, so they are recorded only in ticks in which an operation runs.
     traced = {started.tick for started in wanted.values()}
-    for tick in rerun.ticks(traced=traced, since=min(traced)) if wanted else ():
+    for tick in rerun.ticks(traced=traced, since=min(traced)):
         for event in tick.events:
             if isinstance(event, OperationStarted) and event.transaction in wanted:
                 running[event.transaction] = RoundTracker(event)

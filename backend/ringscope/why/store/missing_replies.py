@@ -2,7 +2,7 @@
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Literal, NamedTuple
+from typing import Literal, NamedTuple, TypeAlias
 
 from msgspec.structs import replace
 
@@ -25,6 +25,8 @@ from ringscope.why.store.rounds import (
     Round,
 )
 from ringscope.why.traced_operation import TracedOperation
+
+_MessageKind: TypeAlias = Literal["query", "copy", "reply"]
 
 
 class MissingReply(NamedTuple):
@@ -52,22 +54,27 @@ def missing_replies(traced: TracedOperation, round_: Round) -> list[MissingReply
         reply = counted.get(replica)
         if reply and (reply.message.arrival or 0) <= round_.since + ROUND_TICKS:
             continue
-        first = exchange.replies[0].message.tick if exchange.replies else traced.last_tick + 1
-        requests = [message for message in exchange.requests if message.tick < first]
-        last = reply.message.tick if reply else traced.last_tick
-        replies = [
-            delivered.message for delivered in exchange.replies if delivered.message.tick <= last
-        ]
-        found.append(
-            MissingReply(
-                exchange,
-                reply is not None,
-                None if exchange.replies else _absence(traced, requests),
-                [message for message in requests if not round_.was_immediate(message)],
-                [message for message in replies if not round_.was_immediate(message)],
-            )
-        )
+        found.append(_missing_reply(traced, round_, exchange, reply.message if reply else None))
     return found
+
+
+def _missing_reply(
+    traced: TracedOperation, round_: Round, exchange: ReplicaExchange, counted: TracedMessage | None
+) -> MissingReply:
+    """Describe a slow or failed exchange. `counted` is its reply that counted, if there is one."""
+    replies = [delivered.message for delivered in exchange.replies]
+    # Requests after the first reply, and replies after the counted one, made no difference.
+    first_reply = replies[0].tick if replies else traced.last_tick + 1
+    last_reply = counted.tick if counted else traced.last_tick
+    requests = [message for message in exchange.requests if message.tick < first_reply]
+    needed_replies = [message for message in replies if message.tick <= last_reply]
+    return MissingReply(
+        exchange,
+        in_time=counted is not None,
+        absence=None if replies else _absence(traced, requests),
+        requests=[message for message in requests if not round_.was_immediate(message)],
+        replies=[message for message in needed_replies if not round_.was_immediate(message)],
+    )
 
 
 def _absence(traced: TracedOperation, requests: Iterable[TracedMessage]) -> Incident | None:
@@ -103,31 +110,61 @@ def _involved(replica: int, reason: NoReplyReason) -> set[int]:
 
 def network_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:
     """Describe the replicas that were down, and the requests and replies that were late or lost."""
-    started, missing = traced.started, missing_replies(traced, round_)
-    about = (started.coordinator,), started.transaction
-    if down := [entry for entry in missing if entry.absence]:
-        requests = [message for entry in down for message in entry.exchange.requests]
-        went_later = any(entry.absence and entry.absence.began > started.tick for entry in down)
-        fact = ReplicasDown(round_.since, *about, _replicas(down), went_later, traced.run.t_cleanup)
-        yield new_step(fact, "missing", requests)
+    missing = missing_replies(traced, round_)
+    down = [entry for entry in missing if entry.absence]
+    if down:
+        yield _down_step(traced, round_, down)
     up = [entry for entry in missing if not entry.absence]
-    request: Literal["query", "copy"] = "query" if round_.is_query else "copy"
-    for is_reply, is_late in ((False, False), (False, True), (True, True), (True, False)):
-        hindered = {
-            entry.exchange.replica: messages
-            for entry in up
-            if (entry.in_time if is_reply else bool(entry.exchange.received)) == is_late
-            if (messages := entry.replies if is_reply else entry.requests)
-        }
-        if sent := [message for group in hindered.values() for message in group]:
-            fates = traced.incidents.fates(sent, traced.last_tick)
-            message_kind: Literal["query", "copy", "reply"] = "reply" if is_reply else request
-            first = min(message.tick for message in sent)
-            yield new_step(
-                RoundHindered(first, *about, tuple(hindered), message_kind, is_late, fates),
-                "missing",
-                sent,
-            )
+    request: _MessageKind = "query" if round_.is_query else "copy"
+    never_reached = [entry for entry in up if not entry.exchange.received]
+    reached = [entry for entry in up if entry.exchange.received]
+    counted = [entry for entry in up if entry.in_time]
+    not_counted = [entry for entry in up if not entry.in_time]
+    yield from _hindered_step(traced, never_reached, request, is_late=False)
+    yield from _hindered_step(traced, reached, request, is_late=True)
+    yield from _hindered_step(traced, counted, "reply", is_late=True)
+    yield from _hindered_step(traced, not_counted, "reply", is_late=False)
+
+
+def _down_step(
+    traced: TracedOperation, round_: Round, down: Sequence[MissingReply]
+) -> ExplanationStep:
+    started = traced.started
+    went_later = any(entry.absence and entry.absence.began > started.tick for entry in down)
+    fact = ReplicasDown(
+        round_.since,
+        (started.coordinator,),
+        started.transaction,
+        _replicas(down),
+        went_later,
+        traced.run.t_cleanup,
+    )
+    requests = [message for entry in down for message in entry.exchange.requests]
+    return new_step(fact, "missing", requests)
+
+
+def _hindered_step(
+    traced: TracedOperation, missing: Sequence[MissingReply], kind: _MessageKind, *, is_late: bool
+) -> Iterator[ExplanationStep]:
+    """Yield one step on the delayed or lost messages of this `kind`, if there are any."""
+    replicas = []
+    sent: list[TracedMessage] = []
+    for entry in missing:
+        messages = entry.replies if kind == "reply" else entry.requests
+        if messages:
+            replicas.append(entry.exchange.replica)
+            sent += messages
+    if sent:
+        fact = RoundHindered(
+            min(message.tick for message in sent),
+            (traced.started.coordinator,),
+            traced.started.transaction,
+            tuple(replicas),
+            kind,
+            is_late,
+            traced.incidents.fates(sent, traced.last_tick),
+        )
+        yield new_step(fact, "missing", sent)
 
 
 def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
@@ -136,30 +173,16 @@ def _replicas(missing: Iterable[MissingReply]) -> tuple[int, ...]:
 
 def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
     """Explain why replicas that got a request sent no reply, or a reply that did not count."""
-    number = traced.started.transaction
     # Reasons with the same text share one step.
     alike: dict[str, list[ReplicaExchange]] = defaultdict(list)
     facts: dict[str, ReplicasSilent | RepliesUseless] = {}
-
-    def add(fact: ReplicasSilent | RepliesUseless, exchange: ReplicaExchange) -> None:
-        facts.setdefault(fact.text, fact)
-        alike[fact.text].append(exchange)
-
-    for round_ in filter(lambda round_: round_.is_long, traced.rounds):
-        for exchange, in_time, *_ in missing_replies(traced, round_):
-            if exchange.no_replies:
-                reasons = tuple(dict.fromkeys(reversed(exchange.no_replies)))[::-1]
-                add(ReplicasSilent(0, (), number, reasons), exchange)
-            if round_.was_discarded(exchange.replica):
-                add(RepliesUseless(0, (), number, "disagreement"), exchange)
-            elif not in_time and isinstance(round_.message, WriteRequest):
-                rejecting = (
-                    delivered.reply
-                    for delivered in exchange.replies
-                    if not round_.accepts(delivered.reply)
-                )
-                if reply := next(rejecting, None):
-                    add(_rejected(traced, round_.message, reply), exchange)
+    for round_ in traced.rounds:
+        if not round_.is_long:
+            continue
+        for entry in missing_replies(traced, round_):
+            for fact in _replica_facts(traced, round_, entry):
+                facts.setdefault(fact.text, fact)
+                alike[fact.text].append(entry.exchange)
     for reason, exchanges in alike.items():
         replicas = tuple(dict.fromkeys(exchange.replica for exchange in exchanges))
         received = [message for exchange in exchanges for message in exchange.received]
@@ -168,6 +191,25 @@ def replica_steps(traced: TracedOperation) -> Iterator[ExplanationStep]:
         if isinstance(fact, ReplicasSilent):
             fact = replace(fact, at_first=all(exchange.replies for exchange in exchanges))
         yield new_step(fact, "missing", received)
+
+
+def _replica_facts(
+    traced: TracedOperation, round_: Round, entry: MissingReply
+) -> Iterator[ReplicasSilent | RepliesUseless]:
+    """Yield why one replica was silent, or its reply did not count. Tick and peers are left out."""
+    number = traced.started.transaction
+    exchange = entry.exchange
+    if exchange.no_replies:
+        # A repeated reason keeps its last position.
+        reasons = tuple(dict.fromkeys(reversed(exchange.no_replies)))[::-1]
+        yield ReplicasSilent(0, (), number, reasons)
+    if round_.was_discarded(exchange.replica):
+        yield RepliesUseless(0, (), number, "disagreement")
+    elif not entry.in_time and isinstance(round_.message, WriteRequest):
+        for delivered in exchange.replies:
+            if not round_.accepts(delivered.reply):
+                yield _rejected(traced, round_.message, delivered.reply)
+                return
 
 
 def rejection(write: WriteRequest, reply: Reply) -> Rejection:

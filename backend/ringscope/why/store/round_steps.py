@@ -58,7 +58,9 @@ def tally(traced: TracedOperation) -> RoundTally:
 
 
 def _kind(round_: Round) -> RoundKind:
-    return "query" if round_.is_query else "repair" if round_.is_repair else "write"
+    if round_.is_query:
+        return "query"
+    return "repair" if round_.is_repair else "write"
 
 
 def _received(round_: Round) -> list[TracedMessage]:
@@ -71,16 +73,20 @@ def _reason(before: Round, round_: Round) -> NextRound:
         return "replicas"
     if not round_.is_query:
         return "unconfirmed" if round_.is_repair else "allowed"
-    if before.is_query and isinstance(round_.message, QueryRequest) and round_.message.repairs:
-        return "unconfirmed"
-    needs_promise = isinstance(round_.message, QueryRequest) and round_.message.needs_promise
-    if needs_promise and before.is_query:
-        replies = [delivered.reply for delivered in before.counted_replies().values()]
-        if len(replies) >= before.quorum and not any(reply.declines_repair for reply in replies):
+    if before.is_query and isinstance(round_.message, QueryRequest):
+        if round_.message.repairs:
+            return "unconfirmed"
+        if round_.message.needs_promise and _has_willing_quorum(before):
             return "too-few-promises"
     if isinstance(before.message, QueryRequest) and before.message.repairs:
         return "declined"
     return "newer-write"
+
+
+def _has_willing_quorum(round_: Round) -> bool:
+    """Return whether a quorum replied, and no replica declined a repair."""
+    replies = [delivered.reply for delivered in round_.counted_replies().values()]
+    return len(replies) >= round_.quorum and not any(reply.declines_repair for reply in replies)
 
 
 def _reply_steps(traced: TracedOperation, round_: Round) -> Iterator[ExplanationStep]:

@@ -120,8 +120,9 @@ class Round:
 
     def count_only(self, replicas: Container[int]) -> None:
         """Mark the replies received so far as discarded, except for those from `replicas`."""
-        for other in (replica for replica in self.exchanges if replica not in replicas):
-            self.discarded |= {delivered.message.position for delivered in self._counted(other)}
+        for other in self.exchanges:
+            if other not in replicas:
+                self.discarded |= {delivered.message.position for delivered in self._counted(other)}
 
     def was_discarded(self, replica: int) -> bool:
         """Return whether a replica replied in this round, and its reply was discarded."""
@@ -171,7 +172,8 @@ class RoundTracker:
         messages = self._messages.on_tick(tick)
         received = [message for message in messages.received if message.position in self._round_of]
         for message in received:
-            round_ = self._last_received[message.target] = self._round_of[message.position]
+            round_ = self._round_of[message.position]
+            self._last_received[message.target] = round_
             round_.exchanges[message.target].received.append(message)
         contents = tick.cluster.network.store_sent
         for message in messages.sent:
@@ -182,8 +184,10 @@ class RoundTracker:
                 round_ = self._last_received[message.source]
                 round_.exchanges[message.source].replies.append(reply)
             elif isinstance(content, QueryRequest | WriteRequest):
-                round_ = self._round_of[message.position] = self._round(content, tick)
+                round_ = self._round(content, tick)
+                self._round_of[message.position] = round_
                 round_.exchanges[message.target].requests.append(message)
+        # A replica that replies does so in the tick in which it receives the request.
         for message in received:
             round_ = self._round_of[message.position]
             exchange = round_.exchanges[message.target]
@@ -222,7 +226,8 @@ class RoundTracker:
         if isinstance(message, QueryRequest):
             # A query with `insists` set is a retry within the same round.
             replicas, message = message.replicas, replace(message, insists=False)
-        for last in self.rounds[-1:]:
+        if self.rounds:
+            last = self.rounds[-1]
             if last.message == message and [*last.exchanges] == [*replicas]:
                 return last
             last.until = tick.number
@@ -246,7 +251,8 @@ def _find_wait(cluster: Cluster, replicas: Sequence[int], quorum: int) -> Wait |
     ends_at = None
     roster = nodes[0].hand_over.recovery.roster.peers if nodes else ()
     down = [peer for peer in sorted(roster) if cluster.state_of(peer) == "failed"]
-    if is_short := len(replicas) < quorum:
+    is_short = len(replicas) < quorum
+    if is_short:
         awaited = down
     else:
         waits = [wait for node in nodes if (wait := node.hand_over.outage_wait()).missing]

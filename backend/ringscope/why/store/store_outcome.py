@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.history.incidents import Incident
-from ringscope.protocol.store.messages import QueryRequest
+from ringscope.protocol.store.messages import QueryRequest, Version
 from ringscope.why.causes import merge_facts
 from ringscope.why.explanation import ExplanationStep, in_order, new_step
 from ringscope.why.facts import AnyFact
@@ -125,9 +125,11 @@ class StoreOutcome(ExplainedOutcome):
         fault is to blame and the operation succeeds in a rerun without that write.
         """
         for fact in merge_facts(reason.fact for reason in self._reasons):
-            writer = fact.writer if isinstance(fact, KeyInTheWay) and not self._faults else 0
-            line = self._run.calls.actions_of(writer) if writer else None
-            is_root = isinstance(fact, NeverWritten) or (line and not self._is_as_bad_without(line))
+            is_root = isinstance(fact, NeverWritten)
+            if isinstance(fact, KeyInTheWay) and not self._faults and fact.writer:
+                line = self._run.calls.actions_of(fact.writer)
+                if line:
+                    is_root = not self._is_as_bad_without(line)
             yield new_step(fact, "root" if is_root else "cause")
 
     def notes(self) -> list[AnyFact]:
@@ -154,28 +156,32 @@ class StoreOutcome(ExplainedOutcome):
 
     def _write_state(self) -> Iterator[WriteState]:
         """For a write that did not succeed, report whether it can still take effect."""
-        traced, ended, last = self._traced, self._ended, self._traced.rounds[-1]
+        ended = self._ended
         is_undecided = ended.outcome == "failure" and not self._reasons
-        if ended.outcome == "success" or is_undecided or not traced.started.writes:
+        if ended.outcome == "success" or is_undecided or not self._traced.started.writes:
             return
-        if isinstance(last.message, QueryRequest) or last.message.does is None:
+        request = self._traced.rounds[-1].message
+        if isinstance(request, QueryRequest) or request.does is None:
             yield WriteState(ended.tick, (), ended.transaction, "unsent")
-            return
-        version = last.message.copy.version
-        if stored := sorted({event.peer for event in traced.stored if event.version == version}):
-            exists = any(
-                copy.version == version for copy in traced.copies[traced.last_tick].values()
+        else:
+            yield self._sent_write_state(request.copy.version)
+
+    def _sent_write_state(self, version: Version) -> WriteState:
+        """Report what became of the copy with this `version`, which the last round sent."""
+        traced = self._traced
+        ended = self._ended
+        peers = sorted({event.peer for event in traced.stored if event.version == version})
+        if peers:
+            copies = traced.copies[traced.last_tick].values()
+            exists = any(copy.version == version for copy in copies)
+            return WriteState(
+                ended.tick, peers, ended.transaction, "stored" if exists else "replaced"
             )
-            yield WriteState(
-                ended.tick, stored, ended.transaction, "stored" if exists else "replaced"
-            )
-            return
-        same = [round_ for round_ in traced.rounds if round_.message == last.message]
-        sent = [
-            m
-            for round_ in same
-            for exchange in round_.exchanges.values()
-            for m in exchange.requests
-        ]
-        is_over = all(message.is_lost or last.has_received(message) for message in sent)
-        yield WriteState(ended.tick, (), ended.transaction, "unstored" if is_over else "in-flight")
+        last = traced.rounds[-1]
+        requests = []
+        for round_ in traced.rounds:
+            if round_.message == last.message:
+                for exchange in round_.exchanges.values():
+                    requests += exchange.requests
+        is_over = all(request.is_lost or last.has_received(request) for request in requests)
+        return WriteState(ended.tick, (), ended.transaction, "unstored" if is_over else "in-flight")
